@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import base64
 import pathlib
 import tempfile
 import typing as t
@@ -21,7 +20,7 @@ from . import node_info
 
 # What nodes are sent. Ansible loads this plugin once, before it starts a process for each node.
 PROGRAM = b"#!/usr/bin/python3\n" + pathlib.Path(sent.__file__).read_bytes()
-CODE = base64.b64encode(_node_code.undo()).decode("ascii")
+CODE = _node_code.for_look()
 
 
 class ActionModule(node_info.ActionModule):

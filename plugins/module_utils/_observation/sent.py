@@ -13,19 +13,43 @@ if __name__ == "__main__":
     del sys.path[0]
 
 import base64
+import gc
 import json
-import tempfile
+import types
+import zlib
+from importlib.machinery import ModuleSpec
+
+
+class Importer:
+    """Imports from memory. A zip archive would need room on the disk, and Python compiles its modules twice."""
+
+    def __init__(self, sources: "dict[str, str]") -> None:
+        """`sources`: {path: text}"""
+        self.sources = sources
+
+    def find_spec(self, name: str, _path: object, _target: object = None) -> "ModuleSpec | None":
+        base = name.replace(".", "/")
+        path = next((path for path in (f"{base}.py", f"{base}/__init__.py") if path in self.sources), None)
+        if path is None:
+            return None
+        return ModuleSpec(name, self, origin=path, is_package=path.endswith("/__init__.py"))  # type: ignore[arg-type]
+
+    def create_module(self, _spec: ModuleSpec) -> None:
+        """Leaves that to Python."""
+
+    def exec_module(self, module: types.ModuleType) -> None:
+        path = module.__spec__.origin  # type: ignore[union-attr]
+        exec(compile(self.sources[str(path)], str(path), "exec"), vars(module))
 
 
 def main(arguments: "dict[str, object]") -> None:
-    """Prints the observation. `code` is an archive of `module_utils` in base64, the others are those of `node_info`."""
-    with tempfile.TemporaryFile() as archive:
-        archive.write(base64.b64decode(str(arguments["code"])))
-        archive.flush()
-        sys.path.insert(0, f"/proc/self/fd/{archive.fileno()}")
-        from ringrift_node._observation import table  # type: ignore[import-not-found]
+    """Prints the observation. `code` is what `_node_code.for_look` returns, the others are those of `node_info`."""
+    # Nearly all that a look creates is needed until its end.
+    gc.set_threshold(100_000)
+    sys.meta_path.insert(0, Importer(json.loads(zlib.decompress(base64.b64decode(str(arguments["code"]))))))
+    from ringrift_node._observation import table  # type: ignore[import-not-found]
 
-        sys.stdout.write(json.dumps({"changed": False, "observation": table.observe(arguments)}))
+    sys.stdout.write(json.dumps({"changed": False, "observation": table.observe(arguments)}))
 
 
 if __name__ == "__main__":

@@ -9,10 +9,13 @@ bytes.
 
 from __future__ import annotations
 
+import base64
 import functools
 import io
+import json
 import typing as t
 import zipfile
+import zlib
 from pathlib import Path
 
 PACKAGE = "ringrift_node"
@@ -50,8 +53,17 @@ def lock_guard() -> bytes:
 @functools.lru_cache(maxsize=None)
 def undo() -> bytes:
     """The way back without a controller: a zip archive for `python3 -I /etc/ringrift/undo.pyz`. Raises OSError."""
-    folders = sorted(path.name for path in _MODULE_UTILS.glob("_[!_]*") if path.name != "_released")
-    return _archive("_undo", _sources(*folders), zipfile.ZIP_DEFLATED)
+    return _archive("_undo", _all_sources(), zipfile.ZIP_DEFLATED)
+
+
+def for_look() -> str:
+    """What `_observation/sent.py` imports from: {path: text} as JSON, compressed, in base64. Raises OSError."""
+    texts = {path: content.decode("utf-8") for path, content in _all_sources().items()}
+    return base64.b64encode(zlib.compress(json.dumps(texts).encode("ascii"))).decode("ascii")
+
+
+def _all_sources() -> dict[str, bytes]:
+    return _sources(*(path.name for path in _MODULE_UTILS.glob("_[!_]*") if path.name != "_released"))
 
 
 def _archive(started: str, members: t.Mapping[str, bytes], compression: int) -> bytes:

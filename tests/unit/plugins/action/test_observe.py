@@ -34,3 +34,16 @@ def test_a_look_answers_as_the_module_does_and_runs_nothing_of_the_folder_that_i
     )
     answer = json.loads(node_info.module_output({"stdout": done.stdout, "stderr": done.stderr, "rc": done.returncode}))
     assert node_info.checked(answer, arguments["node_id"])["observation"]["addresses"] is not None, done.stderr
+
+
+def test_a_node_whose_disks_are_full_can_be_looked_at(tmp_path: pathlib.Path) -> None:
+    arguments = {"node_id": "a", "port": 1, "probes": ["addresses"], "code": observe.CODE}
+    done = subprocess.run(
+        ["sh", "-c", 'ulimit -f 0 && exec "$0" -', sys.executable],
+        input=observe.PROGRAM.decode().replace("<<INCLUDE_ANSIBLE_MODULE_JSON_ARGS>>", json.dumps(arguments)),
+        cwd=tmp_path,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert done.returncode == 0 and json.loads(done.stdout)["observation"]["node_id"] == "a", done.stderr
