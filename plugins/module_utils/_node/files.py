@@ -14,6 +14,7 @@ import errno
 import fcntl
 import fnmatch
 import glob
+import itertools
 import os
 import pwd
 import stat
@@ -359,6 +360,20 @@ class Files:
             return os.readlink(self.real(path))
         except OSError:
             return None
+
+    def contents(self, paths: t.Iterable[str], limit: int) -> t.Iterator[tuple[str, bytes]]:
+        """The path and the first `limit` bytes of many files. The way to a folder is walked once for all in it."""
+        for above, group in itertools.groupby(paths, os.path.dirname):
+            with contextlib.suppress(OSError, ValueError), opened_folder(self.real(above)) as folder:
+                for path in group:
+                    try:
+                        with os.fdopen(open_in(folder, os.path.basename(path)), "rb") as stream:
+                            content: bytes | None = stream.read(limit)
+                    except OSError:
+                        # It may be a link.
+                        content = self.bytes(path, limit)
+                    if content is not None:
+                        yield path, content
 
     def bytes(self, path: str, limit: int = TEXT_LIMIT) -> bytes | None:
         """The first `limit` bytes of a regular file."""

@@ -41,7 +41,7 @@ class Seen(Files):
 
     def bytes(self, path: str, limit: int = TEXT_LIMIT) -> bytes | None:
         if limit > TEXT_LIMIT + 1:
-            # The orchestrator's sources are thousands of files, too many to keep.
+            # Too large to keep.
             return super().bytes(path, limit)
         # Each probe asks for another part.
         content = self._once(super().bytes, path, TEXT_LIMIT + 1)

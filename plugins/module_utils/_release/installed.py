@@ -268,8 +268,7 @@ def can_notify(files: Files, path: str, executable: str | None, pythonpath: str 
 
     packages: set[str] = set()
     for folder in (f"{path}/{name}" for name in (*seeds.FOLDERS, seeds.EMBEDDED_PACKAGE)):
-        for name in seeds.python_files(files, folder):
-            source = files.bytes(name, seeds.SOURCE_LIMIT) or b""
+        for _name, source in seeds.python_sources(files, folder):
             if _NOTIFIES.search(source):
                 return True
             packages.update(found.decode() for found in _NOTIFYING_PACKAGE.findall(source))

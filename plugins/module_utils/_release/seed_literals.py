@@ -74,9 +74,11 @@ class _Finder(ast.NodeVisitor):
         return isinstance(node, ast.Name) and node.id == self._variable
 
     def _visit_scope(self, node: ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef) -> None:
-        self._scope.append(node.name)
-        self.generic_visit(node)
-        self._scope.pop()
+        # RingRift's orchestrator is one file of 14,000 lines, and few of its functions know the variable.
+        if self._variable in self._text[slice(*self._span(node))]:
+            self._scope.append(node.name)
+            self.generic_visit(node)
+            self._scope.pop()
 
     visit_FunctionDef = visit_AsyncFunctionDef = visit_ClassDef = _visit_scope
 
@@ -130,7 +132,7 @@ class _Finder(ast.NodeVisitor):
         entries = [item.value for item in container.items] if container else []
         self.found.append(Literal(node.lineno, column, ".".join(self._scope), annotated, entries, refusal, container))
 
-    def _span(self, node: ast.expr) -> tuple[int, int]:
+    def _span(self, node: ast.expr | ast.stmt) -> tuple[int, int]:
         """The offsets of an expression in the text."""
         end_line, end_column = node.end_lineno or node.lineno, node.end_col_offset or node.col_offset
         return self._offset(node.lineno, node.col_offset), self._offset(end_line, end_column)
@@ -142,16 +144,22 @@ class _Finder(ast.NodeVisitor):
         return start + len(self._text[start : start + column].encode("utf-8")[:column].decode("utf-8"))
 
 
-def find_in(text: str, variable: str) -> list[Literal]:
-    """Every place where `variable` gets a value. Raises SeedLiteralsError if the source can't be parsed."""
+def parse(text: str, variable: str) -> tuple[ast.Module, list[Literal]]:
+    """The syntax tree, and every place where `variable` gets a value. Raises SeedLiteralsError."""
     finder = _Finder(text, variable)
     try:
-        finder.visit(ast.parse(text, "source"))
+        tree = ast.parse(text, "source")
+        finder.visit(tree)
     except RecursionError as exc:
         raise SeedLiteralsError("it is nested too deeply") from exc
     except (SyntaxError, ValueError, MemoryError) as exc:
         raise SeedLiteralsError(f"it can't be parsed: {str(exc) or type(exc).__name__}") from exc
-    return sorted(finder.found, key=lambda literal: (literal.line, literal.column))
+    return tree, sorted(finder.found, key=lambda literal: (literal.line, literal.column))
+
+
+def find_in(text: str, variable: str) -> list[Literal]:
+    """Every place where `variable` gets a value. Raises SeedLiteralsError if the source can't be parsed."""
+    return parse(text, variable)[1]
 
 
 def find(source: bytes, variable: str) -> list[Literal]:

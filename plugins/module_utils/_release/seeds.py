@@ -79,14 +79,17 @@ def _read_source(text: bytes) -> Source:
     from . import seed_literals
 
     try:
-        literals, tree = seed_literals.find(text, SEEDS_VARIABLE), ast.parse(text)
-    except (SyntaxError, ValueError, RecursionError) as exc:
+        tree, literals = seed_literals.parse(seed_literals.decode(text)[0], SEEDS_VARIABLE)
+    except seed_literals.SeedLiteralsError as exc:
         refusal = f"not Python that {sys.version.split()[0]} reads: {exc}"
         return Source([seed_literals.Literal(0, 0, "", False, [], refusal, None)])
     imports: list[str] = []
     local_names, modules, names = {SEEDS_VARIABLE}, set(), set()
+    read: list[ast.Name | ast.Attribute] = []
     for node in ast.walk(tree):
-        if isinstance(node, (ast.Import, ast.ImportFrom)):
+        if isinstance(node, (ast.Name, ast.Attribute)) and isinstance(node.ctx, ast.Load):
+            read.append(node)
+        elif isinstance(node, (ast.Import, ast.ImportFrom)):
             for alias in node.names:
                 modules.add(alias.name.rpartition(".")[2])
                 if isinstance(node, ast.ImportFrom) and alias.name == SEEDS_VARIABLE:
@@ -94,7 +97,6 @@ def _read_source(text: bytes) -> Source:
                     local_names.add(alias.asname or alias.name)
         elif isinstance(node, ast.Constant) and isinstance(node.value, str) and node.value in invocation.SEED_VARIABLES:
             names.add(node.value)
-    read = [node for node in ast.walk(tree) if isinstance(getattr(node, "ctx", None), ast.Load)]
     # Such as `constants.BOOTSTRAP_SEEDS`. Any imported module may be meant.
     by_module = any(isinstance(node, ast.Attribute) and node.attr == SEEDS_VARIABLE for node in read)
     uses = by_module or any(isinstance(node, ast.Name) and node.id in local_names for node in read)
@@ -121,12 +123,8 @@ def _used_files(read_sources: t.Mapping[str, Source]) -> set[str]:
 
 def read(files: Files, path: str, environment: t.Mapping[str, str]) -> tuple[list[SeedList], set[str]]:
     """The result of `find_lists` for the source below an orchestrator's folder."""
-    texts: dict[str, bytes] = {}
-    for folder in FOLDERS:
-        for name in python_files(files, f"{path}/{folder}"):
-            data = files.bytes(name, SOURCE_LIMIT)
-            if data and SEEDS_VARIABLE.encode() in data:
-                texts[name] = data
+    sources = (item for folder in FOLDERS for item in python_sources(files, f"{path}/{folder}"))
+    texts = {name: data for name, data in sources if SEEDS_VARIABLE.encode() in data}
     # In all its releases, the embedded orchestrator reads its environment here.
     text = files.text(f"{path}/{EMBEDDED_PACKAGE}/configuration.py") or ""
     names = {name for name in invocation.SEED_VARIABLES if f'"{name}"' in text or f"'{name}'" in text}
@@ -134,7 +132,7 @@ def read(files: Files, path: str, environment: t.Mapping[str, str]) -> tuple[lis
     return literals, read_names | names
 
 
-def python_files(files: Files, folder: str) -> t.Iterator[str]:
-    """The Python files below a folder, without tests and installed packages. At most MAXIMUM_FILES."""
+def python_sources(files: Files, folder: str) -> t.Iterator[tuple[str, bytes]]:
+    """The path and content of Python files below a folder, without tests and packages. At most MAXIMUM_FILES."""
     found = (name for name in files.walk(folder, _SKIPPED) if name.endswith(".py"))
-    return itertools.islice(found, MAXIMUM_FILES)
+    return files.contents(itertools.islice(found, MAXIMUM_FILES), SOURCE_LIMIT)

@@ -335,6 +335,18 @@ def test_looking_through_a_users_folders_leads_root_no_further_than_the_user(gro
     assert Files().glob(f"{ground}/cl*/*") == [str(ground / "closed" / "name")]
 
 
+def test_many_files_are_read_as_each_of_them_alone(ground, home, user):
+    (ground / "closed").mkdir(mode=0o700)
+    (ground / "closed" / "secret").write_bytes(b"root's")
+    (home / "own").write_bytes(b"the user's")
+    plant(home / "link", home / "own", user)
+    plant(home / "planted", ground / "closed" / "secret", user)
+    plant(home / "way", ground / "closed", user)
+    os.mkfifo(home / "pipe")
+    paths = [str(home / name) for name in ("none", "planted", "pipe", "own", "way/secret", "link")]
+    assert list(Files().contents(paths, 8)) == [(str(home / "own"), b"the user"), (str(home / "link"), b"the user")]
+
+
 def test_walking_a_path_leaks_no_descriptor(ground):
     before = len(os.listdir("/proc/self/fd"))
     for path in ("vault", "none", "none/none"):
