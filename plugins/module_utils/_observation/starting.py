@@ -218,10 +218,7 @@ def _unit(node: Node, silent: bool) -> Service:
             found["notify"] = releases.can_notify(node.files, node.folder, python, path)
     if found["installed"] and (silent or (found["restarts"] or 0) >= LOOP_RESTARTS):
         path = next((item.log_file for item in node.found.mechanisms if item.name == unit), None)
-        found["log_file"] = path
-        # Half of the lines from each: the journal says how it ended, the log file what it printed.
-        own = node.files.tail(path, services.LOG_LINES // 2) if path else []
-        found["log"] = (services.journal(unit) + [secrets.text(line) for line in own])[-services.LOG_LINES :]
+        found["log_file"], found["log"] = path, services.unit_log(unit, path, node.files)
     return found
 
 

@@ -10,7 +10,8 @@ import getopt
 import re
 import typing as t
 
-from .._node import command
+from .._node import command, secrets
+from .._node.files import Files
 from .._node.records import unknown
 from .._starts.script import join_path
 from .manager import LOG_LINES, last_lines
@@ -135,6 +136,12 @@ def journal(name: str, timeout: float = 3.0) -> list[str]:
         return last_lines(command.run(argv, timeout).output)
     except OSError:
         return []
+
+
+def unit_log(name: str, log_file: str | None, files: Files, timeout: float = 3.0) -> list[str]:
+    """The last lines about a unit: the journal says how it ended, its log file what it printed."""
+    own = files.tail(log_file, LOG_LINES // 2) if log_file else []
+    return (journal(name, timeout) + [secrets.text(line) for line in own])[-LOG_LINES:]
 
 
 def supervisord_processes(

@@ -42,6 +42,6 @@ class StartWatch:
         if self._refused_at is None or now - self._refused_at <= LOOP_SECONDS:
             return None
         restarts = LOOP_RESTARTS if state.restarts is None else state.restarts - self._restarts_before
-        if ended > LOOP_RESTARTS or (state.restarting and restarts >= LOOP_RESTARTS):
+        if state.restarting and restarts >= LOOP_RESTARTS:
             return f"the start is refused again and again ({how})"
-        return None
+        return f"the start is refused again and again ({ended} processes have ended)" if ended > LOOP_RESTARTS else None

@@ -102,5 +102,8 @@ class Systemd:
         self._systemctl("enable", self.name)
 
     def log(self) -> list[str]:
-        """The last lines of the unit's log. Empty if there is no journal."""
-        return reported.journal(self.name, 15.0)
+        """The last lines of the unit's journal and of its log file."""
+        log_file = None
+        with contextlib.suppress(ServiceError):
+            log_file = reader.log_file_of_unit(self._systemctl("cat", self.name))
+        return reported.unit_log(self.name, log_file, Files(), 15.0)

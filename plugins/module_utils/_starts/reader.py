@@ -108,6 +108,11 @@ def read_environment(files: Files, found: Found, path: str | None) -> None:
             found.mechanisms.append(Mechanism("environment_file", location, None, None, None, variables, active))
 
 
+def log_file_of_unit(text: str) -> str | None:
+    """The file that a unit writes its output to. `text`: its file and its drop-ins, in order."""
+    return next(reversed(_LOG_FILE.findall(text)), None)
+
+
 def unit_names(files: Files, service: str) -> list[str]:
     """The units to ask systemd about: ours, the operator's, and others that are named like an orchestrator's."""
     names = {f"{service}.service"}
@@ -209,7 +214,7 @@ class _Reader:
         start = self._start(program.group(1), {**environment, **({"HOME": home} if home else {})}, directory)
         if not start and name != f"{self.service}.service":
             return
-        log_file = (_LOG_FILE.findall("\n".join(own_texts.values())) or [None])[-1]
+        log_file = log_file_of_unit("\n".join(own_texts.values()))
         mechanism = Mechanism("unit", path, name, None, program.group(1), environment, active, user, start, log_file)
         self._add(mechanism._replace(group=values.get("Group") or None), [*own_texts, *environment_files])
         mechanisms = self.found.mechanisms

@@ -33,6 +33,13 @@ SHOWN = (
 )
 
 
+def test_the_last_words_of_a_unit_are_those_in_its_log_file(tmp_path):
+    """RingRift's own units log to a file, and their journal only has what systemd says."""
+    (tmp_path / "p2p.log").write_text("starting\nno room is left\n")
+    unit = f"[Service]\nStandardOutput=append:/none\n# a drop-in\nStandardOutput=append:{tmp_path}/p2p.log\n"
+    assert Systemd("no-such-unit", Tool(cat=unit)).log()[-1] == "no room is left"
+
+
 def test_a_unit_that_keeps_restarting_is_reported():
     unit = Systemd("ringrift-p2p", Tool(show=SHOWN))
     state = unit.state()
