@@ -17,9 +17,9 @@ from ._shapes import Picture, Report
 MOST = 8
 # As many groups of findings as leave a run in which all is well at 12 lines.
 FEW = 3
-# Seconds in which the heartbeats of all voters have usually moved: so long the guard watches before a voter is stopped,
-# and each look lasts, where the window (`p2p_window`) is not shorter.
-GUARD_SECONDS = 60.0
+# Seconds between the heartbeats of voters. So long the guard usually watches before a voter is stopped, and a look
+# lasts, where the window (`p2p_window`) is not shorter.
+GUARD_SECONDS = 15.0
 # The longest line of evidence, in characters. A terminal may be narrower.
 WIDE = 240
 

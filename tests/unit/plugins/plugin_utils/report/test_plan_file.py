@@ -473,12 +473,12 @@ def test_without_a_majority_it_says_so(look):
 def test_the_estimated_time_uses_measured_restarts_if_there_are_any(look):
     reckoned = look.plan()["time"]
     assert (reckoned["basis"], reckoned["restarts"]) == ("settings", 0)
-    # Three waves, a minute's watch for each of two voters, and the look at the end.
-    assert reckoned["seconds"] == 3 * 30 + 2 * 60 + 2 * 60 + 10
+    # Three waves, a heartbeat's watch for each of two voters, and the look at the end.
+    assert reckoned["seconds"] == 3 * 30 + 2 * 15 + 2 * 15 + 10
     assert "none has been measured yet" in _plan_words.lines(look.plan())[0]
     plan = look.plan(measured={WORKER: [10.0, 20.0, 60.0], VOTER: [30.0]})
     # The leader, of which nothing was measured, takes as long as the others.
-    assert [wave["seconds"] for wave in plan["waves"]] == [20.0, 90.0, 85.0]
+    assert [wave["seconds"] for wave in plan["waves"]] == [20.0, 45.0, 40.0]
     assert "by 4 measured restarts" in _plan_words.lines(plan)[0]
 
 
