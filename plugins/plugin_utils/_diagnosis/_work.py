@@ -135,7 +135,9 @@ def work(
             restart.add(node)
         if node in restart and same_files and (other_code or set(FORCED) & set(codes[node])):
             forced.add(node)
+    # Nodes that run without joining, or whose own service tries in vain, need room and no further start.
     out = {node for node in observations if "NOT_CONNECTED" in codes[node]}
+    out |= {node for node in down if "RESTART_LOOP" in codes[node]}
     stuck = {node for node in out if _proof.has_full_disk(observations[node])}
     configure, restart, down, forced = (nodes - stuck for nodes in (configure, restart, down, forced))
     return {

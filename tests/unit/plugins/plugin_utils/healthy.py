@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_text
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import unknown
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Observation
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Observation, Running
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options, _paths
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _judgement, _questions, _wanted_nodes
@@ -87,6 +87,16 @@ def unheard(observed: dict[str, dict], *names: str) -> dict[str, dict]:
                 }
             )
     return observed
+
+
+def down(observed: dict[str, dict], *names: str) -> dict[str, dict]:
+    """The same cluster after the orchestrators of these nodes have ended."""
+    for name in names:
+        seen = observed[name]["observation"]
+        seen.update(processes=[], health=None, running=unknown(Running))
+        seen["view"].update(answers=False, failures=3, peers={})
+        seen["service"].update(active=False, pid=None)
+    return unheard(observed, *names)
 
 
 def observation(name: str, peers: list[str], leader: str) -> dict:
