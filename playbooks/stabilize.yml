@@ -15,11 +15,48 @@
   hosts: p2p
   strategy: linear
   gather_facts: false
+  vars:
+    __p2p_repair_follows: true
   tasks:
     - name: Observe
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: observe
+
+- name: Start while listening
+  hosts: p2p
+  strategy: free
+  gather_facts: false
+  tasks:
+    - name: End here if no worker starts early
+      ansible.builtin.meta: end_play
+      when: (p2p_judged | default({})).early | default([]) | length == 0
+
+    - name: Start workers that are down, and listen for the others
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: early_start
+
+- name: Watch who leads
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: End here if that was done with the observation
+      ansible.builtin.meta: end_play
+      when: (p2p_judged | default({})).early | default([]) | length == 0
+
+    - name: Watch who leads
+      block:
+        - name: Watch who leads
+          ansible.builtin.import_role:
+            name: ringrift.p2p.p2p
+            tasks_from: watch_leaders
+      rescue:
+        - name: End the run with a report
+          ansible.builtin.import_role:
+            name: ringrift.p2p.p2p
+            tasks_from: ended
 
 - name: Preview the rollback
   hosts: p2p

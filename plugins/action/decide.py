@@ -13,7 +13,7 @@ from ..plugin_utils._base import _changes, _regular_file
 from ..plugin_utils._base._module_action import Result, Variables
 from ..plugin_utils._diagnosis import _state
 from ..plugin_utils._observation import _contacts
-from ..plugin_utils._run import _controller, _ending, _leases, _listening, _pause, _questions, _waves
+from ..plugin_utils._run import _controller, _early_start, _ending, _leases, _listening, _pause, _questions, _waves
 from ..plugin_utils._run._shapes import Judgement, Setup, Wave
 
 CHOICES = ["unheard", "leaders", "pause", "leases", "wave", "end", "paused", "resumed"]
@@ -50,7 +50,14 @@ class ActionModule(_controller.RunAction):
         known = _state.answering(views).keys() | mute
         voters = [name for name in setup["voters_outside"] if name in expected and name not in known]
         doubt = not settled and _questions.leader_in_doubt(setup, views)
-        return {"open": bool(voters or watch or doubt), "voters": voters, "watch": watch or {}}
+        other_kind = self._task.check_mode or task_vars.get("p2p_rolling_back") or task_vars.get("p2p_recovering")
+        repairs = bool(task_vars.get("__p2p_repair_follows")) and not other_kind
+        return {
+            "open": bool(voters or watch or doubt),
+            "voters": voters,
+            "watch": watch or {},
+            "start_early": repairs and _early_start.is_worthwhile(setup, observed, watch),
+        }
 
     def _leaders(self, task_vars: Variables) -> Result:
         setup = task_vars["p2p_begun"]

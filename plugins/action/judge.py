@@ -21,6 +21,7 @@ from ..plugin_utils._observation import _contacts
 from ..plugin_utils._report import _console, _plan_words, _premises, _report_files
 from ..plugin_utils._run import (
     _controller,
+    _early_start,
     _ending,
     _judgement,
     _questions,
@@ -36,6 +37,7 @@ OPTIONS = {
     "rollback": {"type": "bool", "default": False},
     "recover": {"type": "bool", "default": False},
     "all_files": {"type": "bool", "default": False},
+    "early": {"type": "bool", "default": False},
 }
 
 
@@ -78,12 +80,18 @@ class ActionModule(_controller.RunAction):
             setup = task_vars["p2p_begun"]
             observed = _controller.first_look(task_vars)
             unjudged = _judgement.without_judgement(setup["expected"], setup["voters"], observed)
-            return {**unjudged, "failed": True, "msg": str(exc)}
+            early = _controller.early_judgement(task_vars)
+            if early:
+                # The run holds leases, and has work to end.
+                unjudged = {**_early_start.joined(early, _early_start.without_early(early, early)), "early": []}
+            return {**as_data(unjudged), "failed": True, "msg": str(exc)}
 
     def _judged(self, task_vars: Variables) -> Result:
         _validation, arguments = self.validate_argument_spec(OPTIONS)
         look = _Look(self, task_vars, arguments["observed"], arguments["all_files"])
-        if arguments["rollback"]:
+        if arguments["early"]:
+            judgement, lines = look.early_start()
+        elif arguments["rollback"]:
             judgement, lines = look.rollback()
         elif arguments["recover"]:
             judgement, lines = look.recovery()
@@ -113,7 +121,17 @@ class _Look:
 
     def repair(self) -> tuple[Judgement, list[str]]:
         """What a run does that repairs the cluster."""
-        return self._with_plan(self._judge())
+        judgement, early = self._judge(), _controller.early_judgement(self.task_vars)
+        if not early:
+            return self._with_plan(judgement)
+        rest = _early_start.without_early(judgement, early)
+        lines = self._with_plan(rest)[1] if rest["touched"] or rest["edits"] else []
+        return _early_start.joined(early, rest), lines
+
+    def early_start(self) -> tuple[Judgement, list[str]]:
+        """What such a run does while it still listens."""
+        judgement = _early_start.only_early(self._judge(early=True))
+        return judgement, [f"to do    start {_text.names(judgement['early'])}, and listen for the others meanwhile"]
 
     def recovery(self) -> tuple[Judgement, list[str]]:
         """The same after the voters have lost their majority, with a new list of voters."""

@@ -74,6 +74,10 @@ watch:
     there is no need.
   type: dict
   returned: with O(what=unheard)
+start_early:
+  description: Whether workers that are down may start while the run listens.
+  type: bool
+  returned: with O(what=unheard)
 in_doubt:
   description: The same, including the answers of the voters that were asked directly.
   type: bool

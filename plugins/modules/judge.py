@@ -39,6 +39,10 @@ options:
         Fails with all reasons if that would do harm.
     type: bool
     default: false
+  early:
+    description: Whether to plan no more than the start of workers that are down, while the run listens for others.
+    type: bool
+    default: false
   all_files:
     description: Whether to return what every node should have, even if it needs nothing.
     type: bool
@@ -76,6 +80,16 @@ act:
   description: Whether there is work to do.
   type: bool
   returned: success
+early:
+  description: The workers that start while the run listens.
+  type: list
+  elements: str
+  returned: with O(early)
+started_early:
+  description: The same in the judgement that follows. They are its first wave, and that is over.
+  type: list
+  elements: str
+  returned: if there are any
 look_again:
   description: Whether to observe the nodes once more, because something is missing that was seen just before, such as a
     node or the leader.

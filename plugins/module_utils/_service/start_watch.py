@@ -42,6 +42,8 @@ class StartWatch:
         if self._refused_at is None or now - self._refused_at <= LOOP_SECONDS:
             return None
         restarts = LOOP_RESTARTS if state.restarts is None else state.restarts - self._restarts_before
-        if state.restarting and restarts >= LOOP_RESTARTS:
+        if ended > LOOP_RESTARTS or (state.restarting and restarts >= LOOP_RESTARTS):
+            # The state of a keeper or of supervisord says nothing about the orchestrator below it.
+            how = "its process ends after each start" if state.restarts is None else how
             return f"the start is refused again and again ({how})"
-        return f"the start is refused again and again ({ended} processes have ended)" if ended > LOOP_RESTARTS else None
+        return None

@@ -137,7 +137,9 @@ def work(
             forced.add(node)
     # Nodes that run without joining, or whose own service tries in vain, need room and no further start.
     out = {node for node in observations if "NOT_CONNECTED" in codes[node]}
-    out |= {node for node in down if "RESTART_LOOP" in codes[node]}
+    failing = {node for node in down if section(observations[node], "service").get("restarts")}
+    # A lock may be the only reason: root can write to a part of the disk that does not count as free.
+    out |= {node for node in failing if "STALE_LOCK" not in codes[node]}
     stuck = {node for node in out if _proof.has_full_disk(observations[node])}
     configure, restart, down, forced = (nodes - stuck for nodes in (configure, restart, down, forced))
     return {

@@ -36,6 +36,8 @@ STAGES = {
     "Check the inventory": Stage("checking the inventory", ""),
     "Observe and judge": Stage("observing", "observed"),
     "Observe": Stage("observing", "observed"),
+    "Start while listening": Stage("starting", "started"),
+    "Watch who leads": Stage("observing", ""),
     "Preview the rollback": Stage("previewing the rollback", ""),
     "Judge": Stage("judging", ""),
     "Repair": Stage("repairing", "repaired"),
@@ -175,8 +177,9 @@ class Progress:
             seen = self.answered - self.silent
             lost = f"; no answer from {_text.names(sorted(self.silent))}" if self.silent else ""
             return f"{self.stage.done} {_text.count(len(seen), 'node')}{took}{lost}" if seen or lost else None
-        done = f"{self.stage.done} {_text.count(len(self.changed), 'node')}"
-        return None if not self.changed else f"would have {done}" if check_mode else f"{done}{took}"
+        changed = self.changed - self.silent
+        done = f"{self.stage.done} {_text.count(len(changed), 'node')}"
+        return None if not changed else f"would have {done}" if check_mode else f"{done}{took}"
 
 
 def counts(picture: Picture) -> str:

@@ -21,7 +21,7 @@ from .._node_files import _cluster_secrets, _firewall, _requested
 from .._observation import _facts, _proof
 from .._plan import _raft, _voter_change, _wave_order
 from .._plan._shapes import ClusterPlan, Edits
-from . import _inputs, _node_work, _pause
+from . import _early_start, _inputs, _node_work, _pause
 from ._inputs import RunError
 from ._shapes import ClusterPart, FilePart, Judgement, Result, Settings, VotersPart, WorkPart
 from ._wanted_nodes import FindRelease, SettingsOf, WantedNodes, wanted_nodes
@@ -65,6 +65,8 @@ class Inputs(t.NamedTuple):
     # The digest of the hosts file as its operator saved it, and when. A recovery is judged by another text.
     saved: tuple[str, float] | None = None
     check_mode: bool = False
+    # The run has not listened yet, so the hosts file stays as it is (`_early_start`).
+    early: bool = False
     # Say what all nodes should have, also those that need nothing.
     all_files: bool = False
     # At the end of a run: what `_waves.not_started` and `_waves.skipped_for_jobs` return.
@@ -134,7 +136,7 @@ class _Judgement:
             _files.older_hosts_file(self.observations, self.cluster, *inputs.saved) if inputs.saved else []
         )
         # If no node could be observed, or if the voters have a newer file, the hosts file stays as it is.
-        self.may_edit = bool(self.observations) and not self.older_file
+        self.may_edit = bool(self.observations) and not self.older_file and not inputs.early
         # After a recovery, some nodes of the scope are no members any more.
         self.scope = [name for name in scope if name in self.members]
         self.voters = [name for name in self.cluster["voters"] if name in self.members]
@@ -196,7 +198,8 @@ class _Judgement:
         if self.inputs.all_files:
             found["wanted"] = {name: _node_work.wanted(node) for name, node in self.nodes.items()}
         judgement = t.cast(Judgement, found)
-        return {**without_work(judgement), "held": held} if held else judgement
+        judgement = {**without_work(judgement), "held": held} if held else judgement
+        return {**judgement, "early": _early_start.chosen(judgement, self.plan)} if self.inputs.early else judgement
 
     # --- the steps ---
 

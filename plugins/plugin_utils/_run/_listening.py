@@ -37,7 +37,7 @@ def unheard(
     _views, state = _state.views_and_state(views, None, setup["expected"], setup["voters"])
     # Enough nodes have proved already that they don't hear these.
     missed = [name for name, node in state["nodes"].items() if len(node["missed_by"]) >= _proof.WITNESSES]
-    known = {*state["connected_ids"], *missed, *_down(observed), *setup["in_maintenance"]}
+    known = {*state["connected_ids"], *missed, *down(observed), *setup["in_maintenance"]}
     if not last:
         # Workers that were started a moment ago are left to join, whether they are heard already or not.
         known |= set(_joining(observed, setup["settings"]["p2p_join_grace"])) - set(setup["voters"])
@@ -76,7 +76,7 @@ def cluster_watch(
     asked = next((name for name in able if name in answering), able[0])
     watching = [name for name in answering if name in setup["watch"]]
     listening = dict.fromkeys([*setup["voters"], *claiming(views), *watching, *unheard])
-    others = [name for name in listening if name not in (asked, *_down(observed))][:MOST_ASKED]
+    others = [name for name in listening if name not in (asked, *down(observed))][:MOST_ASKED]
     _views, state = _state.views_and_state(views, None, setup["expected"], setup["voters"])
     expected, patience = _listening_time(setup, observed, unheard, state["quorum"]["ok"])
     patience = min(patience, MAJORITY_LOOK) if last else patience
@@ -104,7 +104,7 @@ def _listening_time(
     return list(unheard) or setup["voters"], min(window, SHORT_LOOK)
 
 
-def _down(observed: t.Mapping[str, Result]) -> list[str]:
+def down(observed: t.Mapping[str, Result]) -> list[str]:
     """The nodes that run no orchestrator, as they say themselves."""
     return [name for name, item in _inputs.observations(observed).items() if _proof.is_down(item)]
 

@@ -225,6 +225,9 @@ class _Optional(t.TypedDict, total=False):
     recovering: bool
     # With a rollback: the copy of the hosts file that comes back.
     hosts_back: str
+    # The nodes that start while the run listens (`_early_start`): in the judgement before that, and in the one after.
+    early: list[str]
+    started_early: list[str]
     # At the end of a run: the last look lacks what the run has just seen.
     look_again: bool
 

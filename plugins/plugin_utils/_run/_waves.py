@@ -34,6 +34,10 @@ def next_wave(
     `previous`: what this function returned for the wave before. `held_since`: when the leases were last renewed.
     """
     before: WavesSoFar = previous or _before_first_wave(judgement)
+    if previous and previous["past"] == judgement.get("started_early"):
+        # That wave was chosen before the run had listened. Who leads and who lives is known better now.
+        known = _before_first_wave(judgement)
+        before = {**before, "leader": known["leader"], "leader_agreed": known["leader_agreed"], "alive": known["alive"]}
     leader, agreed, alive = _after_wave(judgement, before, variables)
     chosen = _wave_order.first_left(judgement["waves"], before["past"], leader)
     stopped = stop_reason(judgement, before, variables)

@@ -18,46 +18,19 @@
   ignore_errors: true  # such a voter counts as not connected
   register: p2p_voters_asked
 
-# One node asks the voters and a few others, all at the same time. They stop as soon as one of them has heard each of the missing nodes.
-- name: Listen for nodes that nobody has heard yet
-  ringrift.p2p.node_info:
-    node_id: "{{ p2p_unheard.watch.asked }}"
-    port: "{{ hostvars[p2p_unheard.watch.asked].p2p_port | default(omit, true) }}"
-    path: "{{ hostvars[p2p_unheard.watch.asked].p2p_path | default(omit, true) }}"
-    window: "{{ p2p_begun.settings.p2p_window }}"
-    time_limit: "{{ p2p_begun.settings.p2p_window + p2p_begun.settings.p2p_answer_limit }}"
-    patience: "{{ p2p_unheard.watch.patience }}"
-    expected: "{{ p2p_unheard.watch.expected }}"
-    others: "{{ p2p_unheard.watch.others }}"
-    probes: [view]
-  delegate_to: "{{ p2p_unheard.watch.asked }}"
+- name: Prepare to start workers that are down
+  ansible.builtin.include_tasks: prepare_early_start.yml
   run_once: true
-  become: true
-  ignore_unreachable: true
-  ignore_errors: true  # then the first look counts
-  register: p2p_watched
-  when: p2p_unheard.watch | length > 0
+  when: p2p_unheard.start_early
 
-# Several leaders may only be a change of leader. Watch until an election would be over.
-- name: Decide how to watch who leads
-  ringrift.p2p.decide:
-    what: leaders
-  run_once: true
-  register: p2p_leaders
+# Otherwise early_start.yml listens.
+- name: Listen, unless workers start meanwhile
+  when: (p2p_judged | default({})).early | default([]) | length == 0
+  block:
+    - name: Listen
+      ansible.builtin.import_tasks: listen.yml
+      run_once: true
+      when: p2p_unheard.watch | length > 0
 
-- name: Watch who leads
-  ringrift.p2p.cluster_health:
-    endpoints: "{{ p2p_leaders.endpoints }}"
-    voters: "{{ p2p_begun.voters }}"
-    expected: "{{ p2p_begun.voters }}"
-    min_connected: 0
-    window: "{{ p2p_leaders.seconds }}"
-    stable_for: "{{ p2p_leaders.seconds }}"
-    timeout: "{{ p2p_leaders.timeout }}"
-  delegate_to: "{{ p2p_leaders.asked | default(inventory_hostname) }}"
-  become: true
-  run_once: true
-  ignore_unreachable: true
-  ignore_errors: true  # then the first observation counts
-  register: p2p_leaders_again
-  when: p2p_leaders.in_doubt
+    - name: Find out who leads
+      ansible.builtin.import_tasks: watch_leaders.yml

@@ -5,7 +5,7 @@
 # Each wave is chosen when the previous one is over, because the leader may have changed.
 - name: Restart wave by wave
   ansible.builtin.include_tasks: wave.yml
-  loop: "{{ range(1, __p2p_judged.waves | length + 1) | list }}"
+  loop: "{{ range(2 if __p2p_judged.started_early is defined else 1, __p2p_judged.waves | length + 1) | list }}"
   loop_control:
     loop_var: p2p_wave_number
     label: "wave {{ p2p_wave_number }} of {{ __p2p_judged.waves | length }}"

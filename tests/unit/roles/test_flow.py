@@ -524,3 +524,40 @@ def test_a_node_that_nobody_hears_costs_one_more_call(tmp_path):
     assert sorted(calls.values()) == [1] * (COUNT - 1) + [2], calls
     report = json.loads((tmp_path / "reports" / "latest" / "report.json").read_text())
     assert [item["code"] for item in report["after"]["findings"] if item["node"] == "nebius-6"] == ["NOT_HEARD"]
+
+
+def with_a_worker_down_and_a_node_unheard(folder):
+    """Nodes of which nebius-6 is down, and nobody has heard vultr-5 yet. Acts on them succeed."""
+    nodes = fake_nodes.Nodes(folder, COUNT)
+    for number, item in enumerate(healthy.down(healthy.cluster(healthy.hosts_file(COUNT)), "nebius-6").values()):
+        item["observation"]["view"]["peers"].pop("vultr-5", None)
+        (folder / "answers" / healthy.address(number)).write_text(json.dumps(item))
+    nodes.says("restart_lease", {"held": True, "run_id": "r"})
+    started = {"changed": True, "done": ["started the orchestrator"], "started_after": 1.0, "joined_after": 1.0}
+    nodes.says("orchestrator_service", started)
+    return nodes
+
+
+def repair(nodes, *words):
+    playbook = str(fake_nodes.ROOT / "playbooks" / "stabilize.yml")
+    done = nodes.run("playbook", playbook, "-e", "p2p_window=180 p2p_timeout=1", *words)
+    return done["output"], json.loads((nodes.folder / "reports" / "latest" / "report.json").read_text())
+
+
+def test_a_worker_that_is_down_starts_before_the_listening_is_judged(tmp_path):
+    nodes = with_a_worker_down_and_a_node_unheard(tmp_path)
+    output, report = repair(nodes)
+    assert [host for host, module in nodes.remote() if module == "orchestrator_service"] == [healthy.address(6)], output
+    assert output.index("starting 1 of 1: nebius-6") < output.index("verified") and "restarting" not in output
+    assert report["changes"]["nebius-6"] == ["started the orchestrator"]
+    assert not report["before"]["nodes"]["nebius-6"]["connected"] and not (tmp_path / "lease").exists()
+
+
+@pytest.mark.parametrize("hindrance", ["pause", "check"])
+def test_no_worker_starts_early_in_a_pause_or_a_check(tmp_path, hindrance):
+    nodes = with_a_worker_down_and_a_node_unheard(tmp_path)
+    output, report = repair(nodes, *(["--check"] if hindrance == "check" else ["-e", "p2p_paused=true"]))
+    assert "starting 1 of 1" not in output and report["before"]["connected"] == COUNT - 2
+    assert ("orchestrator_service" in {module for _host, module in nodes.remote()}) is (hindrance == "check")
+    # It has listened all the same.
+    assert nodes.remote().count([healthy.address(0), "node_info"]) == 2

@@ -93,4 +93,7 @@ def test_every_setting_in_the_documentation_exists():
 def test_each_play_takes_one_task_after_the_other(playbook):
     """Whatever strategy the operator's own ansible.cfg sets: with `free`, no task could speak for all hosts."""
     plays = yaml.safe_load(playbook.read_text(encoding="utf-8"))
-    assert all(play["strategy"] == "linear" for play in plays if "hosts" in play)
+    strategies = {play["name"]: play["strategy"] for play in plays if "hosts" in play}
+    # There, no task speaks for all hosts.
+    assert strategies.pop("Start while listening", "free") == "free"
+    assert set(strategies.values()) <= {"linear"}

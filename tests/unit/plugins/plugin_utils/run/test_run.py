@@ -178,7 +178,7 @@ def test_only_a_full_disk_makes_a_restart_vain(observed, free, offset, touched):
     assert judgement["touched"] == touched and judgement["before"]["problems"]
 
 
-@pytest.mark.parametrize(("free", "restarts", "touched"), [(0, 9, []), (0, 0, ["nebius-6"]), (10**9, 9, ["nebius-6"])])
+@pytest.mark.parametrize(("free", "restarts", "touched"), [(0, 4, []), (0, 0, ["nebius-6"]), (10**9, 4, ["nebius-6"])])
 def test_a_node_is_not_started_whose_service_fails_at_a_full_disk_already(observed, free, restarts, touched):
     seen = healthy.down(observed, "nebius-6")["nebius-6"]["observation"]
     seen["disk"].update(used_percent=99.0, free_bytes=free)

@@ -1,0 +1,27 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Several leaders may only be a change of leader. Watch until an election would be over.
+- name: Decide how to watch who leads
+  ringrift.p2p.decide:
+    what: leaders
+  run_once: true
+  register: p2p_leaders
+
+- name: Watch who leads
+  ringrift.p2p.cluster_health:
+    endpoints: "{{ p2p_leaders.endpoints }}"
+    voters: "{{ p2p_begun.voters }}"
+    expected: "{{ p2p_begun.voters }}"
+    min_connected: 0
+    window: "{{ p2p_leaders.seconds }}"
+    stable_for: "{{ p2p_leaders.seconds }}"
+    timeout: "{{ p2p_leaders.timeout }}"
+  delegate_to: "{{ p2p_leaders.asked | default(inventory_hostname) }}"
+  become: true
+  run_once: true
+  ignore_unreachable: true
+  ignore_errors: true  # then the first observation counts
+  register: p2p_leaders_again
+  when: p2p_leaders.in_doubt
