@@ -15,6 +15,7 @@ if __name__ == "__main__":
 import base64
 import gc
 import json
+import os
 import types
 import zlib
 from importlib.machinery import ModuleSpec
@@ -54,3 +55,6 @@ def main(arguments: "dict[str, object]") -> None:
 
 if __name__ == "__main__":
     main(json.loads(r"""<<INCLUDE_ANSIBLE_MODULE_JSON_ARGS>>"""))
+    sys.stdout.flush()
+    # A look has nothing to clean up, and must not wait for a probe that hangs.
+    os._exit(0)
