@@ -97,7 +97,7 @@ TEST_ALL = Run(
         scenario("nat", 5, 6),
         make("matrix-short", r"ansible-core \S+ +passed", 2)._replace(apart=True),
         make("regressions", r"found again", len(list(ROOT.glob("tests/regressions/*.patch"))))._replace(apart=True),
-        scenario("seeds", 6, 5),
+        scenario("seeds", 6, 6),
         scenario("default", 7, 51),
         scenario("roles", 8, 3),
         scenario("upgrade", 9, 3),

@@ -154,3 +154,26 @@ def test_file_with_overlay_addresses_alone_is_refused_and_the_error_names_what_i
     assert report["changes"] == {}
     assert lab.differences(before, lab.snapshot()) == []
     assert hosts.read_text(encoding="utf-8") == text
+
+
+def test_a_look_at_a_node_that_reaches_nobody_blames_no_voter(tmp_path):
+    rules = (
+        "table inet cut { chain out { type filter hook output priority 0; "
+        f'oifname != "lo" tcp dport {topology.PORT} reject with tcp reset; }}; }}'
+    )
+    containers.execute(OUTSIDE, "nft", "-f", "-", stdin=rules.encode())
+    try:
+        subprocess.run(
+            [
+                *("ansible-playbook", "playbooks/diagnose.yml", f"--inventory={inventory.FOLDER}/p2p.yml"),
+                *(f"--limit={OUTSIDE}", f"--extra-vars=p2p_reports_directory={tmp_path}"),
+            ],
+            cwd=inventory.ROOT,
+            capture_output=True,
+            check=True,
+        )
+    finally:
+        containers.execute(OUTSIDE, "nft", "delete", "table", "inet", "cut")
+    seen = _report(str(tmp_path))["before"]
+    assert seen["quorum"]["alive"] == seen["quorum"]["voters"] == 3 and seen["leader_agreed"]
+    assert "QUORUM_AT_RISK" not in {item["code"] for item in seen["findings"]}

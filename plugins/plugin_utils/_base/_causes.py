@@ -179,6 +179,12 @@ CAUSES = (
         on_node=False,
     ),
     _ssh(
+        r"read from master failed|server \S+ not responding",
+        "the node has stopped answering",
+        "Look at it in its provider's console: it may be frozen, restarting, or cut off from the network.",
+        on_node=False,
+    ),
+    _ssh(
         r"broken pipe",
         "the node's Python ended before it had read the module",
         "If it is Python 2, name Python 3.8 or later as ansible_python_interpreter.",

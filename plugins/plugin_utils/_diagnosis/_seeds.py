@@ -23,11 +23,13 @@ def find(node: str, observation: Observation, planned: Known) -> list[Finding]:
     if effective and planned.get("class") == "outside" and all(addresses.is_overlay(item) for item in effective):
         found.append(_findings.make("SEEDS_OVERLAY_ONLY", node, [f"in effect: {', '.join(first)}"]))
     elif effective and all(item in tried and not tried[item].get("health") for item in first):
-        evidence = [f"{item}: {tried[item].get('error') or 'no answer'}" for item in first]
+        evidence = [tried[item].get("error") or f"{item}: no answer" for item in first]
         finding = _findings.make("SEEDS_UNREACHABLE", node, evidence)
         # If the plan has no other seeds, a run can't repair this.
         better = [item for item in planned.get("peers") or [] if item not in first]
-        found.append(finding if better else _findings.without_repair(finding))
+        remedy = "There are no better seeds. Check the node's firewall and routes, and those of its provider."
+        dial = _findings.command_on_node(["curl", "-m", "3", f"http://{first[0]}/health"])
+        found.append(finding if better else {**_findings.without_repair(finding), "remedy": remedy, "first": dial})
     updating = section(observation, "orchestrator").get("self_updating") or []
     if updating:
         evidence = [f"{item.get('location')}:{item.get('line')}: {item.get('command')}" for item in updating]

@@ -326,7 +326,7 @@ CATALOGUE: dict[str, Code] = {
         "agrees on a leader.",
         "Start the other voters first: they have to agree on a leader without it.",
         rank=CONSEQUENCE,
-        first=DIAGNOSE,
+        first=STABILIZE,
     ),
     "VOTER_UNFIT": Code(
         "high",
@@ -473,7 +473,7 @@ CATALOGUE: dict[str, Code] = {
         "Look after it where it was started. Runs leave the node alone.",
         "To have runs look after it, stop it there, and set `orchestrator_source` for the node.",
         rank=CAUSE,
-        first=on_node("docker ps"),
+        first=on_node("ss -ltnp"),
     ),
     "VOTERS_DIFFER": Code(
         "medium",
@@ -507,7 +507,7 @@ CATALOGUE: dict[str, Code] = {
         "The nodes run different revisions of the orchestrator",
         f"`{STABILIZE} -e orchestrator_update=true` brings all checkouts to one revision.",
         "Harmless as long as the revisions use the same protocol.",
-        first=DIAGNOSE,
+        first=f"{STABILIZE} -e orchestrator_update=true --check --diff",
     ),
     "MEMORY_KILLS": Code(
         "medium",
@@ -623,10 +623,11 @@ CATALOGUE: dict[str, Code] = {
     "SEEDS_REFUSED": Code(
         "high",
         "Too few seeds answer this class of node, so none were written",
-        "Name seeds in `p2p_pinned_seeds` that this class of node can reach.",
+        "Give more nodes an address that this class of node can reach (`p2p_public_host` in the hosts file), or name "
+        "such seeds in `p2p_pinned_seeds`. The evidence says what is missing.",
         "These nodes keep their current seeds.",
         rank=CAUSE,
-        first="curl -m 3 http://ADDRESS/health",
+        first=f"{STABILIZE} --check --diff",
     ),
     "PAUSED": Code(
         "info",

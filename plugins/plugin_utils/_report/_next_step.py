@@ -14,7 +14,14 @@ from ._report import Group, grouped
 from ._shapes import Report
 
 # With one of these, a node stays out of the cluster however often it is restarted.
-KEEP_OUT = ("DISK_LOW", "IMPORTS_BROKEN", "OVERLAY_KEY_EXPIRED", "OVERLAY_NOT_APPROVED", "OVERLAY_STOPPED")
+KEEP_OUT = (
+    "DISK_LOW",
+    "IMPORTS_BROKEN",
+    "OVERLAY_KEY_EXPIRED",
+    "OVERLAY_NOT_APPROVED",
+    "OVERLAY_STOPPED",
+    "SEEDS_UNREACHABLE",
+)
 # Stages of a run that need no node to be configured or restarted.
 WITHOUT_RESTART = (_catalogue.FILE, _catalogue.OVERLAY, _catalogue.LEADER)
 

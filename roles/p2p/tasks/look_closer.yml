@@ -9,6 +9,10 @@
     node_id: "{{ item }}"
     port: "{{ hostvars[item].p2p_port | default(omit, true) }}"
     path: "{{ hostvars[item].p2p_path | default(omit, true) }}"
+    # One answer would not show whether they hear each other.
+    window: "{{ p2p_begun.settings.p2p_window }}"
+    patience: 10
+    expected: "{{ p2p_begun.voters + p2p_begun.scope }}"
     probes: [view]
   loop: "{{ p2p_unheard.voters }}"
   delegate_to: "{{ item }}"

@@ -69,6 +69,7 @@ CHECK = "# Tailscale SSH requires an additional check.\r\n# To authenticate, vis
         ("/bin/sh: 1: /usr/bin/python3: not found", "python3", "ansible_python_interpreter"),
         ("SyntaxError: future feature annotations is not defined", "future", "3.8"),
         ("the module could not be run: SyntaxError: invalid syntax", "syntax", "3.8"),
+        ("mux_client_request_session: read from master failed: Broken pipe", "master", "console"),
         ("Data could not be sent to remote host: [Errno 32] Broken pipe", "pipe", "3.8"),
         ("/usr/bin/env: 'python3': No such file or directory", "python3", "ansible_python_interpreter"),
         ('Load key "/k": bad permissions\nroot@h: Permission denied (publickey).', "bad permissions", "chmod 600"),

@@ -43,7 +43,10 @@ def test_only_the_first_six_seeds_count():
         {name: observation(name, view=view(name, moved=set(NODES) - {"vast1"})) for name in [*VOTERS, "gpu1"]}
     )
     assert diagnose(changed, better)["work"]["configure"] == ["vast1"]
-    assert diagnose(changed, plan(vast1={"peers": dead}))["work"]["configure"] == []
+    result = diagnose(changed, plan(vast1={"peers": dead}))
+    assert result["work"]["configure"] == []
+    # No run would end it, so the first command is none.
+    assert "curl" in next(item["first"] for item in result["findings"] if item["code"] == "SEEDS_UNREACHABLE")
 
 
 def test_missing_seeds_and_relays_of_the_plan_are_reported():
