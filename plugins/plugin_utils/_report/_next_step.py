@@ -62,10 +62,10 @@ def _step(report: Report) -> Step:
     if at_risk and (after["connected"] > 0 or not now.has("UNREACHABLE")):
         return now.step_of("QUORUM_AT_RISK")
     if run.get("check_mode"):
-        if run.get("recovers"):
-            return Step("if you accept what may be lost", again(run))
         if run.get("refused") or (report["stopped"] and not report["changes"]):
             return Step("fix the reasons above, then check again", f"{again({**run, 'plan': ''})} --check --diff")
+        if run.get("recovers"):
+            return Step("if you accept what may be lost", again(run))
     if run.get("refused"):
         return Step("fix the reasons above, then run this again", again(run))
     if (run.get("diagnose_only") or run.get("check_mode")) and now.has_work and now.repaired:

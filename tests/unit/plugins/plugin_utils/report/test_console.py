@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _console, _report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _console, _next_step, _report
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
 RESTART = _console.STAGES["Restart"]
@@ -220,3 +220,10 @@ def test_findings_of_low_severity_share_one_line():
 
 def test_equal_differences_are_merged():
     assert _console.merged([("a", "x"), ("b", "y"), ("c", "x"), ("a", "x")]) == [(["a", "c"], "x"), (["b"], "y")]
+
+
+def test_a_recovery_that_its_check_refuses_is_not_the_next_step():
+    report = cases.diagnosed(diagnose_only=False, check_mode=True, recovers=True, survivors="a,b")
+    assert "--check" not in _next_step.next_step(report).command
+    report["stopped"] = ["too few other members are fit to be a voter"]
+    assert "--check" in _next_step.next_step(report).command
