@@ -315,10 +315,17 @@ class _Judgement:
             new_voters = name in (*change.former, *change.wanted)
         else:
             # A node with a list of its own gets that of the hosts file, too.
-            new_voters = bool(_voters.other_list(name, observation, self.cluster))
+            new_voters = bool(_voters.other_list(name, observation, self.cluster)) or self._may_miss_a_voter(name)
         # A node that takes no work reads at its next start that it should. Until then, its GPU costs money for nothing.
         idle_gpu = _gpu_roles.should_work(host) and _facts.section(observation, "view").get("capabilities") == []
         return ["voters"] * new_voters + ["role"] * idle_gpu
+
+    def _may_miss_a_voter(self, name: str) -> bool:
+        """Whether an embedded voter may dial the former address of one that is out. It reads them while it runs."""
+        node, copy = self.nodes[name], _facts.section(self.observations[name], "hosts_file")
+        differs = node.generation["target"]["files"].get(copy.get("path", "")) not in (None, copy.get("sha256"))
+        one_is_out = name in self.voters and not set(self.voters) <= set(self.working)
+        return one_is_out and differs and node.embedded and _requested.may_wait(node) and not self.older_file
 
     def _to_change(self) -> set[str]:
         """The nodes that need new files or a restart."""
