@@ -31,9 +31,9 @@ def progress_line(host: str, state: t.Mapping[str, t.Any], stable_for: float) ->
     )
     missing = state["missing"]
     names = ", ".join(missing[:6]) + (f" and {len(missing) - 6} more" if len(missing) > 6 else "")
+    connected = f"connected {state['connected']}/{state['expected']}, " if state["expected"] else ""
     return (
-        f"  [{host}] connected {state['connected']}/{state['expected']}, "
-        f"quorum {quorum['alive']}/{quorum['voters']}, leader {leader}, "
+        f"  [{host}] {connected}quorum {quorum['alive']}/{quorum['voters']}, leader {leader}, "
         f"stable for {state['stable_for']:.0f} of {stable_for:g} s" + (f", missing: {names}" if missing else "")
     )
 

@@ -38,13 +38,13 @@ def awaited(
 ) -> list[str]:
     """Those of the `expected` nodes that the run waits for: voters, and what it has restarted and not seen join yet.
 
-    The last observation finds out about the others. A rollback waits until any of them is connected, as a node may go
-    back to a state in which it was not.
+    The last observation finds out about the others. If there are none, it waits for a majority and a leader alone. A
+    rollback waits until any of them is connected, as a node may go back to a state in which it was not.
     """
     results = {name: own.get("p2p_restarted") or {} for name, own in variables.items()}
     joined = {name for name, result in results.items() if result.get("joined_after") is not None}
     found = {*judgement["voters"], *(restarted(judgement) - joined)}
-    return expected if rolls_back else [name for name in expected if name in found] or expected
+    return expected if rolls_back else [name for name in expected if name in found]
 
 
 def needs_another_look(state: Known, waited: Result) -> bool:

@@ -115,6 +115,15 @@ def test_new_voters_restart_no_embedded_orchestrator(observed):
     assert judgement["configure"] == sorted(observed) and judgement["waves"] == []
 
 
+def test_all_embedded_voters_learn_the_address_of_one_that_was_replaced(observed):
+    """A leader that dials the former address keeps the new machine out of the election."""
+    given = started_by_others(observed)
+    moved = TEXT.replace(f"ssh_host: {healthy.address(1)}\n", "ssh_host: 192.0.2.200\n")
+    assert not judge(observed, text=moved, given=given)["act"]
+    judgement = judge(healthy.down(observed, "vultr-1"), text=moved, given=given)
+    assert judgement["configure"] == sorted(VOTERS) and judgement["waves"] == [["vultr-1"]]
+
+
 def test_only_the_node_with_a_changed_file_gets_files(observed):
     observed["nebius-6"]["observation"]["files"]["/etc/ringrift/start"]["sha256"] = "0" * 64
     judgement = judge(observed)
@@ -1015,7 +1024,7 @@ def test_a_run_waits_for_voters_and_for_what_it_has_restarted():
     assert _ending.awaited(judgement, joined, nodes, False) == ["a"], "it may be minutes until its next heartbeat"
     # One connected node is enough after a rollback, whichever it is.
     assert _ending.awaited(judgement, {}, nodes, True) == nodes
-    assert _ending.awaited(judgement, {}, ["d"], False) == ["d"], "nobody waits for an empty cluster"
+    assert _ending.awaited(judgement, {}, ["d"], False) == [], "if it has died meanwhile, no wait brings it back"
 
 
 def cluster_watch(observed, last=False, outside=()):
