@@ -83,7 +83,7 @@ class ActionModule(_controller.RunAction):
             early = _controller.early_judgement(task_vars)
             if early:
                 # The run holds leases, and has work to end.
-                unjudged = {**_early_start.joined(early, _early_start.without_early(early, early)), "early": []}
+                unjudged = {**_early_start.merged(early, _early_start.without_early(early, early)), "early": []}
             return {**as_data(unjudged), "failed": True, "msg": str(exc)}
 
     def _judged(self, task_vars: Variables) -> Result:
@@ -126,7 +126,7 @@ class _Look:
             return self._with_plan(judgement)
         rest = _early_start.without_early(judgement, early)
         lines = self._with_plan(rest)[1] if rest["touched"] or rest["edits"] else []
-        return _early_start.joined(early, rest), lines
+        return _early_start.merged(early, rest), lines
 
     def early_start(self) -> tuple[Judgement, list[str]]:
         """What such a run does while it still listens."""
@@ -152,7 +152,7 @@ class _Look:
         acted = _report_files.acted_runs(_report_files.directory_of(settings), self.setup["run"]["id"], asked)
         previews = {name: own.get("p2p_rollback_foreseen") or {} for name, own in self.variables.items()}
         limited = bool(self.task_vars.get("ansible_limit"))
-        undo = _rollback.undo(previews, acted, asked, limited, self.digest, _digest)
+        undo = _rollback.what_to_undo(previews, acted, asked, limited, self.digest, _digest)
         return _rollback.with_undo(self._judge(previews=undo.previews), undo)
 
     def result(self) -> Judgement:

@@ -26,7 +26,7 @@ def is_worthwhile(setup: Setup, observed: t.Mapping[str, Result], watch: Cluster
     return not set(_listening.down(observed)) <= set(setup["voters"])
 
 
-def chosen(judgement: Judgement, plan: ClusterPlan) -> list[str]:
+def workers_to_start(judgement: Judgement, plan: ClusterPlan) -> list[str]:
     """The workers that are down and idle, and whose start depends on nothing that is still open."""
     diagnosis = judgement["before"]
     if not diagnosis["state"]["quorum"]["ok"] or judgement["former_voters"]:
@@ -52,7 +52,7 @@ def without_early(judgement: Judgement, early: Judgement) -> Judgement:
     return _with_work_on(judgement, lambda name: name not in early["early"])
 
 
-def joined(early: Judgement, rest: Judgement) -> Judgement:
+def merged(early: Judgement, rest: Judgement) -> Judgement:
     """The judgement of the whole run: the `early` work, which is done, and the `rest`."""
     touched = sorted({*early["touched"], *rest["touched"]})
     return {

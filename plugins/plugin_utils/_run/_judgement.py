@@ -199,7 +199,11 @@ class _Judgement:
             found["wanted"] = {name: _node_work.wanted(node) for name, node in self.nodes.items()}
         judgement = t.cast(Judgement, found)
         judgement = {**without_work(judgement), "held": held} if held else judgement
-        return {**judgement, "early": _early_start.chosen(judgement, self.plan)} if self.inputs.early else judgement
+        return (
+            {**judgement, "early": _early_start.workers_to_start(judgement, self.plan)}
+            if self.inputs.early
+            else judgement
+        )
 
     # --- the steps ---
 

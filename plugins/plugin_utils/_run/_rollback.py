@@ -33,7 +33,7 @@ class Undo(t.NamedTuple):
     edited_since: bool
 
 
-def undo(
+def what_to_undo(
     previews: t.Mapping[str, Result],
     acted: t.Sequence[ActedRun],
     asked: str,

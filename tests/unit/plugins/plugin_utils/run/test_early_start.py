@@ -75,7 +75,7 @@ def test_the_waves_after_an_early_start_go_by_what_the_listening_found():
     first = early(observed)
     wave = _waves.next_wave(first, None, {}, None, 0.0, healthy.SETTINGS)
     later = healthy.down(healthy.cluster(TEXT, leader="nebius-2"), "nebius-6", "vultr-1")
-    whole = _early_start.joined(first, _early_start.without_early(healthy.judge(TEXT, list(later), later), first))
+    whole = _early_start.merged(first, _early_start.without_early(healthy.judge(TEXT, list(later), later), first))
     assert whole["waves"] == [["nebius-6"], ["vultr-1"]] and whole["touched"] == ["nebius-6", "vultr-1"]
     results = {"nebius-6": {"p2p_restarted": {"joined_after": 1.0}}}
     wave = _waves.next_wave(whole, wave, results, None, 1.0, healthy.SETTINGS)

@@ -33,7 +33,9 @@ def ran(number, nodes, rollback=False, hosts_file=None):
 
 
 def undo(previews, acted=(), asked="", limited=False, digest="today"):
-    return _rollback.undo(previews, sorted(acted, key=lambda run: run["id"], reverse=True), asked, limited, digest, str)
+    return _rollback.what_to_undo(
+        previews, sorted(acted, key=lambda run: run["id"], reverse=True), asked, limited, digest, str
+    )
 
 
 def back(found):
