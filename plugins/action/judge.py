@@ -160,7 +160,9 @@ class _Look:
         before = _controller.judgement(self.task_vars)
         variables = _controller.host_variables(self.task_vars, before["touched"])
         judgement = self._judge(
-            not_started=_waves.not_started(before, variables), busy=_waves.skipped_for_jobs(before, variables)
+            last=True,
+            not_started=_waves.not_started(before, variables),
+            busy=_waves.skipped_for_jobs(before, variables),
         )
         waited = self.task_vars.get("p2p_waited") or {}
         judgement["look_again"] = _ending.needs_another_look(judgement["before"]["state"], waited)

@@ -69,6 +69,8 @@ class Inputs(t.NamedTuple):
     early: bool = False
     # Say what all nodes should have, also those that need nothing.
     all_files: bool = False
+    # The run is at its end, and corrects nothing any more.
+    last: bool = False
     # At the end of a run: what `_waves.not_started` and `_waves.skipped_for_jobs` return.
     not_started: t.Mapping[str, str] = {}
     busy: t.Mapping[str, str] = {}
@@ -243,7 +245,9 @@ class _Judgement:
         wanted = self.plan["edits"] if self.may_edit else {}
         edits, blocked = _hosts_edit.possible(self.gone.text, wanted, self.source)
         self.cluster["findings"] += _file_findings.by_hand(blocked, wanted)
-        return edits, _hosts_edit.edit(self.gone.text, edits, self.source).content.decode("utf-8")
+        # A run moves only some clients to other relays. What it leaves to the next one is not missing on any node.
+        made = {} if self.inputs.last else edits
+        return edits, _hosts_edit.edit(self.gone.text, made, self.source).content.decode("utf-8")
 
     def _wanted_nodes(self, hosts_content: str, settings_of: SettingsOf, find_release: FindRelease) -> WantedNodes:
         """What each node should have. Raises RunError if the settings have faults."""

@@ -124,6 +124,19 @@ def test_all_embedded_voters_learn_the_address_of_one_that_was_replaced(observed
     assert judgement["configure"] == sorted(VOTERS) and judgement["waves"] == [["vultr-1"]]
 
 
+def test_at_its_end_a_run_misses_no_correction_that_it_leaves_to_the_next():
+    """As after a recovery, in which more clients have lost a relay than one run moves."""
+    text = TEXT.replace("  nebius-6:\n", "  nebius-6:\n    nat_blocked: true\n")
+    text = text.replace("    p2p_voter: true\n", "    p2p_voter: true\n    relay_capable: true\n")
+    observed = healthy.cluster(text)
+
+    def drift(**more):
+        findings = judge(observed, text=text, **more)["before"]["findings"]
+        return [item["node"] for item in findings if item["code"] == "CONFIG_DRIFT"]
+
+    assert drift() == ["nebius-6"] and drift(last=True) == []
+
+
 def test_only_the_node_with_a_changed_file_gets_files(observed):
     observed["nebius-6"]["observation"]["files"]["/etc/ringrift/start"]["sha256"] = "0" * 64
     judgement = judge(observed)
