@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How much longer than `ansible p2p -m ping` a run takes that finds nothing to do: the lab's 22 nodes, over SSH.
 
-Run from the checkout, as root: ``python tests/bench/lab_bench.py [--pairs 5]``. Raises the lab with its faults,
+Run from the checkout, as root: ``python tests/bench/lab_bench.py [--pairs 11]``. Raises the lab with its faults,
 stabilises it, and then takes turns, ping and playbook; removes the lab. Medians of the pairs. The window in
 which voters are watched is waited for whatever the speed; it is the shortest allowed here. Prints one JSON line a
 playbook; ends with 1 where one takes longer than its bound.
@@ -24,6 +24,7 @@ ROOT = Path(__file__).resolve().parents[2]
 LAB = [sys.executable, str(ROOT / "molecule" / "lab" / "lab.py")]
 INVENTORY = ROOT / ".work" / f"lab{os.environ.get('RINGRIFT_LAB', '')}" / "inventory" / "p2p.yml"
 WINDOW = 2
+BOUND = 1.6
 
 
 def ansible(*words: str) -> float:
@@ -51,7 +52,7 @@ def play(name: str, *words: str) -> float:
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--pairs", type=int, default=5)
+    parser.add_argument("--pairs", type=int, default=11)
     options = parser.parse_args()
     subprocess.run([*LAB, "host"], check=True, stdout=subprocess.DEVNULL)
     try:
@@ -63,6 +64,7 @@ def main():
                 lambda: ansible("adhoc", "p2p", "--module-name=ping"),
                 lambda name=name: play(name, f"--extra-vars=p2p_window={WINDOW}"),
                 options.pairs,
+                BOUND,
                 window_seconds=WINDOW,
             )
             for name in ("stabilize", "diagnose")

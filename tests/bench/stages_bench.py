@@ -26,7 +26,9 @@ BOUND = 1.8
 NODES = 22
 
 
-def compare(case: str, ping: Callable[[], float], run: Callable[[], float], count: int, **more) -> bool:
+def compare(
+    case: str, ping: Callable[[], float], run: Callable[[], float], count: int, bound: float = BOUND, **more
+) -> bool:
     """Takes turns so many times, prints the medians, and gives whether the bound is kept."""
     pairs = [(ping(), run()) for _pair in range(count)]
     seconds_of_ping, seconds = (statistics.median(pair[place] for pair in pairs) for place in (0, 1))
@@ -36,11 +38,11 @@ def compare(case: str, ping: Callable[[], float], run: Callable[[], float], coun
         "seconds": round(seconds, 2),
         "seconds_of_ping": round(seconds_of_ping, 2),
         "times_ping": round(times, 2),
-        "bound": BOUND,
-        "kept": times <= BOUND,
+        "bound": bound,
+        "kept": times <= bound,
     }
     print(json.dumps({**figures, **more}), flush=True)
-    return times <= BOUND
+    return times <= bound
 
 
 def wall(done: dict) -> float:
