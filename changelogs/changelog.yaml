@@ -520,6 +520,8 @@ releases:
         finds Python under another name.
       - A host with a ``status`` that RingRift does not know, such as ``maintenance``,
         is part of the cluster again, and the hosts file keeps that word.
+      - A machine that stopped answering over an open connection was taken for one
+        with Python 2.
       - A missing package was not reported while the next process of a crash loop
         lived, nor a full disk below ``data/``, ``logs/`` or ``p2p_state/``.
       - A node for which a killed run of an earlier release had already written files
@@ -530,6 +532,9 @@ releases:
         join newer ones. One that is there already is restarted alone.
       - A rollback to a state in which a container's orchestrator was down left it
         stopped. It is started again, as with systemd.
+      - A run failed for relays that it had left to the next one, such as a recovery
+        that had made the cluster whole.
+      - A run with a limit could wait ten minutes for a worker that it had not restarted.
       - A tab between words, or a date such as ``2026-02-30``, made RingRift refuse
         the whole hosts file, so that a node knew no voters after its next start.
         Runs correct them (``FILE_MISSPELT``).
@@ -542,11 +547,15 @@ releases:
         took it for the used share.
       - A variable that asks for a check or a limit, such as ``-e p2p_dry_run=true``,
         is refused. The run repaired for real.
+      - A voter of the embedded orchestrator at a new address could not join while
+        a voter led that ran without our files.
       - A working node outside the overlay was restarted at times. RingRift's orchestrator
         sends heartbeats from there only every few minutes. It counts as connected
         until the other nodes give it up, if it answers and reaches one of them.
       - After a day without a network on the controller, all nodes were reported as
         gone for good.
+      - After a start that failed, a run quoted systemd's journal instead of the unit's
+        log file.
       - An embedded cluster of 1.0.0 with a token is seen as it is. It was reported
         as having no majority.
       - An empty text, such as ``-e orchestrator_shared_paths=``, means the default
@@ -592,12 +601,17 @@ releases:
         failed on some nodes, or did not end the finding.
       - The first repair of a container with RingRift's software failed on a controller
         without ``pip`` or a package index. It needs neither any more.
+      - The next step led nowhere for ``REVISION_SKEW``, ``SEEDS_REFUSED``, ``SEEDS_UNREACHABLE``,
+        ``STARTED_ELSEWHERE`` and ``VOTER_NOT_VOTING``, and after a recovery that
+        its check had refused.
       - The stage ``wanted`` of the role ``orchestrator`` sets all variables of 1.0.0
         again, also on healthy nodes.
       - Where an update was refused because of missing packages, the proposed command
         could replace the PyTorch of a GH200 by one without CUDA, as PyPI has no other
         for aarch64 before 2.11.
       - Where git refuses an update, the message names the file that is in its way.
+      - With a limit to a node that was cut off or out of reach, a run reported that
+        a whole cluster had no majority.
       - With a limit, ``SEEDS_REFUSED`` was reported for nodes outside it that the
         run had not looked at.
       - With nft before 0.9.9, configuring failed when a network was allowed that
@@ -634,6 +648,8 @@ releases:
         that.
       - A look at a node costs it a third less processor time. It reads each file
         once, and is sent without Ansible's own library.
+      - A look at a node of RingRift's software reads its source in half the time,
+        and needs no room on its disk.
       - A missing module of RingRift's own code no longer reads as a package to install
         (``IMPORTS_BROKEN``). Where only its folder is missing in ``PYTHONPATH``,
         a run repairs it.
@@ -644,6 +660,7 @@ releases:
       - A node that works is never changed because answers were late, cut off or missing.
         ``docs/design.md`` lists what counts as proof.
       - A node whose Tailscale key expires within a week is reported (``OVERLAY_KEY_EXPIRING``).
+      - A node whose own service fails at a full disk is not started again in vain.
       - A run names the node's own firewall (``PORT_CLOSED``), entries that lead to
         another node's machine (``SAME_MACHINE``), orchestrators that run elsewhere
         (``STARTED_ELSEWHERE``), an older copy of the hosts file (``HOSTS_FILE_OLDER``)
@@ -700,10 +717,14 @@ releases:
         by a run that was not given the token.
       - The playbooks run with any ``strategy`` in your ``ansible.cfg``.
       - The port that RunPod maps to the orchestrator's is advertised, as Vast's is.
+      - The time of a plan counts 15 s for the guard of each voter, as measured, and
+        no longer a minute.
       - Who is not in order is known sooner. The first look at the nodes lasts 10
         s. After it, one call asks the voters about those that nobody has heard, and
         ends when nothing more can be learned. Nobody waits for nodes that are down,
         and for a frozen one a minute at most.
+      - Workers that are down start while a run still listens for frozen or silent
+        nodes.
       - '``pause``, ``resume`` and ``bundle`` show only their result, as the other
         playbooks do.'
       - '``rollback -e p2p_run=0`` undoes all runs.'
@@ -727,4 +748,4 @@ releases:
     - other-software.yml
     - speed.yml
     - upgrades.yml
-    release_date: '2026-12-23'
+    release_date: '2026-12-25'

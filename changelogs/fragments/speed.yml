@@ -26,7 +26,19 @@ minor_changes:
     is not asked three times before that.
   - If all that is left to do is to wait for nodes that have just been started, a run says so, where it told to fix
     reasons that nobody could fix.
+  - Workers that are down start while a run still listens for frozen or silent nodes.
+  - A look at a node of RingRift's software reads its source in half the time, and needs no room on its disk.
+  - A node whose own service fails at a full disk is not started again in vain.
+  - The time of a plan counts 15 s for the guard of each voter, as measured, and no longer a minute.
 bugfixes:
+  - With a limit to a node that was cut off or out of reach, a run reported that a whole cluster had no majority.
+  - A run with a limit could wait ten minutes for a worker that it had not restarted.
+  - A voter of the embedded orchestrator at a new address could not join while a voter led that ran without our files.
+  - A run failed for relays that it had left to the next one, such as a recovery that had made the cluster whole.
+  - After a start that failed, a run quoted systemd's journal instead of the unit's log file.
+  - A machine that stopped answering over an open connection was taken for one with Python 2.
+  - The next step led nowhere for ``REVISION_SKEW``, ``SEEDS_REFUSED``, ``SEEDS_UNREACHABLE``, ``STARTED_ELSEWHERE`` and
+    ``VOTER_NOT_VOTING``, and after a recovery that its check had refused.
   - A working node outside the overlay was restarted at times. RingRift's orchestrator sends heartbeats from there only every
     few minutes. It counts as connected until the other nodes give it up, if it answers and reaches one of them.
   - Listening for a single node always took the whole time, even if it was heard at once.

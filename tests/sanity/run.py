@@ -5,6 +5,7 @@
 
 ansible-test makes virtual environments of its own and puts pip into them with a script that it downloads from a site of
 its makers. Where that script is not in its cache, Python's own ensurepip does the same, and the site is not needed.
+antsibull-nox can't take the place of this and of the matrix: it always runs ansible-test in images that it pulls.
 """
 
 from __future__ import annotations
