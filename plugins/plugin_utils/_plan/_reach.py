@@ -136,7 +136,14 @@ class Reach:
         if owner in self._away:
             return AWAY
         others = self._sizes[kind] - bool(owner and owner in self.hosts and node_class(self.hosts[owner]) == kind)
-        return UNREACHED if _proof.is_dead_address(results, others, owner in self._working) else UNKNOWN
+        return UNREACHED if _proof.is_dead_address(results, others, self._works_at(owner, address)) else UNKNOWN
+
+    def _works_at(self, name: str | None, address: str) -> bool:
+        """Whether a node works, and the address is still its own."""
+        if name not in self._working or name not in self.hosts:
+            return False
+        host = self.hosts[name]
+        return not (address == public_address(host) and has_outdated_address(host, self._observations.get(name)))
 
     def _nat(self, name: str) -> Nat:
         """Whether other nodes can dial a node.

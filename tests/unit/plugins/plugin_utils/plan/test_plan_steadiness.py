@@ -149,6 +149,18 @@ def test_a_node_keeps_its_seeds_if_three_of_two_providers_work(dead, well):
     assert plan(cluster, seen, working=[])["nodes"]["nebius-h100-1"]["kept"] is None
 
 
+@pytest.mark.parametrize("moved", [False, True])
+def test_the_address_of_a_working_node_is_no_seed_once_the_node_has_another(moved):
+    cluster, observations, names = settled(None, 0)
+    before = plan(cluster, observations, working=names)
+    address, owner = next(iter(before["seeds"]["outside"]["owners"].items()))
+    seen = plan_clusters.observe(cluster, before["candidates"], blocked=blocked(cluster), dead=[address])
+    seen[owner]["addresses"] = ["198.51.100.99" if moved else address.partition(":")[0]]
+    seeds = plan(cluster, seen, working=names)["seeds"]["outside"]
+    assert (address in seeds["addresses"]) is not moved
+    assert (address in [item["address"] for item in seeds["left_out"]]) is moved
+
+
 def test_a_client_keeps_its_relays_as_long_as_one_works():
     cluster, observations, names = settled(None, 0)
     before = plan(cluster, observations, working=names)
