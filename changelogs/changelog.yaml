@@ -535,6 +535,9 @@ releases:
       - A run failed for relays that it had left to the next one, such as a recovery
         that had made the cluster whole.
       - A run with a limit could wait ten minutes for a worker that it had not restarted.
+      - A run without ``orchestrator_cluster_token`` took the token from nodes of
+        RingRift's software that an earlier run had given it, and so cut them off.
+        It now leaves them as they are, and says why.
       - A tab between words, or a date such as ``2026-02-30``, made RingRift refuse
         the whole hosts file, so that a node knew no voters after its next start.
         Runs correct them (``FILE_MISSPELT``).
@@ -601,6 +604,8 @@ releases:
         failed on some nodes, or did not end the finding.
       - The first repair of a container with RingRift's software failed on a controller
         without ``pip`` or a package index. It needs neither any more.
+      - The former public address of a working node was given to others as a seed
+        and as a relay.
       - The next step led nowhere for ``REVISION_SKEW``, ``SEEDS_REFUSED``, ``SEEDS_UNREACHABLE``,
         ``STARTED_ELSEWHERE`` and ``VOTER_NOT_VOTING``, and after a recovery that
         its check had refused.

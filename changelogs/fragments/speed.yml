@@ -31,6 +31,9 @@ minor_changes:
   - A node whose own service fails at a full disk is not started again in vain.
   - The time of a plan counts 15 s for the guard of each voter, as measured, and no longer a minute.
 bugfixes:
+  - A run without ``orchestrator_cluster_token`` took the token from nodes of RingRift's software that an earlier run had
+    given it, and so cut them off. It now leaves them as they are, and says why.
+  - The former public address of a working node was given to others as a seed and as a relay.
   - With a limit to a node that was cut off or out of reach, a run reported that a whole cluster had no majority.
   - A run with a limit could wait ten minutes for a worker that it had not restarted.
   - A voter of the embedded orchestrator at a new address could not join while a voter led that ran without our files.

@@ -339,7 +339,7 @@ CATALOGUE: dict[str, Code] = {
         "critical",
         "The shared token differs between nodes, or is missing on some",
         "Give the token that most nodes have as `orchestrator_cluster_token`, from a vault, and run without --limit, "
-        "so that every node gets it.",
+        "so that every node gets it. Later runs need it, too.",
         "A node's own start sets another token. Remove it there; the evidence names the node.",
         repair=CONFIGURE,
         rank=CAUSE,

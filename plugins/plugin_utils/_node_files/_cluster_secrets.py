@@ -172,6 +172,24 @@ def back_to_first_release(previews: t.Mapping[str, Known], observations: t.Mappi
     }
 
 
+def would_lose_token(
+    nodes: t.Mapping[str, Known], connected: t.Container[str], observations: t.Mapping[str, Known]
+) -> dict[str, list[str]]:
+    """Why nodes are left as they are: an earlier run gave them the token that the cluster uses, and this one has none.
+
+    `nodes`: their settings.
+    """
+    if not any(section(observations[name], "token").get("fingerprint") for name in nodes if name in connected):
+        return {}
+    why = "an earlier run gave it the cluster's token, and it would be cut off without: give orchestrator_cluster_token"
+    written = {name: section(section(observations[name], "written"), "environment") for name in nodes}
+    return {
+        name: [why]
+        for name, settings in nodes.items()
+        if not settings["cluster_token"] and written[name].get("RINGRIFT_CLUSTER_AUTH_TOKEN_FILE") == _paths.TOKEN
+    }
+
+
 def would_cut_off(
     nodes: t.Mapping[str, Known], connected: t.Container[str], observations: t.Mapping[str, Known]
 ) -> dict[str, list[str]]:

@@ -365,7 +365,10 @@ class _Judgement:
         """Why nodes are left as they are. Connected nodes that need no change are not mentioned."""
         connected = self.diagnosis["state"]["connected_ids"]
         settings = {name: node.settings for name, node in self.nodes.items()}
-        cut_off = _cluster_secrets.would_cut_off(settings, connected, self.observations)
+        cut_off = {
+            **_cluster_secrets.would_lose_token(settings, connected, self.observations),
+            **_cluster_secrets.would_cut_off(settings, connected, self.observations),
+        }
         refused = {**refused, **{name: why for name, why in cut_off.items() if name in self._to_change()}}
         work_well = {name for name in connected if name in self.nodes and not self.nodes[name].embedded}
         refused = {name: why for name, why in refused.items() if name in self._to_change() or name not in work_well}

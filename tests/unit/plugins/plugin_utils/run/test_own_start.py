@@ -177,3 +177,15 @@ def test_a_node_with_our_files_only_restarts_for_other_values(observed):
     running["generation"] = first["generation"]
     assert WORKER not in judge(observed, extra_args=["--training-only"])["touched"]
     assert judge(observed)["waves"] == [[WORKER]]
+
+
+@pytest.mark.parametrize("token, in_use, changed", [("", True, False), ("y" * 20, True, True), ("", False, True)])
+def test_a_run_without_the_token_takes_it_from_no_node_of_a_cluster_that_uses_it(observed, token, in_use, changed):
+    for item in observed.values():
+        item["observation"]["token"]["fingerprint"] = process.fingerprint("y" * 20) if in_use else None
+    seen = observed[WORKER]["observation"]
+    seen["running"]["generation"] = "5-0123456789abcd"
+    seen["written"] = {"environment": {"RINGRIFT_CLUSTER_AUTH_TOKEN_FILE": _paths.TOKEN}}
+    judgement = judge(observed, cluster_token=token)
+    assert judgement["configure"] == [WORKER] * changed
+    assert list(judgement["refused"]) == [WORKER] * (not changed)
