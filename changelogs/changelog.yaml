@@ -528,6 +528,8 @@ releases:
         is restarted by the next run again. It was left as it was until its next reboot.
       - A node that SSH does not reach only counts as connected if others have heard
         it within the look. Copies of old heartbeats passed for new ones.
+      - A node that was proven to be out of the cluster counted as late, and was not
+        restarted, if the run went on to listen for others.
       - A rollback no longer takes single embedded nodes back to 1.0.0, which can't
         join newer ones. One that is there already is restarted alone.
       - A rollback to a state in which a container's orchestrator was down left it

@@ -136,7 +136,8 @@ class Watch:
             newest = max(newest, sample["clock"] or 0.0)
         # A node without a record has not been heard since the orchestrator started.
         started = newest - max(self.uptime, sample["uptime_seconds"] or 0.0)
-        heard = {name: beats.get(name, started) for name in self.expected | self.witnesses}
+        peers = {*beats, *self.expected, *self.witnesses} - {self.observer}
+        heard = {name: beats.get(name, started) for name in peers}
         patience = {name: max(self.silence, seconds) for name, seconds in sample["patience"].items()}
         now = newest if sample["clock"] is None else sample["clock"]
         quiet_for = {name: max(0.0, now - beat) for name, beat in beats.items() if beat <= now + AHEAD}

@@ -48,7 +48,7 @@ def jobs_in_words(plan: Plan) -> list[str]:
     what = {
         "wait": "the run waits for them, then leaves the node alone",
         "leave": "the node is left alone",
-        "restart": "the node is restarted, which ends them",
+        "restart": "the node is restarted, which may end them",
     }[plan["busy"]]
     return [f"{name} runs {node['jobs']}: {what}" for name, node in plan["nodes"].items() if node["jobs"]]
 

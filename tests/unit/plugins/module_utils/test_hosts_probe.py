@@ -187,6 +187,14 @@ def test_a_peer_that_was_silent_for_a_whole_window_already_does_not_cost_another
     assert not late.finished()
 
 
+def test_a_peer_stays_silent_in_a_watch_that_waits_for_others() -> None:
+    """What it reports replaces the first look, in which the peer was proven to be out."""
+    watcher = probe.Watch("a", ["b"], 10.0)
+    for beat in (100.0, 101.0):
+        watcher.add(sample(a=50.0, b=beat, c=80.0, d=95.0))
+    assert {name for name, peer in watcher.peers().items() if peer["silent"]} == {"c"}
+
+
 def test_a_busy_machine_takes_longer_to_call_another_one_silent() -> None:
     for load, silent in ((0.2, True), (9.0, False)):
         watcher = probe.Watch("a", ["b", "c"], 10.0, load=load)
