@@ -19,6 +19,9 @@
           vultr-a100-40gb: {relay_capable: true}
         backup: false
 
+    - name: Have every node get that hosts file, and the guard of its locks
+      ansible.builtin.import_tasks: ../shared/change_setting.yml
+
     # That lambda-gh200-9 is behind NAT can be observed only while it runs.
     - name: Wait until those are connected that can be dialled
       ansible.builtin.command:

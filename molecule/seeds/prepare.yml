@@ -23,12 +23,8 @@
         content: "{{ {'p2p_pinned_seeds': [{'address': network ~ '251:8770', 'node': none}] + p2p_pinned_seeds} | to_nice_yaml(explicit_start=true) }}"
         mode: "0644"
 
-    # A node that is connected gets better seeds only with a restart that it needs anyway.
-    - name: Give every node a reason to restart
-      ansible.builtin.copy:
-        dest: "{{ p2p_hosts_file | dirname }}/group_vars/all/96-scenario.yml"
-        content: "---\norchestrator_environment: {RINGRIFT_LOG_LEVEL: INFO}\n"
-        mode: "0644"
+    - name: Have every node get its seeds
+      ansible.builtin.import_tasks: ../shared/change_setting.yml
 
     - name: Wait until those are connected that can be dialled
       ansible.builtin.command:
