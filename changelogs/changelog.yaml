@@ -559,6 +559,8 @@ releases:
         until the other nodes give it up, if it answers and reaches one of them.
       - After a day without a network on the controller, all nodes were reported as
         gone for good.
+      - After a restart of its first relay, a client of the embedded orchestrator
+        could stay with its second one for good.
       - After a start that failed, a run quoted systemd's journal instead of the unit's
         log file.
       - An embedded cluster of 1.0.0 with a token is seen as it is. It was reported

@@ -35,6 +35,7 @@ bugfixes:
     given it, and so cut them off. It now leaves them as they are, and says why.
   - A node that was proven to be out of the cluster counted as late, and was not restarted, if the run went on to listen for
     others.
+  - After a restart of its first relay, a client of the embedded orchestrator could stay with its second one for good.
   - The former public address of a working node was given to others as a seed and as a relay.
   - With a limit to a node that was cut off or out of reach, a run reported that a whole cluster had no majority.
   - A run with a limit could wait ten minutes for a worker that it had not restarted.

@@ -333,6 +333,11 @@ def test_a_relay_keeps_its_place_by_whichever_of_its_addresses_it_answered_first
     # Should it fail there, its other address is tried again.
     assert not choice.bad("r1", 13.0) and choice.bad("r1", 14.0)
     assert choice.update(named, [], 15.0) == ["r2", "r1b"]
+    # And the first one after its rest, although the other one works.
+    choice.good("r1b", "one")
+    assert choice.update(named, [], 25.0) == ["r1", "r2", "r1b"]
+    choice.good("r1", "one")
+    assert choice.names == ["one", "two"]
 
 
 def test_unnamed_relays_are_the_leader_then_voters_then_the_least_loaded_that_can_be_dialled():

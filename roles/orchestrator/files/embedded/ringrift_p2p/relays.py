@@ -94,14 +94,12 @@ class RelayChoice:
         """
         able = list(dict.fromkeys([*named, *self.chosen, *others]))
         rested = [address for address in able if self._resting.get(address, 0.0) <= now]
-        reached = {self._nodes[address] for address in rested if address in self._working}
         self.chosen = []
         for address in rested:
             if len(self.names) == WANTED:
                 break
-            works = address in self._working
-            another_way = self._nodes.get(address) in (self.names if works else reached)
-            if not another_way and (works or len(self.chosen) < WANTED):
+            another_way = self._nodes.get(address) in self.names
+            if not another_way and (address in self._working or len(self.chosen) < WANTED):
                 self.chosen.append(address)
         if not self.chosen and able:
             # All of them rest: trying one again beats being cut off.
