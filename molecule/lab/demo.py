@@ -27,6 +27,11 @@ CONFIGURATION = os.path.join(inventory.FOLDER, "p2p.yml")
 SETTINGS = "p2p_batch=50 p2p_join_timeout=180"
 # The last line of a run, for scripts.
 LAST = re.compile(r"^p2p: .*\bchanged=(\d+) ")
+WHAT_NEXT = f"""\
+The nodes go on running. To look at them yourself, and to remove them:
+  . .venv/bin/activate
+  ansible-playbook ringrift.p2p.diagnose -i {os.path.relpath(CONFIGURATION, ROOT)}
+  make demo-down"""
 
 
 def title(text):
@@ -86,6 +91,7 @@ def main():
         f"before: {len(NAMES) - len(OUTSIDE)} of {len(NAMES)} nodes; the report of the repair: "
         f"{os.path.relpath(reports)}/latest/report.md"
     )
+    print(f"\n{WHAT_NEXT}")
     if changed:
         print(f"the second run was not idle: it changed {changed} nodes", file=sys.stderr)
         return 1
