@@ -173,15 +173,15 @@ def back_to_first_release(previews: t.Mapping[str, Known], observations: t.Mappi
 
 
 def would_lose_token(
-    nodes: t.Mapping[str, Known], connected: t.Container[str], observations: t.Mapping[str, Known]
+    nodes: t.Mapping[str, Known], connected: t.Iterable[str], observations: t.Mapping[str, Known]
 ) -> dict[str, list[str]]:
-    """Why nodes are left as they are: an earlier run gave them the token that the cluster uses, and this one has none.
+    """Why nodes are left as they are: an earlier run gave them the cluster's token, and this run has none.
 
-    `nodes`: their settings.
+    `nodes`: their settings. Only a look at all connected nodes can prove that the cluster uses no token.
     """
-    if not any(section(observations[name], "token").get("fingerprint") for name in nodes if name in connected):
+    if all(name in observations and not section(observations[name], "token").get("fingerprint") for name in connected):
         return {}
-    why = "an earlier run gave it the cluster's token, and it would be cut off without: give orchestrator_cluster_token"
+    why = "it would lose the cluster's token, which an earlier run gave it: set orchestrator_cluster_token"
     written = {name: section(section(observations[name], "written"), "environment") for name in nodes}
     return {
         name: [why]

@@ -146,7 +146,8 @@ argument_specs:
       orchestrator_cluster_token:
         description:
           - The cluster's token. Set it for all nodes or for none. If it is empty, the embedded orchestrator uses that
-            in C(p2p_secrets_file), and other software uses none.
+            in C(p2p_secrets_file), and other software gets none.
+            Once a run has given it to such a node, later runs only change that node if they have it, too.
         type: raw
         no_log: true
         default: ""

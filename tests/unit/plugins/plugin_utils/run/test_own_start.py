@@ -38,13 +38,13 @@ def observed():
     return untouched(TEXT)
 
 
-def judge(observed, text=TEXT, **options):
+def judge(observed, text=TEXT, outside=None, **options):
     def given(name, *arguments):
         found, faults = healthy.given(name, *arguments)
         secrets = dict.fromkeys(("orchestrator_cluster_token", "orchestrator_election_password"), "")
         return {**found, **secrets, **{f"orchestrator_{name}": value for name, value in options.items()}}, faults
 
-    return healthy.judge(text, list(observed), observed, given=given)
+    return healthy.judge(text, list(observed), observed, given=given, outside=outside or {})
 
 
 def test_connected_nodes_without_findings_are_not_changed(observed):
@@ -189,3 +189,16 @@ def test_a_run_without_the_token_takes_it_from_no_node_of_a_cluster_that_uses_it
     judgement = judge(observed, cluster_token=token)
     assert judgement["configure"] == [WORKER] * changed
     assert list(judgement["refused"]) == [WORKER] * (not changed)
+
+
+def test_a_run_with_a_limit_takes_the_token_from_no_node_that_is_down(observed):
+    """Nobody within the limit is connected, so it is unknown whether the cluster uses a token."""
+    healthy.unheard(observed, WORKER)
+    seen = observed[WORKER]["observation"]
+    seen.update(processes=[], view=None, health=None)
+    seen["written"] = {"environment": {"RINGRIFT_CLUSTER_AUTH_TOKEN_FILE": _paths.TOKEN}}
+    voters = {name: item["observation"]["view"] for name, item in observed.items() if int(name[-1]) < 5}
+    limited = {WORKER: observed[WORKER]}
+    assert judge(limited, outside=voters, cluster_token="y" * 20)["configure"] == [WORKER]
+    judgement = judge(limited, outside=voters)
+    assert judgement["configure"] == [] and list(judgement["refused"]) == [WORKER]
