@@ -20,7 +20,7 @@
         backup: false
 
     - name: Have every node get that hosts file, and the guard of its locks
-      ansible.builtin.import_tasks: ../shared/change_setting.yml
+      ansible.builtin.import_tasks: ../shared/tasks/change_setting.yml
 
     # That lambda-gh200-9 is behind NAT can be observed only while it runs.
     - name: Wait until those are connected that can be dialled

@@ -24,7 +24,7 @@
         mode: "0644"
 
     - name: Have every node get its seeds
-      ansible.builtin.import_tasks: ../shared/change_setting.yml
+      ansible.builtin.import_tasks: ../shared/tasks/change_setting.yml
 
     - name: Wait until those are connected that can be dialled
       ansible.builtin.command:
