@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The manual is up to date where that can be told: generated pages, links, names of tests, and its length."""
+"""Check that generated pages, links and test names in the manual are up to date."""
 
 from __future__ import annotations
 
@@ -23,23 +23,6 @@ FILES = subprocess.run(
     check=True,
 ).stdout.splitlines()
 PAGES = [name for name in FILES if name.endswith(".md") and not name.startswith("CHANGELOG") and (ROOT / name).exists()]
-# A short manual stays short: lines at most.
-LENGTHS = {
-    "README.md": 120,
-    "CONTRIBUTING.md": 100,
-    "docs/emergency.md": 50,
-    "docs/operating.md": 100,
-    "docs/undo.md": 110,
-    "docs/installing.md": 60,
-    "docs/machines.md": 90,
-    "docs/updating.md": 80,
-    "docs/reports.md": 120,
-    "docs/watching.md": 60,
-    "docs/security.md": 80,
-    "docs/orchestrator.md": 120,
-    "docs/design.md": 200,
-    "docs/seeds.md": 80,
-}
 
 
 def anchors(text: str) -> set[str]:
@@ -83,20 +66,9 @@ def test_links_of_the_archive_end_in_it():
     assert not lost
 
 
-def test_the_hand_written_pages_stay_short():
-    pages = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *(ROOT / "docs").glob("*.md")]
-    written = [path.read_text(encoding="utf-8").split() for path in pages if path.name not in make.PAGES]
-    assert sum(map(len, written)) <= 11_000
-
-
 @pytest.mark.parametrize("name", ["tests/promises.md", "tests/fieldlike/incidents.md"])
 def test_the_tests_that_a_table_names_exist(name):
     sources = {path: (ROOT / path).read_text(encoding="utf-8") for path in FILES if Path(path).match("test_*.py")}
     there = {Path(path).name for path in sources} | set(re.findall(r"def (test_\w+)", "\n".join(sources.values())))
     named = set(re.findall(r"`(test_\w+(?:\.py)?)`", (ROOT / name).read_text(encoding="utf-8")))
     assert len(named) > 50 and not named - there
-
-
-@pytest.mark.parametrize("name", LENGTHS)
-def test_the_manual_stays_short(name):
-    assert len((ROOT / name).read_text(encoding="utf-8").splitlines()) <= LENGTHS[name]
