@@ -26,6 +26,8 @@ from . import rights
 PID_LIMIT = 4194304
 _KERNEL_THREAD = 0x00200000
 _ATTEMPTS = 5
+# How long to wait for a process to finish `exec`, and the pause between two reads.
+_EXEC_TIMEOUT, _EXEC_POLL_INTERVAL = 2.0, 0.001
 _LISTEN = "0A"
 _PIDFD_SEND_SIGNAL, _PIDFD_OPEN = 424, 434
 
@@ -70,6 +72,17 @@ class Process(t.NamedTuple):
     def ended(self) -> bool:
         """Whether the process has ended."""
         return _ended(self.state, self.threads)
+
+
+class _MemoryLayout(t.NamedTuple):
+    """The fields of `/proc/PID/stat` that `exec` changes."""
+
+    # False for kernel threads and zombies.
+    has_memory: bool
+    # 0 until `exec` has loaded the program. 1 if the reader may not see addresses.
+    code_start: int
+    arguments: range
+    environment: range
 
 
 def _ended(state: str, threads: int) -> bool:
@@ -159,6 +172,44 @@ def _bytes(path: str) -> bytes | None:
     return _read_as_owner(_content, path)
 
 
+def _memory_layout(folder: str) -> _MemoryLayout | None:
+    """Return the memory layout of a process, or None if the kernel does not report it."""
+    try:
+        fields = _content(f"{folder}/stat").rpartition(b")")[2].split()
+        arguments_start, arguments_end, environment_start, environment_end = map(int, fields[45:49])
+        return _MemoryLayout(
+            has_memory=int(fields[20]) > 0,
+            code_start=int(fields[23]),
+            arguments=range(arguments_start, arguments_end),
+            environment=range(environment_start, environment_end),
+        )
+    except (OSError, ValueError):
+        return None
+
+
+def _content_outside_exec(path: str) -> bytes:
+    """Read `cmdline` or `environ` of a process, and wait if the process is in the middle of `exec`.
+
+    Both files are empty while the kernel loads the new program, and a read that overlaps with `exec` can be cut short.
+    Raises TimeoutError, which is an OSError, if no complete read succeeds in time.
+    """
+    folder, name = os.path.split(path)
+    deadline = time.monotonic() + _EXEC_TIMEOUT
+    while True:
+        layout = _memory_layout(folder)
+        content = _content(path)
+        if layout == _memory_layout(folder):
+            if content or layout is None or not layout.has_memory:
+                return content
+            region = layout.environment if name == "environ" else layout.arguments
+            if layout.code_start > 1 and not region:
+                # The program is loaded, and it was started with nothing here, as after `env -i`.
+                return content
+        if time.monotonic() >= deadline:
+            raise TimeoutError(errno.ETIMEDOUT, "the process did not finish exec", path)
+        time.sleep(_EXEC_POLL_INTERVAL)
+
+
 def _link(path: str) -> str | None:
     """The target of a link, without the ` (deleted)` that the kernel appends if the file is gone."""
     target = _read_as_owner(os.readlink, path)
@@ -189,15 +240,25 @@ def started_at(ticks: int) -> float:
     return time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
 
 
+def raw_arguments(pid: int, procfs: str = "/proc") -> bytes | None:
+    """Return the content of `/proc/PID/cmdline`, or None if it can't be read. Waits for an `exec` in progress."""
+    return _read_as_owner(_content_outside_exec, f"{procfs}/{pid}/cmdline")
+
+
+def raw_environment(pid: int, procfs: str = "/proc") -> bytes | None:
+    """Return the content of `/proc/PID/environ`, or None if it can't be read. Waits for an `exec` in progress."""
+    return _read_as_owner(_content_outside_exec, f"{procfs}/{pid}/environ")
+
+
 def arguments(pid: int, procfs: str = "/proc") -> list[str] | None:
     """The command line of a process. None if it can't be read."""
-    content = _bytes(f"{procfs}/{pid}/cmdline")
+    content = raw_arguments(pid, procfs)
     return None if content is None else parse_arguments(content)
 
 
 def environment(pid: int, procfs: str = "/proc") -> dict[str, str]:
     """The environment that a process was started with. Empty if it can't be read. Mask it before showing it."""
-    return parse_environment(_bytes(f"{procfs}/{pid}/environ") or b"")
+    return parse_environment(raw_environment(pid, procfs) or b"")
 
 
 def command_name(pid: int, procfs: str = "/proc") -> str:
@@ -223,7 +284,7 @@ def process(pid: int, procfs: str = "/proc") -> Process | None:
         if before is None:
             return None
         leader = re.search(rb"^Tgid:\s*([0-9]+)", _bytes(f"{folder}/status") or b"", re.MULTILINE)
-        command_line = _bytes(f"{folder}/cmdline")
+        command_line = raw_arguments(pid, procfs)
         try:
             uid = os.stat(folder).st_uid
         except OSError:
@@ -241,7 +302,7 @@ def process(pid: int, procfs: str = "/proc") -> Process | None:
             pid_namespace=_link(f"{folder}/ns/pid"),
         )
         after = stat(pid, procfs)
-        if after and after.start_ticks == before.start_ticks and _bytes(f"{folder}/cmdline") == command_line:
+        if after and after.start_ticks == before.start_ticks and raw_arguments(pid, procfs) == command_line:
             return found
     return None
 

@@ -80,6 +80,43 @@ def test_a_process_is_read_as_one(child):
     assert procfs.ancestry()[:2] == [os.getpid(), os.getppid()]
 
 
+def test_a_process_that_calls_exec_is_never_read_as_empty_or_cut_short():
+    script = 'exec /bin/sh -c "$0" "$0"'
+    argv = ["/bin/sh", "-c", script, script]
+    # The environment is too large for a single read.
+    variables = {"KEPT": "yes", "LARGE": "x" * 20000}
+    with subprocess.Popen(argv, env=variables) as looping:
+        try:
+            for _read in range(500):
+                assert procfs.arguments(looping.pid) == argv
+                assert variables.items() <= procfs.environment(looping.pid).items()
+        finally:
+            looping.kill()
+
+
+def test_an_empty_environment_and_a_zombie_are_not_mistaken_for_exec():
+    with subprocess.Popen([shutil.which("sleep"), "600"], env={}) as sleeper:
+        try:
+            assert procfs.raw_environment(sleeper.pid) == b""
+        finally:
+            sleeper.kill()
+        os.waitid(os.P_PID, sleeper.pid, os.WEXITED | os.WNOWAIT)
+        assert procfs.raw_arguments(sleeper.pid) == b""
+
+
+def test_a_process_that_is_stuck_in_exec_is_unknown_and_not_empty(tmp_path, monkeypatch):
+    monkeypatch.setattr(procfs, "_EXEC_TIMEOUT", 0.01)
+    fields = ["D"] + ["0"] * 49
+    fields[20] = "4096"  # The process has memory, but no code yet.
+    folder = tmp_path / "7"
+    folder.mkdir()
+    (folder / "stat").write_text(f"7 (python3) {' '.join(fields)}\n", encoding="ascii")
+    (folder / "cmdline").touch()
+    (folder / "environ").touch()
+    assert procfs.arguments(7, str(tmp_path)) is None
+    assert procfs.raw_environment(7, str(tmp_path)) is None
+
+
 def test_a_thread_is_told_from_a_process():
     over = threading.Event()
     thread = threading.Thread(target=over.wait)
