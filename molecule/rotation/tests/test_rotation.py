@@ -98,6 +98,7 @@ def test_a_change_of_the_secrets_costs_no_majority_and_refuses_no_request():
     assert run.returncode == 0, run.stdout[-6000:] + run.stderr[-2000:]
     assert seen["seconds_without_majority"] == 0 and refused == {}, (seen["losses"], refused)
     found = yaml.safe_load(secrets.read_text(encoding="utf-8"))
+    assert found.pop("format") == 1
     assert set(found) == set(kept) and found["cluster_token"] != kept["cluster_token"]
     assert secrets.stat().st_mode & 0o777 == 0o600
     for name in NODES:
