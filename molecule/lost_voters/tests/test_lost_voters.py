@@ -83,7 +83,7 @@ def follow(done, voters, repository=""):
     """Types what each run names as the next step, until the cluster is whole: the last run, and all that was typed."""
     typed = []
     while not is_whole(done, voters) and done.step and len(typed) < STEPS:
-        typed.append(done.step.replace("URL", repository))
+        typed.append(done.step.replace("<url>", repository))
         done = run(typed[-1])
         if not typed[-1].startswith("ansible-playbook"):
             done = run(STABILIZE)

@@ -17,7 +17,7 @@ from .._observation._facts import section
 from .._plan._own_addresses import ADDRESS
 from .._plan._shapes import ClusterPlan
 
-LOGIN = "ansible NODE -b -m command -a 'tailscale up --auth-key=KEY'"
+LOGIN = "ansible NODE -b -m command -a 'tailscale up --auth-key=<key>'"
 # Seconds.
 WARNED_BEFORE = 7 * 86400
 # In these states, tailscaled keeps the node's address but transports nothing.

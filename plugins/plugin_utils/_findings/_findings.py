@@ -43,6 +43,8 @@ class Finding(BasicFinding, total=False):
     starting: bool
     # It keeps a run from reaching its aim, although no run can repair it.
     missed: bool
+    # The sentence for the first line of a run, if this is its most severe finding.
+    headline: str
 
 
 def make(
@@ -90,7 +92,7 @@ def _weight(finding: BasicFinding) -> tuple[int, int]:
 
 
 def first_command(findings: t.Sequence[t.Mapping[str, t.Any]]) -> str:
-    """The first command for equal findings, with the names of their nodes; other words in capitals are the reader's.
+    """The first command for equal findings, with the names of their nodes; the reader fills in words such as <url>.
 
     Nodes that need another one, because their paths differ, are not in it.
     """
@@ -101,7 +103,8 @@ def first_command(findings: t.Sequence[t.Mapping[str, t.Any]]) -> str:
 
 def on_nodes(command: str, nodes: t.Sequence[str]) -> str:
     """The command with these nodes in the place of NODE; their names may come from other nodes."""
-    return re.sub(r"\bNODE\b", lambda _match: shlex.quote(",".join(nodes)), command) if nodes else command
+    pattern = shlex.quote(",".join(nodes)) if nodes else "<node>"
+    return re.sub(r"\bNODE\b", lambda _match: pattern, command)
 
 
 def command_on_node(argv: t.Sequence[str]) -> str:
@@ -123,25 +126,24 @@ def as_markdown() -> str:
         "",
         "# Findings",
         "",
-        "Every run reports its findings under these codes, with the evidence. In the commands, fill in the words in",
-        "capitals.",
+        "A finding is one problem that a run has detected. Every finding has one of these codes, and evidence.",
         "",
-        "| Code | What it means | Severity | Who ends it |",
+        "| Code | Meaning | Severity | Fixed by |",
         "|---|---|---|---|",
     ]
     for code, entry in sorted(CATALOGUE.items()):
-        who = "a run" if entry.repair else "a person"
+        who = "`stabilize`" if entry.repair else "you"
         lines.append(f"| [{code}](#{code.lower()}) | {entry.summary} | {entry.severity} | {who} |")
     for code, entry in sorted(CATALOGUE.items()):
-        who = f"a run repairs it ({entry.repair})" if entry.repair else "for a person"
+        who = "`stabilize` repairs it" if entry.repair else "Runs do not repair it"
         lines += [
             "",
             f"## {code}",
             "",
-            f"{entry.summary}. {entry.severity.capitalize()}; {who}.",
+            f"{entry.summary}. Severity: {entry.severity}. {who}.",
             "",
             f"- Remedy: {entry.remedy}",
-            f"- First command: {entry.first if ' is ' in entry.first else f'`{entry.first}`'}",
+            f"- First command: `{entry.first}`",
             f"- If it remains: {entry.stays}",
         ]
-    return "\n".join(lines) + "\n"
+    return on_nodes("\n".join(lines) + "\n", [])

@@ -4,7 +4,7 @@
 """Every command that the manual, a finding or a message prints, run as it is printed, on nodes that answer with what
 was recorded. So a playbook, setting or argument that is misspelt fails.
 
-Words in capitals are the reader's: most are the names of nodes there. What would change nodes runs in check mode.
+Placeholders such as <node> are filled in. What would change nodes runs in check mode.
 """
 
 from __future__ import annotations
@@ -138,10 +138,13 @@ def given(tmp_path_factory):
     with chat.running() as server:
         yield {
             "URL": str(folder / "software"),
+            "<url>": str(folder / "software"),
+            "<vault-file>": str(folder / "vault.yml"),
+            "<node>": "NODE",
+            "<survivors>": "A,B",
+            "<lost-voters>": "C,D,E",
             "FOLDER": str(folder / "software" / "ai-service"),
             "VAULT": str(folder / "vault.yml"),
-            "LEFT,LEFT": "A,B",
-            "NODE,NODE,NODE": "C,D,E",
             "ID": "latest",
             # The reader's own address.
             "p2p_notify=true": f"p2p_notify={server.address}",
@@ -151,7 +154,7 @@ def given(tmp_path_factory):
 @pytest.mark.parametrize("command", printed())
 def test_it_runs_as_printed(cluster, given, command):
     for words, meant in given.items():
-        command = re.sub(rf"\b{words}\b", meant, command)
+        command = re.sub(rf"(?<!\w){words}(?!\w)", meant, command)
     program, *words = shlex.split(command)
     gone = re.search(r"p2p_gone=(\S+)", command)
     nodes = cluster(tuple(gone.group(1).split(",")) if gone else ())

@@ -69,7 +69,7 @@ def test_the_first_look_tells_what_is_there():
     first = Looks()(*down(A))
     assert first == [
         "11 of 12 nodes connected, 5 of 5 voters alive (2 more may fail), leader hetzner-node-0",
-        f"new: SERVICE_DOWN {A}: No orchestrator answers on the node",
+        f"new: SERVICE_DOWN {A}: The orchestrator is not running",
         "next: ansible-playbook ringrift.p2p.stabilize --check --diff",
     ]
 
@@ -97,7 +97,7 @@ def test_equal_problems_of_many_nodes_are_one_line(look):
     names = cases.names(12)[5:]
     look(*down(*names))
     (line,) = [line for line in look(*down(*names)) if line.startswith("new")]
-    assert line == f"new: SERVICE_DOWN {names[0]}, {names[1]} and 5 more: No orchestrator answers on the node"
+    assert line == f"new: SERVICE_DOWN {names[0]}, {names[1]} and 5 more: The orchestrator is not running"
 
 
 def test_only_severe_findings_that_are_not_muted_are_told(look):
@@ -187,7 +187,7 @@ def test_there_is_one_message_each_day_even_if_nothing_changes(look):
     look(*down(A))
     look(*down(A))
     sick = [look(*down(A)) for _number in range(48)]
-    assert sick[47][1] == f"still: SERVICE_DOWN {A}: No orchestrator answers on the node"
+    assert sick[47][1] == f"still: SERVICE_DOWN {A}: The orchestrator is not running"
 
 
 def test_a_clock_that_was_wrong_silences_nobody_for_ever(look):
@@ -205,7 +205,7 @@ def test_a_run_that_has_repaired_the_cluster_tells_it_at_once(look):
         return _message.look_at({**report(down(B, VOTER)), "verified": True}, told)
 
     assert [line.partition(": ")[::2] for line in look.see(repaired)[1:3]] == [
-        ("new", f"SERVICE_DOWN {VOTER}: No orchestrator answers on the node"),
+        ("new", f"SERVICE_DOWN {VOTER}: The orchestrator is not running"),
         ("over", f"SERVICE_DOWN {A}"),
     ]
 

@@ -109,7 +109,7 @@ def test_the_page_shows_the_result_and_the_next_step():
         "★ hetzner-node-0 ⇄",
         "4 alive without it, 3 needed",
         "First command: ansible-playbook ringrift.p2p.stabilize -l runpod-node-3,hetzner-node-6,nebius-node-8,"
-        "vast-node-10,hetzner-node-12 . If it remains: Something writes it again",
+        "vast-node-10,hetzner-node-12 . If it remains: Something recreates the lock",
     ):
         assert part in text, part
 

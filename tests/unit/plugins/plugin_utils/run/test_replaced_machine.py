@@ -49,7 +49,7 @@ def test_a_replaced_machine_needs_the_operators_software_and_the_report_has_the_
     assert judgement["touched"] == [] and judgement["refused"] == {}
     (found,) = [item for item in judgement["before"]["findings"] if item["node"] == REPLACED]
     assert (found["code"], found["severity"]) == ("NO_ORCHESTRATOR", "high")
-    deploy = "-e orchestrator_source=git -e orchestrator_repository=URL"
+    deploy = "-e orchestrator_source=git -e orchestrator_repository=<url>"
     assert step(judgement).command == f"ansible-playbook ringrift.p2p.stabilize -l {REPLACED} {deploy}"
 
 

@@ -309,5 +309,5 @@ def test_a_missing_token_has_to_be_given(observed):
     for name, item in observed.items():
         item["observation"]["token"] = {"configured": name != WORKER, "fingerprint": None if name == WORKER else "a"}
     judgement = judge(observed)
-    assert judgement["touched"] == [] and command(judgement) == f"{STABILIZE} -e @VAULT"
-    assert command(judgement, diagnose_only=False) == f"{STABILIZE} -e @VAULT"
+    assert judgement["touched"] == [] and command(judgement) == f"{STABILIZE} -e @<vault-file>"
+    assert command(judgement, diagnose_only=False) == f"{STABILIZE} -e @<vault-file>"
