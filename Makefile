@@ -23,7 +23,7 @@ MUTATIONS ?= 100000
 SECONDS_OF_ATTACK ?= 60
 
 .DEFAULT_GOAL := help
-.PHONY: help setup host demo demo-down lint sanity unit unit-quick unit-slow unit-user explore attack matrix matrix-short molecule test test-all docs images bench chaos chaos-short model regressions build clean
+.PHONY: help setup host demo demo-down lint sanity sanity-quick unit unit-quick unit-slow unit-user explore attack matrix matrix-short molecule test test-all docs images bench chaos chaos-short model regressions build clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -57,6 +57,9 @@ lint: setup ## ruff, mypy, ansible-lint (profile production) and antsibull-docs
 sanity: setup ## ansible-test sanity on a copy of the work tree, without ignores
 	$(BIN)/python tests/sanity/run.py
 
+sanity-quick: setup ## ansible-test sanity with one Python, and with pylint only on plugins and roles
+	$(BIN)/python tests/sanity/run.py --quick
+
 unit: setup ## unit tests, several at a time: many of them wait for real processes
 	$(UNIT) --numprocesses 4
 
@@ -88,7 +91,7 @@ molecule: setup ## molecule scenarios in the lab; SCENARIOS="default cluster" ch
 	$(LAB) host
 	set -e; for scenario in $(SCENARIOS); do $(BIN)/molecule test --scenario-name $$scenario; done
 
-test: setup ## what a change must pass, in minutes: lint, the quick unit tests, and a cluster broken, repaired and rolled back over SSH
+test: setup ## what a change must pass, in minutes: lint, sanity, the quick unit tests, and a cluster broken, repaired and rolled back over SSH
 	$(LAB) host
 	$(BIN)/python tests/gate/run.py
 

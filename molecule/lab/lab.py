@@ -72,7 +72,8 @@ def _plain_files(node, host_key=inventory.HOST_KEY):
         ),
     ]
     if node.has_gpu:
-        result.append(archive.File("/usr/bin/nvidia-smi", inventory.read(topology.NVIDIA_SMI), mode=0o755))
+        program = "#!/usr/bin/env python3\n" + inventory.read(topology.NVIDIA_SMI)
+        result.append(archive.File("/usr/bin/nvidia-smi", program, mode=0o755))
     if node.inbound_blocked:
         rules = (
             "table inet carrier\ndelete table inet carrier\ntable inet carrier {\n"

@@ -74,15 +74,17 @@ class Run(NamedTuple):
         return (*self.side_by_side, *self.alone)
 
 
+SANITY_QUICK = make("sanity-quick", r"Running sanity test", 20)
 # Each scenario has a lab of its own beside the others.
 TEST = Run(
     (
         scenario("quick", 1, 4),
         make("unit-quick", PASSED, 2500)._replace(apart=True),
+        SANITY_QUICK,
         make("lint", r"Passed: 0 failure"),
     ),
     (),
-    12 * 60,
+    10 * 60,
 )
 # Alone are real processes that have to keep time, and observers that count tenths of seconds. The chaos test is last:
 # its lab stays up, for whoever wants to look.
@@ -101,7 +103,7 @@ TEST_ALL = Run(
         scenario("default", 7, 51),
         scenario("roles", 8, 3),
         scenario("upgrade", 9, 3),
-        *TEST.side_by_side,
+        *(part for part in TEST.side_by_side if part != SANITY_QUICK),
     ),
     (
         make("unit-slow", PASSED, 300)._replace(apart=True),

@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs ansible-test sanity on a copy of the work tree, in the folder layout that it asks for. Arguments are handed on.
 
+With --quick, it runs the form that fits into `make test`.
+
 ansible-test makes virtual environments of its own and puts pip into them with a script that it downloads from a site of
 its makers. Where that script is not in its cache, Python's own ensurepip does the same, and the site is not needed.
 antsibull-nox can't take the place of this and of the matrix: it always runs ansible-test in images that it pulls.
@@ -29,6 +31,15 @@ subprocess.check_call([sys.executable, "-m", "ensurepip"])
 words = [word for word in sys.argv[1:] if word not in ("--no-setuptools", "--no-wheel")]
 sys.exit(subprocess.call([sys.executable, "-m", "pip", "install", *words]))
 '''
+
+
+# The full run takes nine minutes of CPU time. The quick one uses one Python, limits pylint to the code that is shipped,
+# and leaves ansible-doc to `make lint`, where antsibull-docs loads the same documentation.
+ONE_PYTHON = ("--python", f"{sys.version_info.major}.{sys.version_info.minor}")
+QUICK_RUNS = (
+    (*ONE_PYTHON, "--skip-test", "pylint", "--skip-test", "ansible-doc"),
+    (*ONE_PYTHON, "--test", "pylint", "plugins/", "roles/"),
+)
 
 
 def copy_work_tree():
@@ -97,9 +108,10 @@ def main(words):
         os.path.join(os.path.dirname(sys.executable), "ansible-test"),
         "sanity",
         *(["--color", "no"] if not sys.stdout.isatty() else []),
-        *words,
     ]
-    return subprocess.run(command, cwd=COPY, env={**os.environ, "PATH": search_path()}, check=False).returncode
+    environment = {**os.environ, "PATH": search_path()}
+    runs = QUICK_RUNS if words == ["--quick"] else [words]
+    return max(subprocess.run([*command, *run], cwd=COPY, env=environment, check=False).returncode for run in runs)
 
 
 if __name__ == "__main__":

@@ -38,19 +38,25 @@ OUR_SUPERVISORD = "/etc/ringrift/supervisord.conf"
 STOP_SECONDS = 120.0
 
 
+def _print(message: object) -> None:
+    """Write a line at once. This is a program of its own, so standard output is not reserved for Ansible."""
+    sys.stdout.write(f"{message}\n")
+    sys.stdout.flush()
+
+
 def main(arguments: t.Sequence[str] | None = None) -> int:
     """Runs the program and returns its exit status."""
     parser = argparse.ArgumentParser(prog="undo.pyz", description="Restore what was here before ringrift.p2p.")
     parser.add_argument("--now", action="store_true", help="do it; without this option, it is only shown")
     now = parser.parse_args(arguments).now
     if os.geteuid() != 0:
-        print("This needs root's rights")
+        _print("This needs root's rights")
         return 2
     program = os.path.abspath(sys.argv[0])
     if now and program != COPY:
         files.make_folders(os.path.dirname(COPY))
         files.write(COPY, files.read(program, files.DIGEST_LIMIT), 0o700)
-        print(f"If this is interrupted, continue with: {sys.executable} -I {COPY} --now", flush=True)
+        _print(f"If this is interrupted, continue with: {sys.executable} -I {COPY} --now")
         os.execv(sys.executable, [sys.executable, "-I", COPY, "--now"])
     undo = Undo(Store(STATE_FOLDER, finish=reload), Rivals())
     return undo.do() if now else undo.show()
@@ -77,18 +83,18 @@ class Undo:
             lines = [f"{item['path']}: {item['action']}" for item in changes if item["action"] != "unchanged"]
             lines += [f"{record['kind']} {record['name']}: works again" for record in self.rivals.recorded()]
         except (GenerationError, RivalError) as exc:
-            print(exc)
+            _print(exc)
             return 2
         if not lines:
-            print("There is nothing of ringrift.p2p to undo here")
+            _print("There is nothing of ringrift.p2p to undo here")
             return 0
         orchestrators = [item["pid"] for item in self.observe()["processes"] if item["kind"] == command.ORCHESTRATOR]
         jobs = job_processes.count_jobs(job_processes.running(orchestrators))
         lines += [
             f"{count} {kind}: may end with the orchestrator, which is stopped meanwhile" for kind, count in jobs.items()
         ]
-        print("\n".join(["This is what would change:", *lines]))
-        print("Of the voters, undo one at a time. To do it, add --now")
+        _print("\n".join(["This is what would change:", *lines]))
+        _print("Of the voters, undo one at a time. To do it, add --now")
         return 0
 
     def do(self) -> int:
@@ -96,11 +102,11 @@ class Undo:
         try:
             self.stop()
         except ServiceError as exc:
-            print(f"{exc}. Nothing was changed, because the orchestrator has to be stopped first")
+            _print(f"{exc}. Nothing was changed, because the orchestrator has to be stopped first")
             return 2
         faults: list[str] = []
         try:
-            print("\n".join(self.store.absent()["done"]), flush=True)
+            _print("\n".join(self.store.absent()["done"]))
             for record in self.rivals.recorded():
                 try:
                     self.rivals.restore(record)
@@ -109,10 +115,10 @@ class Undo:
         except (GenerationError, RivalError) as exc:
             faults.append(str(exc))
         try:
-            print(self.start())
+            _print(self.start())
         except (OSError, ServiceError) as exc:
             faults.append(f"start the orchestrator: {exc}")
-        print("\n".join(["Left to do by hand:", *faults] if faults else ["All is as it was"]))
+        _print("\n".join(["Left to do by hand:", *faults] if faults else ["All is as it was"]))
         return int(bool(faults))
 
     def stop(self) -> None:

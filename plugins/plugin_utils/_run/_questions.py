@@ -30,7 +30,7 @@ def prepare(
     settings: Settings,
     scope: t.Sequence[str],
     run: str = "",
-    maintenance: t.Mapping[str, object] = {},
+    maintenance: t.Mapping[str, object] | None = None,
 ) -> Questions:
     """What to ask. Raises RunError.
 
@@ -57,7 +57,7 @@ def prepare(
         "heard": heard,
         "others": others,
         "askers": ([name for name in voters if name in scope] + scope)[:ASKERS] if others else [],
-        "in_maintenance": list(_pause.in_maintenance(cluster, maintenance)[0]),
+        "in_maintenance": list(_pause.in_maintenance(cluster, maintenance or {})[0]),
     }
 
 

@@ -19,7 +19,7 @@ from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
 
 NVIDIA_SMI = (pathlib.Path(__file__).parents[3] / "fieldlike/nvidia_smi.py").read_text(encoding="utf-8")
 CARD = {"/dev/nvidia0": ""}
-PROGRAM = {"/usr/bin/nvidia-smi": NVIDIA_SMI}
+PROGRAM = {"/usr/bin/nvidia-smi": f"#!/usr/bin/env python3\n{NVIDIA_SMI}"}
 
 
 def device(place: str, vendor: str = "0x10de", kind: str = "0x030200") -> dict[str, str]:

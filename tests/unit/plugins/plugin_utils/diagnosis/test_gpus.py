@@ -26,8 +26,9 @@ def host(gpu: str | None, provider: str = "lambda") -> t.Any:
     return _cluster_file.parse(text.encode(), "hosts.yaml")["hosts"][f"{provider}-1"]
 
 
-def seen(gpus: t.Any, torch: t.Any = CUDA, jobs: int | None = 0, machine: str = "aarch64") -> t.Any:
-    """An observation with these GPUs."""
+def seen(gpus: t.Any, torch: t.Any = ..., jobs: int | None = 0, machine: str = "aarch64") -> t.Any:
+    """An observation with these GPUs. By default, its PyTorch has CUDA."""
+    torch = CUDA if torch is ... else torch
     software = {"kind": "field", "interpreter": PYTHON, "torch": torch}
     return {"gpus": gpus, "orchestrator": software, "jobs": {"training": jobs, "selfplay": 0}, "machine": machine}
 

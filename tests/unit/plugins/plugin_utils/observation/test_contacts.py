@@ -25,7 +25,8 @@ def observed():
     return found
 
 
-def is_connected(observed, name=WORKER, voters=VOTERS):
+def is_connected(observed, name=WORKER, voters=None):
+    voters = VOTERS if voters is None else voters
     found = _contacts.with_contacts(observed, voters)
     return judge({name: item["observation"]["view"] for name, item in found.items()}, list(observed), voters)["nodes"][
         name
