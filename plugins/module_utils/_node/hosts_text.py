@@ -13,6 +13,13 @@ import typing as t
 
 # What runs correct in the entry of one node, and only that node needs to know.
 _OF_ONE_NODE = re.compile(r"\s*(relay_\w+|force_relay_mode|nat_blocked|role|training_enabled|selfplay_enabled)\s*:")
+_PREFERRED_LEADER = re.compile(r"""^["']?preferred_leader["']?[ \t]*:[ \t]*["']?([^\s"'#]+)""", re.MULTILINE)
+
+
+def preferred_leader(text: str) -> str | None:
+    """Return the value of the top-level key `preferred_leader`. Nodes have no YAML parser."""
+    names = _PREFERRED_LEADER.findall(text)
+    return names[-1] if names and names[-1] not in ("null", "~") else None
 
 
 def digest_for(node: str, text: str) -> str:

@@ -257,6 +257,7 @@ class HostsFile(t.TypedDict):
     sha256: str | None
     # The digest of what matters to this node (`_node/hosts_text.py`).
     own_sha256: str | None
+    preferred_leader: str | None
     exists: bool
     modified: float | None
     looked_at: list[str]

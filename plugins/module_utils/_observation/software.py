@@ -15,6 +15,7 @@ from .._generation import written as generations
 from .._node import hosts_text, secrets
 from .._node.files import FileState
 from .._node.records import unknown
+from .._node.users import user_name
 from .._release import installed as releases
 from .._release.rules import ReleaseError
 from .._starts import invocation
@@ -164,25 +165,45 @@ def _own_updates(node: Node) -> list[SelfUpdate]:
 def interpreter(node: Node) -> str | None:
     """The interpreter that runs the orchestrator, or would start it."""
     tried: list[str | None] = []
-    if node.main:
-        first = (node.main.get("argv") or [""])[0]
-        folder = node.environment.get("VIRTUAL_ENV")
-        # A bare name is looked up in the process's PATH, because /proc/PID/exe would miss a virtual environment.
-        folders = node.environment.get("PATH", "").split(":") if "/" not in first else []
-        tried += [f"{folder}/bin/python" if folder else None, first if first.startswith("/") else None]
-        tried += [f"{item}/{first}" for item in folders if item.startswith("/")] + [node.main.get("executable")]
     mechanisms = [(item.start, item.environment) for item in node.found.mechanisms if item.start]
     for start, environment in [(node.start, node.start.environment), *mechanisms]:
         folder, name = environment.get("VIRTUAL_ENV"), start.interpreter
         tried.append(f"{folder}/bin/python" if folder else None)
         tried.append(name and join_path(start.directory if "/" in name else None, name))
-    return releases.interpreter(node.files, node.path, node.parameters.get("venv_activate"), tried)
+    return releases.interpreter(node.files, node.path, node.parameters.get("venv_activate"), tried, _running(node))
+
+
+def _running(node: Node) -> list[str | None]:
+    """Return the paths that the interpreter of the running orchestrator may have, the most likely one first.
+
+    /proc/PID/exe comes last, because it resolves the link that makes a virtual environment.
+    """
+    if not node.main:
+        return []
+    program, venv = (node.main.get("argv") or [""])[0], node.environment.get("VIRTUAL_ENV")
+    if "/" in program:
+        # PWD is where the process started, if it has changed its directory since.
+        paths = [join_path(directory, program) for directory in (node.main.get("cwd"), node.environment.get("PWD"))]
+    else:
+        folders = filter(None, node.environment.get("PATH", "").split(":"))
+        paths = [join_path(node.main.get("cwd"), f"{folder}/{program}") for folder in folders]
+    return [*map(os.path.normpath, paths), f"{venv}/bin/python" if venv else None, node.main.get("executable")]
+
+
+def import_paths(node: Node) -> releases.ImportPaths:
+    """Return where the orchestrator finds packages besides those of its interpreter, now or after its next start."""
+    if node.main:
+        user, directory = user_name(node.main.get("uid") or 0), node.main.get("cwd")
+    else:
+        user, directory = node.next_start.get("user") or "root", node.start.directory
+    return releases.import_paths(process.environment(node), node.arguments, directory, node.files.home_of(user))
 
 
 def _note_engines(result: Software, node: Node, folder: str, interpreter: str) -> None:
     environment = process.environment(node)
     try:
-        packages = releases.engine_versions(node.files, folder, interpreter, environment.get("PYTHONPATH"))
+        pythonpath = environment.get("PYTHONPATH")
+        packages = releases.engine_versions(node.files, folder, interpreter, pythonpath, import_paths(node))
     except OSError as exc:
         node.errors["orchestrator"] = str(exc)
         return
@@ -281,6 +302,7 @@ def hosts_file(node: Node) -> HostsFile:
         "path": path,
         "sha256": described["sha256"],
         "own_sha256": None if text is None else hosts_text.digest_for(node.node_id, text),
+        "preferred_leader": hosts_text.preferred_leader(text or ""),
         "exists": described["exists"],
         "modified": described["modified"],
         "looked_at": places,

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import os
 import re
@@ -37,24 +38,41 @@ SHOWN_CHANGES = 20
 # Code that notifies systemd by itself, and the packages with which other code does it.
 _NOTIFIES = re.compile(rb"NOTIFY_SOCKET|libsystemd")
 _NOTIFYING_PACKAGE = re.compile(rb"^\s*(?:from|import)\s+(\w*(?:sd_?notify|systemd)\w*)", re.MULTILINE)
-_HAS_ANY = "import importlib.util, sys; sys.exit(not any(map(importlib.util.find_spec, sys.argv[1:])))"
-# Run by the orchestrator's interpreter. Prints the versions of the named packages as JSON, and the build of PyTorch:
-# whether it has CUDA is not in the package's metadata. PyTorch is not imported, because that takes seconds.
-_VERSIONS = """
-import importlib.metadata, importlib.util, json, runpy, sys
-found = {}
+# The start of the programs that the orchestrator's interpreter runs. It sets `search` to the folders from which the
+# orchestrator imports. Those of `ImportPaths` may belong to another user, so they are read, but nothing in them is run.
+_SEARCH = """
+import importlib.machinery, importlib.metadata, importlib.util, json, re, site, sys, sysconfig
+first, user_base = json.loads(sys.argv.pop(1))
+user_site = []
+if user_base and site.ENABLE_USER_SITE:
+    user_site = [sysconfig.get_path("purelib", "posix_user", {"userbase": user_base})]
+# The user's packages come after those of a virtual environment, and before those of the system.
+system = site.getsitepackages([sys.base_prefix])
+split = next((index for index, folder in enumerate(sys.path) if folder in system), len(sys.path))
+search = first + sys.path[:split] + user_site + sys.path[split:]
+def find_spec(name):
+    return importlib.machinery.PathFinder.find_spec(name, search) or importlib.util.find_spec(name)
+"""
+_HAS_ANY = _SEARCH + "sys.exit(not any(map(find_spec, sys.argv[1:])))"
+# Prints the versions of the named packages as JSON, and the build of PyTorch: whether it has CUDA is not in the
+# package's metadata. PyTorch is not imported, because that takes seconds.
+_VERSIONS = (
+    _SEARCH
+    + r"""
+found = {"user_site": user_site[0] if user_site else None}
 for name in sys.argv[1:]:
-    try:
-        found[name] = importlib.metadata.version(name)
-    except importlib.metadata.PackageNotFoundError:
-        pass
+    for spelling in (name, name.replace("-", "_")):
+        for distribution in importlib.metadata.distributions(name=spelling, path=search):
+            found.setdefault(name, distribution.version)
 try:
-    build = runpy.run_path(importlib.util.find_spec("torch").submodule_search_locations[0] + "/version.py")
-    found.update(torch=build["__version__"], cuda=build["cuda"])
+    with open(find_spec("torch").submodule_search_locations[0] + "/version.py") as stream:
+        build = dict(re.findall(r"(?m)^(\w+)[^=\n]*= *(?:None|['\"]([^'\"\n]*))", stream.read()))
+    found.update(torch=build["__version__"], cuda=build["cuda"] or None)
 except Exception:
     pass
 print(json.dumps(found))
 """
+)
 _PROGRAM_FOLDERS = ("/usr/local/bin", "/usr/bin", "/bin")
 _VENV_FOLDERS = ("venv", ".venv", "../venv", "../.venv")
 _DISTRIBUTION = re.compile(r"^(pysyncobj|swim[-_]p2p)-([0-9][^-]*?)(?:-py[0-9.]+)?\.(?:dist|egg)-info$", re.IGNORECASE)
@@ -73,6 +91,32 @@ class Torch(t.TypedDict):
 
     version: str | None
     cuda: str | None
+
+
+class ImportPaths(t.NamedTuple):
+    """Where the orchestrator's process finds packages that its interpreter alone would not find."""
+
+    # The relative entries of PYTHONPATH, resolved against the working directory.
+    folders: t.Sequence[str] = ()
+    # Where `pip install --user` installs, usually ~/.local. None if the process ignores such packages.
+    user_base: str | None = None
+
+
+NO_IMPORT_PATHS = ImportPaths()
+
+
+def import_paths(
+    environment: t.Mapping[str, str], argv: t.Sequence[str], directory: str | None, home: str | None
+) -> ImportPaths:
+    """Return the import paths of a Python process. `home` is that of its user, and counts if HOME is not set."""
+    options = itertools.takewhile(lambda word: word.startswith("-"), argv[1:])
+    flags = "".join(word for word in options if not word.startswith(("--", "-W", "-X")))
+    entries = environment["PYTHONPATH"].split(":") if environment.get("PYTHONPATH") else []
+    folders = [join_path(directory, entry) for entry in entries if directory and not entry.startswith("/")]
+    if "s" in flags or "I" in flags or environment.get("PYTHONNOUSERSITE"):
+        return ImportPaths(folders)
+    home = environment.get("HOME") or home
+    return ImportPaths(folders, environment.get("PYTHONUSERBASE") or (f"{home}/.local" if home else None))
 
 
 def folder_of(script: str, directory: str | None, ringrift_path: str | None) -> str | None:
@@ -200,14 +244,20 @@ def files_changed_in_release(files: Files, folder: str) -> list[str] | None:
 
 
 def interpreter(
-    files: Files, path: str | None, venv_activate: str | None, candidates: t.Iterable[str | None]
+    files: Files,
+    path: str | None,
+    venv_activate: str | None,
+    candidates: t.Iterable[str | None],
+    running: t.Iterable[str | None] = (),
 ) -> str | None:
-    """The interpreter that runs the orchestrator: the first one that exists.
+    """Return the interpreter that runs the orchestrator: the first of these that exists.
 
-    The order is: the hosts file's `venv_activate`, `candidates` (from the running process and the start mechanisms), a
-    virtual environment beside the orchestrator, the system's Python.
+    1. `running`: the candidates from the running process.
+    2. The one that the hosts file's `venv_activate` activates.
+    3. `candidates`: those from the start mechanisms.
+    4. A virtual environment beside the orchestrator, then the system's Python.
     """
-    tried = [*activation.interpreters(venv_activate, path), *candidates]
+    tried = [*running, *activation.interpreters(venv_activate, path), *candidates]
     if path:
         tried += [f"{path}/{folder}/bin/{name}" for folder in _VENV_FOLDERS for name in ("python", "python3")]
     for item in (*tried, *(f"{folder}/python3" for folder in _PROGRAM_FOLDERS)):
@@ -220,13 +270,21 @@ def interpreter(
     return None
 
 
-def engine_versions(files: Files, path: str, executable: str, pythonpath: str | None) -> dict[str, str]:
-    """The versions of the engines and of PyTorch that the orchestrator's interpreter has, and `cuda`, that of its CUDA.
+def engine_versions(
+    files: Files, path: str, executable: str, pythonpath: str | None, paths: ImportPaths = NO_IMPORT_PATHS
+) -> dict[str, str]:
+    """Return the versions of the engines and of PyTorch that the orchestrator can import, and PyTorch's `cuda` version.
 
     Raises OSError or TimeoutError.
     """
-    done = _ask_interpreter(files, path, executable, pythonpath, [_VERSIONS, "pysyncobj", "swim-p2p"])
-    return {name: str(version) for name, version in _parse_object(done.output).items() if version is not None}
+    done = _ask_interpreter(
+        files, path, executable, pythonpath, [_VERSIONS, json.dumps(paths), "pysyncobj", "swim-p2p"]
+    )
+    reported = _parse_object(done.output)
+    user_site = reported.pop("user_site", None)
+    versions = {name: str(version) for name, version in reported.items() if version is not None}
+    # The interpreter may have run as the owner of the code, who can't read root's home.
+    return {**(_engines_in(files, str(user_site)) if user_site else {}), **versions}
 
 
 def _ask_interpreter(
@@ -243,7 +301,12 @@ def _ask_interpreter(
 
 def bundled_engines(files: Files, path: str) -> dict[str, str]:
     """The versions of the engines that are part of the embedded orchestrator's release."""
-    matches = filter(None, map(_DISTRIBUTION.match, files.names(path + "/current/lib")))
+    return _engines_in(files, path + "/current/lib")
+
+
+def _engines_in(files: Files, folder: str) -> dict[str, str]:
+    """Return the versions of the engines that are installed in a folder of packages."""
+    matches = filter(None, map(_DISTRIBUTION.match, files.names(folder)))
     return {match[1].lower().replace("_", "-"): match[2] for match in matches}
 
 
@@ -258,7 +321,9 @@ def torch(packages: t.Mapping[str, str]) -> Torch:
     return {"version": packages.get("torch"), "cuda": packages.get("cuda")}
 
 
-def can_notify(files: Files, path: str, executable: str | None, pythonpath: str | None) -> bool:
+def can_notify(
+    files: Files, path: str, executable: str | None, pythonpath: str | None, paths: ImportPaths = NO_IMPORT_PATHS
+) -> bool:
     """Whether the orchestrator can send notifications to systemd, without which a watchdog would kill it.
 
     Most code does so with a package, and goes on without it. So its interpreter is asked for that. Raises OSError or
@@ -274,4 +339,5 @@ def can_notify(files: Files, path: str, executable: str | None, pythonpath: str 
             packages.update(found.decode() for found in _NOTIFYING_PACKAGE.findall(source))
     if not (packages and executable):
         return False
-    return _ask_interpreter(files, path, executable, pythonpath, [_HAS_ANY, *sorted(packages)]).status == 0
+    words = [_HAS_ANY, json.dumps(paths), *sorted(packages)]
+    return _ask_interpreter(files, path, executable, pythonpath, words).status == 0

@@ -604,6 +604,7 @@ def test_an_empty_host_gives_a_complete_observation(tmp_path: pathlib.Path) -> N
         "path": "/x/hosts.yaml",
         "sha256": None,
         "own_sha256": None,
+        "preferred_leader": None,
         "exists": False,
         "modified": None,
         "looked_at": ["/x/hosts.yaml"],

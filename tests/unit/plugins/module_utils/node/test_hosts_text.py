@@ -35,3 +35,10 @@ def test_only_some_corrections_concern_all_nodes(before, after, concerned):
     assert [
         name for name in "ab" if hosts_text.digest_for(name, TEXT) != hosts_text.digest_for(name, changed)
     ] == concerned
+
+
+def test_the_preferred_leader_is_read_as_yaml_would():
+    for line in ("preferred_leader: mac", "preferred_leader: 'mac'  # at home", '"preferred_leader" : "mac"\r'):
+        assert hosts_text.preferred_leader(f"hosts: {{}}\n{line}\n") == "mac"
+    for line in ("preferred_leader:", "preferred_leader: null", "# preferred_leader: mac", "  preferred_leader: mac"):
+        assert hosts_text.preferred_leader(f"{line}\nhosts: {{}}\n") is None
