@@ -10,6 +10,7 @@ import json
 import pathlib
 
 import pytest
+from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
 from real_cluster import REPOSITORY, Cluster
 
 pytestmark = pytest.mark.slow
@@ -28,7 +29,7 @@ def lay(sample, folder):
             (folder / name).write_bytes(content)
 
 
-@pytest.mark.parametrize("sample", ["c23ed4a", "3074bc2", "30be9b4"])
+@pytest.mark.parametrize("sample", RELEASES)
 def test_voters_go_on_from_their_last_term(sample, tmp_path):
     with Cluster(tmp_path, VOTERS, VOTERS) as cluster:
         for name in VOTERS:
@@ -43,7 +44,7 @@ def test_voters_go_on_from_their_last_term(sample, tmp_path):
 
 def test_the_state_of_a_later_release_is_left_alone(tmp_path):
     with Cluster(tmp_path, VOTERS, VOTERS) as cluster:
-        lay("30be9b4", tmp_path / "v1")
+        lay(RELEASES[-1], tmp_path / "v1")
         state = tmp_path / "v1" / FOLDER / "state.json"
         state.write_text('{"format": 99, "incarnation": 7}')
         done = cluster.run("v1")

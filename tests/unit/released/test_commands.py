@@ -19,10 +19,13 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.utils.context_objects import CLIArgs
 from ansible.utils.vars import load_extra_vars
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _controller
+from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
 
 ROOT = Path(__file__).parents[3]
 RELEASED = ROOT / "tests" / "released"
-COMMANDS = sorted({line for page in RELEASED.glob("commands/*.txt") for line in page.read_text().splitlines()})
+COMMANDS = sorted(
+    {line for release in RELEASES for line in (RELEASED / "commands" / f"{release}.txt").read_text().splitlines()}
+)
 ACTION = SimpleNamespace(_templar=SimpleNamespace(template=lambda value: value))
 
 
@@ -44,6 +47,9 @@ def plan(tmp_path):
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_command_of_an_earlier_manual_is_accepted(command, plan, tmp_path, monkeypatch):
     (tmp_path / "vault.yml").write_text("orchestrator_cluster_token: 0123456789abcdef0123456789abcdef\n")
+    (tmp_path / ".ringrift_slack_webhook").write_text("https://chat.example/hook\n")
+    monkeypatch.setenv("HOME", str(tmp_path))
+    command = command.replace("ringrift.p2p.RUN", "ringrift.p2p.stabilize")
     command = re.sub(r"\S+/plan\.json", f"p2p_plan={plan}", command).replace("@VAULT", f"@{tmp_path}/vault.yml")
     program, *words = shlex.split(command)
     cli = {"ansible-playbook": PlaybookCLI, "ansible-inventory": InventoryCLI}[program]([program, *words])

@@ -9,6 +9,7 @@ import json
 
 import pytest
 from ansible_collections.ringrift.p2p.tests.released import hosts, source
+from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
 
 # {host: groups that it has left on purpose, and why}
 LEFT = {"local-mac": ["p2p"]}  # Runs don't manage Macs.
@@ -18,7 +19,7 @@ LEFT = {"local-mac": ["p2p"]}  # Runs don't manage Macs.
 def test_a_hosts_file_is_read_as_before(path):
     now = hosts.read(source.ROOT, path)
     assert now is not None
-    for release in path.parent.glob("*.json"):
-        before = json.loads(release.read_text())[path.name] or {}
+    for release in RELEASES:
+        before = json.loads(path.with_name(f"{release}.json").read_text())[path.name] or {}
         lacking = {name: {*found} - {*now.get(name, ())} - {*LEFT.get(name, ())} for name, found in before.items()}
-        assert not any(lacking.values()), (release.stem, lacking)
+        assert not any(lacking.values()), (release, lacking)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.tests.released import interface as released
+from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
 
 ROOT = Path(__file__).parents[3]
 
@@ -27,10 +28,11 @@ CHANGED = {
 }
 
 
-@pytest.mark.parametrize("snapshot", sorted(released.SNAPSHOTS.glob("*.txt")), ids=lambda path: path.stem)
-def test_a_released_interface_is_kept(snapshot):
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_released_interface_is_kept(release):
+    snapshot = released.SNAPSHOTS / f"{release}.txt"
     promised = set(snapshot.read_text(encoding="utf-8").splitlines())
-    if snapshot.stem != "c23ed4a":
+    if release != RELEASES[0]:
         # There, run_report was for users, too.
         promised = released.without_steps(promised, ROOT)
     broken = sorted(promised - released.interface(ROOT) - set(CHANGED))

@@ -11,13 +11,14 @@ import sys
 
 import pytest
 from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
+from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES, since
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
 RELEASED = fake_nodes.ROOT / "tests" / "released"
 # Any test may ask for the playbooks of another release.
-FIRST = "c23ed4a"
-ALL = pytest.mark.parametrize("release", [FIRST, "3074bc2", "30be9b4"])
+FIRST = RELEASES[0]
+ALL = pytest.mark.parametrize("release", RELEASES)
 WROTE = {"changed": True, "previous": "n", "generation": "o", "runs": ["20260101T030000.000000Z"] * 2}
 PAUSE = {"who": "alice", "why": "moving the rack", "since": "2026-01-25T03:00:00Z"}
 # Of the five nodes, the one of Lambda.
@@ -86,7 +87,7 @@ def test_rollback_takes_nodes_back(cluster):
     assert report(cluster)["run"]["rollback"]
 
 
-@pytest.mark.parametrize("release", ["3074bc2", "30be9b4"])
+@pytest.mark.parametrize("release", since("3074bc2"))
 def test_runs_are_paused_as_the_manuals_say(cluster):
     """Each as its release printed it. 30be9b4 refused the first one."""
     cluster.says("run_pause", {"changed": True, "pause": PAUSE, "done": ["paused the runs"]})

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import os
 import signal
+import time
 from pathlib import Path
 
 import pytest
@@ -20,10 +21,11 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import files, p
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, rivals
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _cluster_secrets
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _plan_file, _report_files
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _channel, _plan_file, _report_files, _telling
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _secrets_file
 from ansible_collections.ringrift.p2p.tests.released import source
 from ansible_collections.ringrift.p2p.tests.released import stored as released
+from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES, since
 from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils.generation import test_killed as killed
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
@@ -35,10 +37,20 @@ LOST = {
     "etc/systemd/system/ringrift-p2p.service.d/tuning.conf",
     "srv/config/distributed_hosts.yaml",
 }
-FIRST, SECOND, BOTH, THIRD = "c23ed4a", "3074bc2", "c23ed4a-3074bc2", "30be9b4"
+FIRST, SECOND = RELEASES[:2]
+# A node on which the second release has written over the first.
+BOTH = f"{FIRST}-{SECOND}"
+# The generations of each sample that a rollback goes through, newest first.
+GENERATIONS = {
+    FIRST: ["first-2", "first-1"],
+    SECOND: ["second-2", "second-1"],
+    BOTH: ["second-2", "second-1", "first-2"],
+    "30be9b4": ["third-2", "third-1"],
+    "4a573d14": ["fourth-2", "fourth-1"],
+}
 
 
-@pytest.fixture(params=[FIRST, SECOND, BOTH, THIRD])
+@pytest.fixture(params=[*RELEASES, BOTH])
 def sample(request):
     return request.param
 
@@ -84,14 +96,8 @@ def test_the_operators_original_files_are_restored(place, store, sample, writes)
 
 
 def test_check_mode_predicts_each_rollback_and_it_leads_to_files_that_worked(place, store, sample):
-    steps = {
-        FIRST: ["first-2", "first-1"],
-        SECOND: ["second-2", "second-1"],
-        BOTH: ["second-2", "second-1", "first-2"],
-        THIRD: ["third-2", "third-1"],
-    }
     write_today(store, place)
-    for wanted in [*steps[sample], None]:
+    for wanted in [*GENERATIONS[sample], None]:
         foreseen = store.rolled_back(check=True)
         assert store.rolled_back() == foreseen and foreseen["generation"] == wanted
         if wanted:
@@ -101,7 +107,7 @@ def test_check_mode_predicts_each_rollback_and_it_leads_to_files_that_worked(pla
 
 def test_the_current_generation_and_later_changes_are_recognised(place, sample):
     generation, left = written.written(f"{place}/generations")
-    assert generation == {FIRST: "first-2", SECOND: "second-2", BOTH: "second-2", THIRD: "third-2"}[sample]
+    assert generation == GENERATIONS[sample][0]
     for path, state in left.items():
         there = os.path.lexists(path)
         assert there == (state["kind"] != "absent")
@@ -131,7 +137,7 @@ def test_nothing_is_lost_if_the_conversion_is_killed_at_any_call(tmp_path, sampl
     assert status == 0 and point > 5
 
 
-@pytest.mark.parametrize("commit", [FIRST, SECOND, THIRD])
+@pytest.mark.parametrize("commit", RELEASES)
 def test_what_a_killed_run_has_left_half_done_is_undone(commit, tmp_path):
     released.unpack(released.SAMPLES / f"{commit}-killed.json", tmp_path)
     store = Store(f"{tmp_path}/generations")
@@ -186,6 +192,40 @@ def test_paused_managers_are_restored(place):
             os.kill(pid, signal.SIGTERM)
 
 
+@pytest.mark.parametrize("sample", since("4a573d14"), indirect=True)
+def test_a_paused_unit_and_a_paused_line_of_a_login_script_are_restored(place):
+    machine, commands = place / "watchdogs", []
+    acting = pausing.Rivals(f"{machine}/rivals", Files(str(machine)), run=lambda argv: commands.append(argv) or 0)
+    assert {item["kind"] for item in rivals.paused(f"{machine}/rivals")} == {"unit", "file"}
+    for record in acting.recorded():
+        acting.restore(record)
+    unit = machine / "etc/systemd/system/ringrift-resilience.service"
+    assert not unit.is_symlink() and unit.read_text() == "[Service]\nExecStart=/opt/node_resilience.py\n"
+    assert ["systemctl", "start", "--no-block", unit.name] in commands
+    assert (machine / "root/.bashrc").read_text() == "umask 022\npython3 /opt/universal_keepalive.py --daemon\n"
+    assert os.listdir(machine / "rivals") == []
+
+
+@pytest.mark.parametrize("sample", since("4a573d14"), indirect=True)
+def test_a_rollback_restores_the_keeper_of_an_earlier_release(place, store):
+    paths = [place / "etc/ringrift" / name for name in ("keeper", "on-start", "command")]
+    before = [(path.read_bytes(), path.stat().st_mode) for path in paths]
+    store.present([{"path": str(path), "content": "new\n"} for path in paths], (), "today")
+    store.rolled_back()
+    assert [(path.read_bytes(), path.stat().st_mode) for path in paths] == before
+
+
+@pytest.mark.parametrize("sample", since("4a573d14"), indirect=True)
+def test_problems_that_an_earlier_release_has_notified_are_remembered(place, monkeypatch):
+    state = place / "reports" / "told.json"
+    before, messages = json.loads(state.read_text()), []
+    monkeypatch.setattr(_channel, "send", lambda _url, text: messages.append(text))
+    monkeypatch.setattr(time, "time", lambda: before["at"] + 60)
+    _telling.tell(f"{place}/reports", "https://chat.example/hook", cases.diagnosed(22, 2))
+    assert before["told"] and json.loads(state.read_text())["told"] == before["told"]
+    assert messages == []
+
+
 def test_stored_leases_and_pauses_can_be_read(place, sample):
     found = lease.read_lease(f"{place}/restart.lease")
     other = {**found["holder"], "run_id": "another"}
@@ -196,7 +236,7 @@ def test_stored_leases_and_pauses_can_be_read(place, sample):
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="the earlier code runs in a network of its own")
-@pytest.mark.parametrize("commit", [FIRST, SECOND, THIRD])
+@pytest.mark.parametrize("commit", RELEASES)
 def test_earlier_releases_read_what_todays_stores(commit, tmp_path):
     """An earlier controller is refused by today's lease and pause, and the other way round."""
     if not source.is_known(commit):
@@ -266,7 +306,7 @@ def test_a_report_continues_the_history_of_the_previous_one(place, sample):
     assert skew["count"] == (1 if sample == FIRST else 2)
 
 
-@pytest.mark.parametrize("sample", [SECOND, THIRD], indirect=True)
+@pytest.mark.parametrize("sample", since(SECOND), indirect=True)
 def test_stored_plans_and_secrets_can_be_read(place):
     for path in (place / "reports").glob("*/plan.json"):
         assert _plan_file.read(path.read_text(), str(path))["nodes"]

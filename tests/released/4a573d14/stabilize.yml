@@ -1,0 +1,158 @@
+---
+# Diagnoses and repairs the cluster. Only changes nodes that need it.
+- name: Check the inventory
+  hosts: localhost
+  strategy: linear
+  connection: local
+  gather_facts: false
+  tasks:
+    - name: Fail if the inventory has no cluster
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: preflight
+
+- name: Observe
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  vars:
+    __p2p_repair_follows: true
+  tasks:
+    - name: Observe
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: observe
+
+- name: Start while listening
+  hosts: p2p
+  strategy: free
+  gather_facts: false
+  tasks:
+    - name: End here if no worker starts early
+      ansible.builtin.meta: end_play
+      when: (p2p_judged | default({})).early | default([]) | length == 0
+
+    - name: Start workers that are down, and listen for the others
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: early_start
+
+- name: Watch who leads
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: End here if that was done with the observation
+      ansible.builtin.meta: end_play
+      when: (p2p_judged | default({})).early | default([]) | length == 0
+
+    - name: Watch who leads
+      block:
+        - name: Watch who leads
+          ansible.builtin.import_role:
+            name: ringrift.p2p.p2p
+            tasks_from: watch_leaders
+      rescue:
+        - name: End the run with a report
+          ansible.builtin.import_role:
+            name: ringrift.p2p.p2p
+            tasks_from: ended
+
+- name: Preview the rollback
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: End here if this is no rollback
+      ansible.builtin.meta: end_play
+      when: not (p2p_rolling_back | default(false))
+    - name: Preview the rollback
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: preview_rollback
+
+- name: Judge
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: Diagnose
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: judge
+
+- name: Repair
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: End here if there is no work
+      ansible.builtin.meta: end_play
+      when: not p2p_judged.act
+    - name: Skip nodes without work
+      ansible.builtin.meta: end_host
+      when: inventory_hostname not in p2p_judged.at_work
+    - name: Repair
+      block:
+        - name: Repair
+          ansible.builtin.import_role:
+            name: ringrift.p2p.p2p
+            tasks_from: repair
+      rescue:
+        - name: End the run with a report
+          ansible.builtin.import_role:
+            name: ringrift.p2p.p2p
+            tasks_from: ended
+
+- name: Restart
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: End here if there is no work
+      ansible.builtin.meta: end_play
+      when: not p2p_judged.act
+    - name: Skip nodes without work
+      ansible.builtin.meta: end_host
+      when: inventory_hostname not in p2p_judged.at_work
+    - name: Restart
+      block:
+        - name: Restart
+          ansible.builtin.import_role:
+            name: ringrift.p2p.p2p
+            tasks_from: restart
+      rescue:
+        - name: End the run with a report
+          ansible.builtin.import_role:
+            name: ringrift.p2p.p2p
+            tasks_from: ended
+
+- name: Verify
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: End here if there is no work
+      ansible.builtin.meta: end_play
+      when: not p2p_judged.act
+    - name: Verify
+      block:
+        - name: Verify
+          ansible.builtin.import_role:
+            name: ringrift.p2p.p2p
+            tasks_from: verify
+      rescue:
+        - name: End the run with a report
+          ansible.builtin.import_role:
+            name: ringrift.p2p.p2p
+            tasks_from: ended
+
+- name: Report
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: Report
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: report
