@@ -48,7 +48,7 @@ def run(command):
         command,
         shell=True,
         cwd=inventory.ROOT,
-        env={**os.environ, "ANSIBLE_INVENTORY": os.path.join(inventory.FOLDER, "p2p.yml")},
+        env={**os.environ, "COLUMNS": "", "ANSIBLE_INVENTORY": os.path.join(inventory.FOLDER, "p2p.yml")},
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,

@@ -60,7 +60,7 @@ class ActionModule(_controller.ControllerAction):
         except (OSError, ValueError) as exc:
             said = f"perhaps not sent: {exc}"
         if said:
-            written["p2p_message"] = f"message  {said}"
+            written["p2p_notification"], written["p2p_message"] = said, f"message  {said}"
             result["lines"].insert(-1, written["p2p_message"])
 
     def _run(self, task_vars: Variables, diagnose_only: bool, rollback: bool) -> Run:

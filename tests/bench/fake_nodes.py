@@ -33,7 +33,7 @@ options:
     description: Where the answers and the log are.
     env: [{name: RECORDED_FOLDER}]
 '''
-import contextlib, os
+import contextlib, os, time
 from ansible import constants
 from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.connection import ConnectionBase
@@ -65,6 +65,8 @@ class Connection(ConnectionBase):
         with open(os.path.join(folder, "log"), "a") as log:
             log.write(f"{host} {name}\\n")
         place = os.path.join(folder, "answers", host)
+        if os.path.exists(place + ".slow"):
+            time.sleep(8)
         if not os.path.exists(place):
             raise AnsibleConnectionFailure("no route to host")
         if looked:

@@ -219,8 +219,7 @@ def test_the_built_collection_works_alone(tmp_path):
     # What waits for a node's next start stays as a finding of low severity, like the contradiction in the lab's own
     # hosts file. A machine that is busy with other labs may block event loops.
     assert [item for item in found if item["severity"] != "low" and item["code"] != "LOOP_BLOCKED"] == []
-    left = f"{len(found)} finding{' is' if len(found) == 1 else 's are'} left."
-    assert f"The cluster is healthy; {left}" in run.stdout, run.stdout[-4000:]
+    assert f"The cluster is healthy, with {len(found)} minor finding" in run.stdout, run.stdout[-4000:]
 
 
 def test_machines_that_are_gone_are_named_and_do_not_stop_the_others(tmp_path):

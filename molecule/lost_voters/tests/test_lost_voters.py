@@ -107,6 +107,8 @@ def test_two_lost_voters_are_replaced_under_their_names(watch, repository):
     others = [name for name in NODES if name not in (MOVED, SAME_ADDRESS)]
     before, began = orchestrators(others), time.monotonic()
     containers.remove({MOVED, SAME_ADDRESS})
+    # Until the others have missed them for a whole window, their state is unknown.
+    time.sleep(inventory.FIELD_SETTINGS["p2p_window"])
     done = run("ansible-playbook ringrift.p2p.diagnose")
     told = " ".join(done.said.split())
     assert told.index("the address of a new one") < told.index(f"{STABILIZE} -e p2p_gone="), done.said[-8000:]

@@ -15,6 +15,8 @@ _LINE_BREAKS = frozenset("\n\r\v\f\x1c\x1d\x1e\x1f\x85\u2028\u2029")
 _ODD_IN_LINE = re.compile(r"[^\t -~]")
 _ODD = re.compile(r"[^\n\t -~]")
 _ODD_BUT_COLOURS = re.compile(rf"(?!\x1b\[[0-9;]*m){_ODD.pattern}")
+# Spans with a backslash are treated as text, because a table would read one before `|` as an escape.
+_CODE_SPAN = re.compile(r"(?<!`)(`[^`\\]+`)(?!`)")
 
 
 def _escaped(match: re.Match[str]) -> str:
@@ -53,8 +55,17 @@ def cleaned(data: object) -> t.Any:
 
 
 def cell(text: object) -> str:
-    """The text as a cell of a Markdown table, with HTML, links and column separators escaped."""
-    return re.sub(r"([\\|\[])", r"\\\1", html.escape(one_line(text), quote=False))
+    """Return the text as a cell of a Markdown table, with HTML, links and column separators escaped.
+
+    Markdown does not decode entities in a code span, so a command in backticks keeps its characters.
+    """
+    parts = _CODE_SPAN.split(one_line(text))
+    for number, part in enumerate(parts):
+        if number % 2:
+            parts[number] = part.replace("|", "\\|")
+        else:
+            parts[number] = re.sub(r"([\\|\[`])", r"\\\1", html.escape(part, quote=False))
+    return "".join(parts)
 
 
 def names(items: t.Sequence[str], most: int = 6) -> str:

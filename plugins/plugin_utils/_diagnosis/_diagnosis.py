@@ -18,7 +18,7 @@ from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._shapes import Cluster
 from .._node_files import _firewall
-from .._observation import _proof
+from .._observation import _proof, _status
 from .._observation._facts import Known, answers, is_field, section
 from .._plan import _voter_change
 from .._plan._shapes import ClusterPlan
@@ -93,6 +93,13 @@ class _Diagnosis:
         lost = sorted({*(self.settings.get("invalid") or ()), *stopped})
         self.views, state = _state.views_and_state(views, self.settings.get("leaders"), self.members, self.voters, lost)
         self.state = _without_expecting(state, self.untouched)
+        self.statuses = {
+            name: _status.of_node(name, state, self.observed.get(name), self.views) for name in state["nodes"]
+        }
+        # A voter that is not a member cannot vote, whether or not anything was heard from it.
+        self.statuses.update((name, "failed") for name in self.voters if name not in self.members)
+        self.spare_voters = _status.spare_voters(state, self.voters, self.statuses, self.views)
+        self.quorum_status = _status.of_quorum(state, self.spare_voters)
 
     def result(self) -> Diagnosis:
         settings, scope = self.settings, self.settings.get("scope")
@@ -125,11 +132,14 @@ class _Diagnosis:
         left = {*self._not_started(), *(settings.get("busy") or {})}
         aim = [name for name in nodes if name not in left] or nodes
         problems = list(settings.get("refused") or ())
-        problems += _work.problems(findings, self.state, aim, without_seeds, all_voters)
+        problems += _work.problems(
+            findings, self.state, aim, without_seeds, all_voters, self.statuses, self.quorum_status
+        )
         serious = any(item["severity"] in ("critical", "high") for item in findings)
         return {
             "findings": findings,
             "state": self.state,
+            "quorum_status": self.quorum_status,
             "work": work,
             "problems": problems,
             "healthy": not problems and not serious,
@@ -137,7 +147,12 @@ class _Diagnosis:
         }
 
     def _node(self, name: str, codes: list[str]) -> NodeDiagnosis:
-        node: NodeDiagnosis = {"connected": bool(self.state["nodes"][name]["connected"]), "findings": codes}
+        state = self.state["nodes"][name]
+        node: NodeDiagnosis = {"connected": bool(state["connected"]), "status": self.statuses[name], "findings": codes}
+        if state["answers"] and state["role"] == "leader":
+            node["acts_as_leader"] = True
+        if name in self.observed:
+            node["failed_probes"] = _status.failed_probes(self.observed[name])
         if name in self.observed and section(self.observed[name], "service").get("keeps_jobs"):
             node["keeps_jobs"] = True
         gpus = _gpus.count(self.working[name], self.cluster["hosts"][name]) if name in self.working else None
@@ -181,7 +196,10 @@ class _Diagnosis:
         findings += _leader.unknown(observed, cluster)
         findings += _seeds.in_plan(plan) + _relays.shortage(plan)
         starting = {item["node"] for item in findings if item.get("starting")}
-        risk = _voters.majority(state, self.voters, cluster, observed, self.bare, self.ways_out, starting)
+        unknown = {name for name, status in self.statuses.items() if status == "unknown"}
+        risk = _voters.majority(
+            state, self.voters, cluster, observed, self.bare, self.ways_out, starting, unknown, self.spare_voters
+        )
         findings += [_voters.beyond_limit(item, self._voters_beyond_limit()) for item in risk]
 
         waiting = _work.waiting_nodes(findings, state, observed, self.targets)
@@ -218,12 +236,9 @@ class _Diagnosis:
         if connected and target:
             # A connected node does not restart only for better seeds or relays.
             seeds_and_relays = [_work.later(item) if item["repairable"] else item for item in seeds_and_relays]
-        # Only for nodes that don't answer, as both ask all others.
-        out = not answers(observation) and (
-            _proof.is_out(name, self.state) or _proof.is_hung(name, observation, self.views)
-        )
+        out = not answers(observation) and self.statuses[name] == "failed"
         found = [
-            *_start.find(name, observation, self.settings["join_grace"], out),
+            *_start.find(name, observation, self.settings["join_grace"], out, connected),
             *_members.unheard(name, observation, self.state, self.settings["join_grace"]),
             *_locks.find(name, observation),
             *_start.conflicts(name, observation),

@@ -39,7 +39,8 @@ def find(node: str, observation: Observation, limits: Settings) -> list[Finding]
     # A connected node does not need better seeds. Whether overlay addresses are wrong depends on the hosts file.
     if _proof.is_down(observation) and not all(map(address.is_overlay, seeds)):
         found += _seeds.find(node, observation, {})
-    return _findings.order(item for item in found if item["severity"] in URGENT)
+    # Only the other nodes can tell whether a slow orchestrator is hung.
+    return _findings.order(item for item in found if item["severity"] in URGENT and item["code"] != "SERVICE_SLOW")
 
 
 def limits_of(settings: t.Mapping[str, t.Any]) -> Settings:

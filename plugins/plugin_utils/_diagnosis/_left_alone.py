@@ -12,6 +12,8 @@ from .._findings._findings import Finding
 from .._observation._facts import answering_name, answers, section
 from ._shapes import Observations
 
+QUORUM_CODES = ("QUORUM_AT_RISK", "QUORUM_UNKNOWN")
+
 
 def same_machine(observations: Observations) -> dict[str, Finding]:
     """Entries of the hosts file that lead to the machine of another node. `observations` come in the file's order."""
@@ -58,7 +60,7 @@ def with_maintenance(
     resting = {*dead} & {*maintenance}
     found = [
         _end_maintenance(item, resting, dead)
-        if item["code"] == "QUORUM_AT_RISK" and resting and (resting == dead or not item["repairable"])
+        if item["code"] in QUORUM_CODES and resting and (resting == dead or not item["repairable"])
         else item
         for item in findings
         if item["node"] not in maintenance

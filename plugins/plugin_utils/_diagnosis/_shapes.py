@@ -11,6 +11,7 @@ from ...module_utils._cluster.view import ReachedState, State, View
 from ...module_utils._observation.shapes import Observation
 from .._findings._findings import Finding
 from .._node_files import _shapes as _node_files
+from .._observation._status import Status
 
 # {node: what it reports}
 Observations = t.Mapping[str, Observation]
@@ -91,10 +92,12 @@ class GpuCount(t.TypedDict):
     total: int
     ready: t.Annotated[int, "those that can work"]
     without_job: t.Annotated[int, "those of them that have nothing to do"]
+    unknown: t.NotRequired[t.Annotated[int, "those that could not be checked"]]
 
 
 class _NodeDiagnosis(t.TypedDict):
     connected: bool
+    status: Status
     # The codes.
     findings: list[str]
 
@@ -103,11 +106,15 @@ class NodeDiagnosis(_NodeDiagnosis, total=False):
     # A restart ends no training.
     keeps_jobs: bool
     gpus: GpuCount
+    acts_as_leader: bool
+    # The probes that gave no result. The key is missing if the node was not checked at all.
+    failed_probes: list[str]
 
 
 class Diagnosis(t.TypedDict):
     findings: list[Finding]
     state: State
+    quorum_status: Status
     work: Work
     # Why the run has not reached its aim.
     problems: list[str]

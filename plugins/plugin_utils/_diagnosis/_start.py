@@ -16,16 +16,19 @@ from .._observation._facts import Known, answering_name, answers, is_field, orch
 from . import _machine
 
 _STARTS = ("unit", "supervisord", "cron", "on_start")
+# After this many failed probes and no successful one, even a node that still sends heartbeats needs attention.
+UNRESPONSIVE_PROBES = 6
+UNRESPONSIVE = "The orchestrator failed every probe; it is hung or overloaded"
 
 
-def find(node: str, observation: Observation, grace: float, out: bool) -> list[Finding]:
+def find(node: str, observation: Observation, grace: float, out: bool, connected: bool = True) -> list[Finding]:
     """Whether the orchestrator runs and answers. One that does not answer is only slow, unless the others prove that it
-    is `out` of the cluster.
+    is `out` of the cluster. `connected`: other nodes receive its heartbeats.
     """
     if answers(observation) or answering_name(observation):
         return []
     age = process_age(observation)
-    error = observation.get("health_error") or "no answer on its port"
+    error = observation.get("health_error") or "no response on its port"
     if _proof.is_down(observation):
         evidence = ["no orchestrator process", error, *_without_lsof(observation), *_machine.last_logged(observation)]
         return [_findings.make("SERVICE_DOWN", node, evidence)]
@@ -34,17 +37,22 @@ def find(node: str, observation: Observation, grace: float, out: bool) -> list[F
     if not _proof.is_silent(observation):
         return []
     view = section(observation, "view")
-    silence = f"it left {view['failures']} of {view['samples']} questions unanswered" if view else "it did not answer"
-    runs = "it runs" if age is None else f"its process has run for {age:.0f} s"
+    silence = f"{view['failures']} of {view['samples']} probes failed" if view else "it did not respond"
+    runs = "it is running" if age is None else f"it has been running for {age:.0f} s"
     load = section(observation, "resources").get("load_per_core") or 0.0
-    starved = [f"the machine has too much to do: {load:g} processes for each core"] if load > STARVED else []
+    starved = [f"the machine is overloaded: load {load:g} per core"] if load > STARVED else []
     evidence = [f"{runs}; {silence}", *starved, error]
-    return [_findings.make("SERVICE_HUNG" if out else "SERVICE_SLOW", node, evidence)]
+    if out:
+        return [_findings.make("SERVICE_HUNG", node, evidence)]
+    never_responded = bool(view) and view["failures"] == view["samples"]
+    if never_responded and (not connected or view["samples"] >= UNRESPONSIVE_PROBES):
+        return [_findings.make("SERVICE_SLOW", node, evidence, severity="high", summary=UNRESPONSIVE)]
+    return [_findings.make("SERVICE_SLOW", node, evidence)]
 
 
 def starting(node: str, age: float, grace: float, evidence: t.Sequence[str]) -> Finding:
     """The finding about a process that may need more time."""
-    evidence = [f"started {age:.0f} s ago, and may need {grace:.0f} s", *evidence]
+    evidence = [f"started {age:.0f} s ago and may need {grace:.0f} s", *evidence]
     return _findings.make("STARTING", node, evidence, starting=True)
 
 

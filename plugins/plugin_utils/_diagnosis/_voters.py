@@ -23,18 +23,20 @@ from ._shapes import Observations
 
 # Why voters don't count towards the majority, in the words of the evidence.
 STARTING = "still starting"
-STARTABLE = "started by the run before it stops anything"
-RESTARTABLE = "restarted by the run"
-STUCK = "running, but not seen by other nodes, and too few other voters are alive for a restart"
-SLOW = "busy: they answer too late, but other nodes see their heartbeats"
-GONE = "not in the cluster any more, but counted until the voters have restarted"
-BARE = "without an orchestrator"
-ABSTAINING = "without its state as a voter"
-SEEN = "not reached over SSH, but seen by other nodes"
-SILENT = "not reached over SSH"
-REASONS = (STARTING, STARTABLE, RESTARTABLE, STUCK, SLOW, GONE, BARE, ABSTAINING, SEEN, SILENT)
+STARTABLE = "stopped; `stabilize` starts them before it stops anything"
+RESTARTABLE = "disconnected; `stabilize` restarts them"
+STUCK = "running but disconnected, and too few other voters are up for a safe restart"
+SLOW = "sending heartbeats but responding too slowly"
+UNVERIFIED = "running, but the probes could not show whether they are connected"
+GONE = "removed from the cluster, but counted until the voters have restarted"
+BARE = "no orchestrator installed"
+ABSTAINING = "not voting, because their voter state is lost"
+SEEN = "sending heartbeats, but could not be checked directly"
+UNCHECKED = "could not be checked"
+SILENT = "not sending heartbeats, and could not be checked directly"
+REASONS = (STARTING, STARTABLE, RESTARTABLE, STUCK, SLOW, UNVERIFIED, GONE, BARE, ABSTAINING, SEEN, UNCHECKED, SILENT)
 # These voters need a person.
-FOR_PEOPLE = (STUCK, SLOW, BARE, ABSTAINING, SEEN, SILENT)
+FOR_PEOPLE = (STUCK, SLOW, UNVERIFIED, BARE, ABSTAINING, SEEN, UNCHECKED, SILENT)
 # {reason: voters}, for each of `REASONS`.
 DownVoters = t.Mapping[str, t.Sequence[str]]
 # How a voter whose machine is gone for good is replaced with the fewest changes.
@@ -75,35 +77,47 @@ def majority(
     observations: Observations,
     bare: t.Container[str],
     ways_out: t.Mapping[str, str | None],
-    starting: t.Container[str | None] = (),
+    starting: t.Container[str | None],
+    unknown: t.Container[str],
+    spare: int,
 ) -> list[Finding]:
-    """QUORUM_AT_RISK if the voters have no majority, or would lose it with the next failure.
+    """Return a finding unless it is confirmed that the cluster has quorum and can lose a voter.
+
+    It is QUORUM_AT_RISK if failed voters account for that, and QUORUM_UNKNOWN if it depends on unverified ones.
 
     `voters`: those that the nodes use now. `bare`, `ways_out`: the settings with these names. `starting`: nodes that
-    were started a moment ago.
+    were started a moment ago. `unknown`: nodes with that status. `spare`: see `_status.spare_voters`.
     """
     quorum = state["quorum"]
     if quorum["ok"] and not quorum["alive"] == quorum["majority"] < quorum["voters"]:
         return []
-    counts = f"{quorum['alive']} of {quorum['voters']} voters alive, majority is {quorum['majority']}"
-    if quorum["ok"]:
-        counts += ": the next failure costs the majority"
-    down = _down_voters(state, voters, cluster, observations, bare, starting)
-    evidence = [counts, *(f"{reason}: {_text.names(names, 12)}" for reason, names in down.items() if names)]
-    severity = "high" if quorum["ok"] else None
+    down = _down_voters(state, voters, cluster, observations, bare, starting, unknown)
+    evidence = [f"{quorum['alive']} of {quorum['voters']} voters confirmed up, {quorum['majority']} needed"]
+    evidence += [f"{_text.names(names, 12)}: {reason}" for reason, names in down.items() if names]
+    if spare < 0:
+        finding = _findings.make("QUORUM_AT_RISK", None, evidence, summary="Quorum is lost")
+    elif spare == 0 and quorum["majority"] < quorum["voters"]:
+        summary = "One more voter failure would lose quorum"
+        finding = _findings.make("QUORUM_AT_RISK", None, evidence, summary=summary, severity="high")
+    elif quorum["ok"]:
+        summary = "Cannot verify that the cluster can lose a voter"
+        finding = _findings.make("QUORUM_UNKNOWN", None, evidence, summary=summary)
+    else:
+        finding = _findings.make("QUORUM_UNKNOWN", None, evidence)
     returning = [*down[STARTING], *down[STARTABLE], *down[RESTARTABLE]]
     enough_to_start = quorum["alive"] + len(returning) >= quorum["majority"]
     if enough_to_start and (returning or not any(down[reason] for reason in FOR_PEOPLE)):
-        return [_findings.make("QUORUM_AT_RISK", None, evidence, severity=severity)]
-    replaced = next((name for name in voters if name in (*down[SEEN], *down[SILENT]) and ways_out.get(name)), None)
+        # The run that starts these voters resolves it.
+        return [{**finding, "repairable": True, "repair": _catalogue.RESTART}]
+    unreachable = [*down[SEEN], *down[UNCHECKED], *down[SILENT]]
+    replaced = next((name for name in voters if name in unreachable and ways_out.get(name)), None)
     if replaced:
-        remedy = f"Another machine answers at the address of {replaced}. If it was replaced:"
+        remedy = f"A different machine responds at the address of {replaced}. If you replaced it, remove its old key:"
         first = ways_out[replaced] or ""
     else:
-        running = [*quorum["alive_ids"], *returning, *down[STUCK], *down[SLOW]]
+        running = [*quorum["alive_ids"], *returning, *down[STUCK], *down[SLOW], *down[UNVERIFIED]]
         remedy, first = _remedy(down, [name for name in voters if name in running], voters)
-    finding = _findings.make("QUORUM_AT_RISK", None, evidence, severity=severity, remedy=remedy)
-    return [_findings.for_person(finding, first)]
+    return [_findings.for_person({**finding, "remedy": remedy}, first)]
 
 
 def _down_voters(
@@ -113,6 +127,7 @@ def _down_voters(
     observations: Observations,
     bare: t.Container[str],
     starting: t.Container[str | None],
+    unknown: t.Container[str],
 ) -> DownVoters:
     """The voters that don't count towards the majority, by what can be done about them."""
     found: dict[str, list[str]] = {reason: [] for reason in REASONS}
@@ -122,7 +137,7 @@ def _down_voters(
         if not section(cluster["hosts"], name).get("belongs"):
             reason = GONE
         elif name not in observations:
-            reason = SEEN if state["nodes"][name]["seen_by"] else SILENT
+            reason = SEEN if state["nodes"][name]["seen_by"] else UNCHECKED if name in unknown else SILENT
         elif name in bare:
             reason = BARE
         elif abstains(observations[name].get("view")):
@@ -131,6 +146,8 @@ def _down_voters(
             reason = STARTING
         elif state["nodes"][name]["connected"]:
             reason = SLOW
+        elif name in unknown:
+            reason = UNVERIFIED
         else:
             reason = STARTABLE if _proof.is_down(observations[name]) else STUCK
         found[reason].append(name)
@@ -146,27 +163,31 @@ def _remedy(down: DownVoters, usable: t.Sequence[str], voters: t.Sequence[str]) 
 
     `usable`: the voters that run or that a run can start.
     """
-    lost, enough = [*down[SEEN], *down[SILENT], *down[ABSTAINING]], 2 * len(usable) > len(voters)
+    maybe_running = [*down[SEEN], *down[UNCHECKED]]
+    lost, enough = [*down[SILENT], *down[ABSTAINING]], 2 * len(usable) > len(voters)
     bring_back = f"Bring {_text.names(lost, 12)} back."
     if down[BARE]:
-        put = f"Put your orchestrator on {_text.names(down[BARE], 12)}; the URL is that of its repository."
+        put = f"Install your orchestrator on {_text.names(down[BARE], 12)}. Replace <url> with its repository."
         return put, _findings.on_nodes(_catalogue.DEPLOY, down[BARE])
     if down[STUCK]:
         check = (
             "Check that the voters reach each other at their HTTP ports. If they do, restart "
-            f"{_text.names(down[STUCK], 12)} by hand, one after the other. The command shows what they log."
+            f"{_text.names(down[STUCK], 12)} manually, one at a time. This command shows their logs."
         )
         return check, _findings.on_nodes(_catalogue.LOG, down[STUCK])
-    if down[SLOW] and not lost:
+    if down[UNVERIFIED] and not (lost or maybe_running):
+        return _catalogue.CATALOGUE["QUORUM_UNKNOWN"].remedy, _catalogue.DIAGNOSE
+    if down[SLOW] and not (lost or maybe_running):
         return f"Reduce the load on {_text.names(down[SLOW], 12)}, then check again.", _catalogue.DIAGNOSE
-    if not usable or (down[SEEN] and not (enough and down[SILENT])):
+    if not usable or (maybe_running and not (enough and down[SILENT])):
         # The machines run, or it is the controller that has no connection.
-        return f"{bring_back} SSH does not reach them.", _findings.on_nodes(_catalogue.PING, down[SEEN] or lost)
+        names = maybe_running or lost
+        return f"Restore SSH access to {_text.names(names, 12)}.", _findings.on_nodes(_catalogue.PING, names)
     if not enough:
-        return f"{bring_back} Only if they are gone for good:", removal_command(lost or down[GONE], usable, voters)
+        return f"{bring_back} Only if they are permanently gone:", removal_command(lost or down[GONE], usable, voters)
     if lost == down[ABSTAINING]:
         return "They vote again as soon as the others agree on a leader. Check again later.", _catalogue.DIAGNOSE
-    remedy = f"{bring_back} If a machine is gone for good, {NEW_MACHINE} Without a new machine:"
+    remedy = f"{bring_back} If a machine is permanently gone, {NEW_MACHINE} Without a new machine:"
     return remedy, removal_command(down[SILENT], usable, voters)
 
 
@@ -205,7 +226,7 @@ def with_replacements(
     for item in findings:
         ways = []
         if item in gone:
-            ways.append(f"If the machine is gone for good, {NEW_MACHINE}")
+            ways.append(f"If the machine is permanently gone, {NEW_MACHINE}")
         if item in replaceable and item["node"] in proposed:
             member, why = proposed[item["node"]]
             ways.append(f"{'Or put' if ways else 'Put'} {member} in its place in `p2p_voters`, then run that.")

@@ -17,6 +17,7 @@ from .._findings._findings import Finding
 from .._node_files import _paths
 from .._observation import _proof
 from .._observation._facts import answers, is_field, process_age, section
+from .._observation._status import Status
 from . import _files, _gpus
 from ._shapes import Target, Work
 
@@ -27,7 +28,7 @@ FOR_JOINING = ("SEEDS_OVERLAY_ONLY", "SEEDS_UNREACHABLE", "NAT_WITHOUT_RELAY", "
 # If files and process are as planned, only a restart can end these.
 FORCED = ("SERVICE_HUNG", "NOT_CONNECTED", "LEADER_ASTRAY")
 # With --limit, only voters that the run leaves alone may be able to end these.
-OF_VOTERS = ("LEADER_DISAGREEMENT", "QUORUM_AT_RISK")
+OF_VOTERS = ("LEADER_DISAGREEMENT", "QUORUM_AT_RISK", "QUORUM_UNKNOWN")
 
 
 def later(finding: Finding) -> Finding:
@@ -156,6 +157,8 @@ def problems(
     nodes: t.Sequence[str],
     without_seeds: t.Mapping[str, str],
     all_voters: bool,
+    statuses: t.Mapping[str, Status],
+    quorum_status: Status,
 ) -> list[str]:
     """Why a run that should repair these nodes has not reached its aim, one sentence each.
 
@@ -174,12 +177,17 @@ def problems(
         ]
         codes = ", ".join(dict.fromkeys(item["code"] for item in own))
         if not connected:
-            found.append(f"{name} is not connected" + (f" ({codes})" if codes else ""))
+            codes = codes or ", ".join(dict.fromkeys(item["code"] for item in findings if item["node"] == name))
+            problem = "is not connected" if statuses[name] == "failed" else "is in an unknown state"
+            found.append(f"{name} {problem}" + (f" ({codes})" if codes else ""))
         elif codes:
-            found.append(f"{name} is connected, but not as it should be ({codes})")
+            found.append(f"{name} is connected but needs repair ({codes})")
     quorum = state["quorum"]
     if not quorum["ok"]:
-        found.append(f"no majority: {quorum['alive']} of {quorum['voters']} voters alive, {quorum['majority']} needed")
+        problem = "quorum is lost" if quorum_status == "failed" else "quorum is unknown"
+        found.append(
+            f"{problem}: {quorum['alive']} of {quorum['voters']} voters confirmed, {quorum['majority']} needed"
+        )
     elif not state["leader_agreed"] and all_voters:
         found.append(f"no agreed leader: {', '.join(map(str, state['leaders_seen'])) or 'none named'}")
     of_cluster = [

@@ -10,18 +10,14 @@ import typing as t
 
 from .._base import _text
 from .._observation._facts import Known
-from . import _gpus, _next_step, _report
+from . import _finding_lines, _gpus, _headline, _layout, _next_step, _report
 from ._shapes import Picture, Report
 
-# The terminal shows at most this many groups of findings, kinds of changes or reasons. The report has all.
+# The terminal shows at most this many kinds of changes or reasons. The report has all.
 MOST = 8
-# As many groups of findings as leave a run in which all is well at 12 lines.
-FEW = 3
 # Seconds between the heartbeats of voters. So long the guard usually watches before a voter is stopped, and a look
 # lasts, where the window (`p2p_window`) is not shorter.
 GUARD_SECONDS = 15.0
-# The longest line of evidence, in characters. A terminal may be narrower.
-WIDE = 240
 
 
 class Stage(t.NamedTuple):
@@ -39,16 +35,16 @@ STAGES = {
     "Start while listening": Stage("starting", "started"),
     "Watch who leads": Stage("observing", ""),
     "Preview the rollback": Stage("previewing the rollback", ""),
-    "Judge": Stage("judging", ""),
+    "Judge": Stage("evaluating", ""),
     "Repair": Stage("repairing", "repaired"),
     "Restart": Stage("restarting", "restarted"),
-    "Begin anew": Stage("beginning anew", ""),
+    "Begin anew": Stage("starting over", ""),
     "Prepare": Stage("preparing", ""),
     "Roll back": Stage("rolling back", "rolled back"),
     "Plan": Stage("planning", ""),
     "Verify": Stage("verifying", "verified"),
     "Report": Stage("reporting", ""),
-    "Pause or resume the runs": Stage("asking the voters", ""),
+    "Pause or resume the runs": Stage("querying the voters", ""),
     "Pack the files of a run for support": Stage("packing", ""),
 }
 # Stages of playbooks that write no report. Their last task shows the result.
@@ -124,9 +120,9 @@ class Progress:
         while self._over < len(self.waves) and sum(wave.nodes for wave in self.waves[: self._over + 1]) <= number:
             self._over, self._over_since = self._over + 1, now
         if result.get("unreachable"):
-            said = "does not answer any more"
+            said = "is no longer reachable"
         elif result.get("left"):
-            said = f"left as it is: {_text.one_line(result.get('left_reason')).partition(';')[0]}"
+            said = f"skipped: {_text.one_line(result.get('left_reason')).partition(';')[0]}"
         elif result.get("failed_at") in REFUSING:
             said = "not restarted"
         elif result.get("failed_at"):
@@ -137,7 +133,7 @@ class Progress:
             return None
         else:
             said = f"back after {_text.duration(sum(result.get(part) or 0.0 for part in _report.SPENT))}"
-            said += ", with what ran before" if again else ""
+            said += ", with its previous configuration" if again else ""
         return f"{self.stage.doing} {number}{self._of}: {node} {said}{self._remaining(now)}"
 
     def line(self, now: float) -> str:
@@ -175,7 +171,7 @@ class Progress:
         took = f" in {_text.duration(now - self.since)}"
         if self.stage.done in ("observed", "verified"):
             seen = self.answered - self.silent
-            lost = f"; no answer from {_text.names(sorted(self.silent))}" if self.silent else ""
+            lost = f"; no response from {_text.names(sorted(self.silent))}" if self.silent else ""
             return f"{self.stage.done} {_text.count(len(seen), 'node')}{took}{lost}" if seen or lost else None
         changed = self.changed - self.silent
         done = f"{self.stage.done} {_text.count(len(changed), 'node')}"
@@ -183,41 +179,23 @@ class Progress:
 
 
 def counts(picture: Picture) -> str:
-    """The state of a cluster in words."""
-    if any(item["code"] == "CONTROLLER_OFFLINE" for item in picture["findings"]):
-        return f"unknown: this machine reaches none of {picture['expected']} nodes"
-    quorum, tolerance = picture["quorum"], picture["tolerance"]
-    leader = picture["leader"] if picture["leader_agreed"] else f"{picture['leader'] or 'none'} (not agreed)"
-    majority = f"{tolerance or 'none'} more may fail" if quorum["ok"] else f"NO MAJORITY, {quorum['majority']} needed"
-    return (
-        f"{picture['connected']} of {picture['expected']} nodes connected,"
-        f" {quorum['alive']} of {quorum['voters']} voters alive ({majority}), leader {_text.one_line(leader)}"
-    )
+    """Return the state of a cluster in one line."""
+    if _report.checked_none(picture):
+        return f"unknown: none of the {picture['expected']} nodes could be checked"
+    quorum, status, unknown = picture["quorum"], _report.quorum_status(picture), len(picture.get("unknown", ()))
+    nodes = f"{picture['connected']} of {picture['expected']} nodes connected"
+    nodes += f" ({unknown} unknown)" if unknown else ""
+    margin = {"ok": f"can lose {picture['tolerance']}", "failed": "quorum lost", "unknown": "quorum unknown"}[status]
+    if picture["leader_agreed"]:
+        leader = f"leader {_text.one_line(picture['leader'])}"
+    else:
+        leader = "leader unknown" if status == "unknown" else "no agreed leader"
+    return f"{nodes}, {quorum['alive']} of {quorum['voters']} voters up ({margin}), {leader}"
 
 
 def _where(nodes: t.Sequence[str]) -> str:
     """`hetzner-cpu1`, or `9 nodes (a, b, c and 6 more)`."""
     return nodes[0] if len(nodes) == 1 else f"{len(nodes)} nodes ({_text.names(nodes, 4)})"
-
-
-def finding_line(group: _report.Group) -> str:
-    """One group of equal findings: `critical SERVICE_DOWN 9 nodes (a, b and 7 more), new: no orchestrator process`."""
-    marks = ", new" if group["new"] == len(group["nodes"]) else f", {group['new']} new" if group["new"] else ""
-    if group["muted"]:
-        marks = f", muted until {group['muted']['until']} ({_text.one_line(group['muted']['reason'])})"
-    elif group["mute_ended"]:
-        marks += f", {group['mute_ended']}"
-    return f"{group['severity']:<8} {group['code']:<18} {_where(group['nodes'])}{marks}: {_words(group)}"
-
-
-def _words(group: _report.Group) -> str:
-    """The evidence that all nodes share. If there is none, that of the first node."""
-    wide = {node for _line, nodes in group["evidence"] for node in nodes}
-    common = [line for line, nodes in group["evidence"] if len(set(nodes)) == len(wide)]
-    if common:
-        return _text.one_line("; ".join(common[:2]))
-    line, nodes = max(group["evidence"], key=lambda pair: len(pair[1]))
-    return _text.one_line(f"{nodes[0]}: {line}; the others in the report")
 
 
 def shortened(lines: list[str], what: str, most: int = MOST) -> list[str]:
@@ -226,37 +204,29 @@ def shortened(lines: list[str], what: str, most: int = MOST) -> list[str]:
     return lines if rest <= 1 else [*lines[:most], f"… and {rest} more {what}, see the report"]
 
 
-def finding_lines(picture: Picture, most: int = MOST) -> list[str]:
-    """The findings in groups, those that affect most nodes first. Those of low severity share one line."""
-    groups = _report.grouped(picture)
-    low = [group for group in groups if group["severity"] == "low" and not group["muted"]]
-    low = low if len(low) > 1 else []
-    lines = shortened([finding_line(group) for group in groups if group not in low], "findings", most)
-    if low:
-        count, new = sum(len(group["nodes"]) for group in low), sum(group["new"] for group in low)
-        codes = _text.names(list(dict.fromkeys(group["code"] for group in low)), 6)
-        lines.append(f"{'low':<8} {count} findings{f', {new} new' if new else ''}: {codes}; see the report")
-    return lines
-
-
-def judgement_lines(diagnosis: Known, width: int | None = None) -> list[str]:
-    """What was found, and what a repair would do about it. Evidence is cut to `width`."""
+def judgement_lines(
+    diagnosis: Known, width: int | None = None, printed: t.Collection[_finding_lines.Identity] = ()
+) -> list[str]:
+    """Return what a check found and what a repair would do about it. Findings in `printed` are not repeated."""
     picture = _report.picture(diagnosis)
     work = diagnosis["work"]
     restart = [name for name in work["restart"] if name not in work["down"]]
-    acts = {"configure": work["configure"], "start": work["down"], "restart": restart}
-    to_do = [f"{act} {_text.names([_text.one_line(node) for node in nodes])}" for act, nodes in acts.items() if nodes]
-    state, gpus = [counts(picture)], _gpus.lines(picture)
-    return _labelled({"state": state, "gpus": gpus, "found": finding_lines(picture), "to do": to_do}, width)
+    steps = {"configure": work["configure"], "start": work["down"], "restart": restart}
+    to_do = [f"{step} {_text.one_line(_text.names(nodes))}" for step, nodes in steps.items() if nodes]
+    return _blocks(
+        _layout.paragraphs(_headline.cluster_lines(picture), width),
+        _finding_lines.lines(picture, width, printed),
+        _labelled({"state": [counts(picture)], "gpus": _gpus.lines(picture), "to do": to_do}, width),
+    )
 
 
 def _labelled(parts: t.Mapping[str, list[str]], width: int | None) -> list[str]:
-    """Lines with a label before the first one of each part. Those that the report has in full are cut to `width`."""
-    lines = []
-    for label, texts in parts.items():
-        cut = min(width or WIDE, WIDE) if label in ("found", "to do", "done", "planned", "left") else None
-        lines += [fit(f"{'' if number else label:<8} {text}", cut) for number, text in enumerate(texts)]
-    return lines
+    return [line for label, texts in parts.items() for line in _layout.labelled(label, texts, width)]
+
+
+def _blocks(*blocks: list[str]) -> list[str]:
+    """Join blocks of lines, with an empty line between those that have any."""
+    return [line for block in blocks if block for line in ["", *block]][1:]
 
 
 def change_lines(report: Report) -> list[str]:
@@ -281,9 +251,14 @@ def reason_lines(reasons: t.Iterable[str]) -> list[str]:
 
 
 def _unexplained(report: Report) -> list[str]:
-    """The problems that the findings above don't explain."""
+    """Return the problems that neither the headline nor the findings explain."""
     codes = {finding["code"] for finding in report["after"]["findings"]}
-    return [line for line in report["problems"] if line in report["stopped"] or not any(code in line for code in codes)]
+    explained = _report.checked_none(report["after"])
+    return [
+        line
+        for line in report["problems"]
+        if line in report["stopped"] or not (explained or any(code in line for code in codes))
+    ]
 
 
 def report_lines(
@@ -292,33 +267,43 @@ def report_lines(
     *,
     failing: t.Sequence[str] = (),
     width: int | None = None,
-    findings_shown: bool = False,
+    printed: t.Collection[_finding_lines.Identity] = (),
+    notification: str | None = None,
 ) -> list[str]:
-    """How a run ended: state before and after, what was done, what is left, the next step, and a line for machines.
+    """Return the result of a run: headline, findings, state, changes, the next step and the summary line.
 
-    `path` is the folder of the report, `failing` the findings for which `p2p_fail_on` asks for an error. With
-    `findings_shown`, they are not shown again. Lines that the report has in full are cut to `width`.
+    `path` is the folder of the report, and `failing` the findings that fail the run under `p2p_fail_on`. Findings in
+    `printed` are not repeated. `notification` is the outcome of `p2p_notify`.
     """
     run, verified, step = report["run"], report["verified"], _next_step.next_step(report)
-    done = change_lines(report)
-    doing = "planned" if done and run.get("check_mode") else "done"
-    gpus = _gpus.lines(report["after"])
-    most = FEW - 1 - len(gpus) if report["reached"] and not report["changes"] else MOST
-    found = finding_lines(report["after"], most) or ["nothing"]
-    parts = {
+    changes = change_lines(report)
+    # A repair that had nothing to do stays short. `diagnose` lists the minor findings.
+    brief = report["reached"] and not report["changes"] and not run.get("diagnose_only")
+    findings = _finding_lines.lines(report["after"], width, printed, 1 if brief else _finding_lines.MAX_GROUPS)
+    outcome = {
         "before" if verified else "state": [counts(report["before"])],
         "after": [counts(report["after"])] if verified else [],
-        "gpus": gpus,
-        doing: [] if run.get("diagnose_only") else done or ["nothing"],
-        "left" if verified else "found": found if verified or not findings_shown else [],
+        "gpus": _gpus.lines(report["after"]),
+        "planned" if changes and run.get("check_mode") else "done": (
+            [] if run.get("diagnose_only") else changes or ["nothing"]
+        ),
         "why": reason_lines(_unexplained(report)),
         "error": [f"p2p_fail_on: {_text.names(failing, 3)}"] if failing else [],
-        # The command alone in its line, so that it can be copied as a whole.
-        "next": [f"{step.why.rstrip('.')}:", step.command] if step.command else [step.why],
+        "next": [f"{step.why.rstrip('.:')}:" if step.command else step.why],
+    }
+    files = {
         "report": [f"{path}/report.html"] if path else [],
         "plan": [f"{path}/plan.html"] if path and run.get("plan") else [],
     }
-    return [_report.verdict(report), *_labelled(parts, width), _report.machine_line(report, path)]
+    ending = [
+        *_labelled(outcome, width),
+        *([_layout.command(step.command)] if step.command else []),
+        *_labelled(files, None),
+        *_layout.labelled("message", [notification] if notification else [], width),
+        _report.machine_line(report, path),
+    ]
+    headline = _layout.paragraphs(_headline.lines(report), width)
+    return [*headline, *findings, *ending] if brief else _blocks(headline, findings, ending)
 
 
 def merged(diffs: t.Iterable[tuple[str, str]]) -> list[tuple[list[str], str]]:

@@ -1,53 +1,71 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lines that an operator sees of a node as soon as it has answered, while others are still being asked. Pure."""
+"""Print what is already certain about nodes while a check waits for slower ones. Pure, apart from a lock."""
 
 from __future__ import annotations
 
-import collections
+import threading
+import typing as t
 
-from .._base import _changes, _text
+from .._base import _changes
 from .._diagnosis import _first_findings
 from .._findings import _findings
 from .._findings._findings import Finding
 from .._observation._facts import Known
-from . import _console
+from . import _finding_lines, _history, _layout, _report
+from ._shapes import Picture
 
-# So many nodes are named for each kind of finding. The end of the run has all.
-MOST = 3
+# A check that finishes sooner than this after its last response prints all its findings together, under the headline.
+QUIET_SECONDS = 3.0
 
 
 class FirstLines:
-    """Chooses what is shown of each answer. Nothing is shown twice."""
+    """Collects findings as nodes respond, and releases them in groups when responses pause."""
 
     def __init__(self, setup: Known, given: str = "") -> None:
-        """`setup`: what the stage `begin` returned. `given`: the options with which commands reach this cluster."""
+        """`setup` is the result of the stage `begin`. `given` has the inventory options for commands."""
         settings = setup["settings"]
         self._limits, self._given = _first_findings.limits_of(settings), given
-        self._not_missed = {*setup["in_maintenance"], *(settings["p2p_gone"] or ())}
-        self._muted = {(mute["code"], mute.get("node") or None) for mute in settings["p2p_muted_findings"] or ()}
-        # {code of a finding: the nodes that were shown with it}
-        self._shown: dict[str, set[str]] = collections.defaultdict(set)
+        self._ignored_nodes = {*setup["in_maintenance"], *(settings["p2p_gone"] or ())}
+        self._mutes = settings["p2p_muted_findings"] or ()
+        # The thread that shows progress calls `due`.
+        self._lock = threading.Lock()
+        self._pending: list[Finding] = []
+        self._last_response = 0.0
+        self._closed = False
+        self.printed: set[_finding_lines.Identity] = set()
 
-    def of(self, node: str, result: Known, width: int | None = None) -> list[str]:
-        """The lines about a node: each finding, cut to `width`, with the command that helps in a line of its own.
+    def add(self, node: str, result: Known, now: float) -> None:
+        """Record the result of the task that observed a node."""
+        if self._closed or node in self._ignored_nodes or result.get("skipped"):
+            return
+        findings = [
+            item
+            for item in self._findings(node, result)
+            if not any(_history.covers(mute, item) for mute in self._mutes)
+        ]
+        with self._lock:
+            self._pending += [item for item in findings if _finding_lines.identity(item) not in self.printed]
+            self._last_response = now
 
-        `result`: that of the task that observed it.
-        """
-        if node in self._not_missed or result.get("skipped"):
-            return []
+    def due(self, now: float, width: int | None = None) -> list[str]:
+        """Return the lines to print now: each group of findings, followed by its first command."""
+        with self._lock:
+            if self._closed or not self._pending or now - self._last_response < QUIET_SECONDS:
+                return []
+            findings, self._pending = self._pending, []
+            self.printed.update(map(_finding_lines.identity, findings))
         lines = []
-        for item in self._findings(node, result):
-            code, shown = item["code"], self._shown[item["code"]]
-            if node in shown or len(shown) >= MOST or {(code, None), (code, node)} & self._muted:
-                continue
-            shown.add(node)
-            evidence = _text.one_line("; ".join(item["evidence"][:2]))
-            lines.append(_console.fit(f"found    {item['severity']:<8} {code:<18} {node}: {evidence}", width))
-            command = _findings.first_command([item])
-            lines.append(f"{'':<8} {command} {self._given if command.startswith('ansible') else ''}".rstrip())
+        for group in _report.grouped(t.cast(Picture, {"findings": findings, "nodes": {}})):
+            options = self._given if group["first"].startswith("ansible") else ""
+            lines += [*_finding_lines.group_lines(group, width), _layout.command(f"{group['first']} {options}".strip())]
         return lines
+
+    def close(self) -> None:
+        """Stop printing, because the evaluation of the whole cluster is available."""
+        with self._lock:
+            self._closed = True
 
     def _findings(self, node: str, result: Known) -> list[Finding]:
         if result.get("observation"):

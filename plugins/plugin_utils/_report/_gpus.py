@@ -16,6 +16,7 @@ def count(picture: Picture) -> GpuCount:
         "total": sum(gpus["total"] for gpus in counts),
         "ready": sum(gpus["ready"] for gpus in counts),
         "without_job": sum(gpus["without_job"] for gpus in counts),
+        "unknown": sum(gpus.get("unknown", 0) for gpus in counts),
     }
 
 
@@ -24,7 +25,8 @@ def words(gpus: GpuCount | None) -> str:
     if not gpus or not gpus["total"]:
         return ""
     idle = f", {gpus['without_job']} without a job" if gpus["without_job"] else ""
-    return f"{gpus['ready']} of {gpus['total']} ready{idle}"
+    unknown = f", {gpus['unknown']} unknown" if gpus.get("unknown") else ""
+    return f"{gpus['ready']} of {gpus['total']} ready{unknown}{idle}"
 
 
 def lines(picture: Picture) -> list[str]:

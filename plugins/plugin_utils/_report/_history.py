@@ -68,11 +68,16 @@ def _worse(severity: str, than: str) -> bool:
     return than in _findings.SEVERITIES[_findings.SEVERITIES.index(severity) + 1 :]
 
 
+def covers(mute: MuteSetting, finding: _findings.BasicFinding) -> bool:
+    """Return whether a mute is about this finding, regardless of its end date."""
+    return mute.get("code") == finding["code"] and mute.get("node") in (None, "", finding["node"])
+
+
 def _mute(finding: ReportedFinding, mutes: t.Sequence[MuteSetting], record: Record, today: str) -> None:
     """Marks a finding that is muted. A mute ends on its date, or when the finding gets worse."""
     for mute in mutes:
         until = _date(mute.get("until"))
-        if mute.get("code") != finding["code"] or mute.get("node") not in (None, "", finding["node"]) or until is None:
+        if not covers(mute, finding) or until is None:
             continue
         if not record.get("muted") or record["muted"]["until"] != until:
             record["muted"] = {"until": until, "severity": finding["severity"]}

@@ -96,7 +96,7 @@ def look_at(report: Report, told: t.Iterable[str]) -> Look:
     codes = {name: node["findings"] for name, node in after["nodes"].items()}
     unreached = {name for name in codes if "UNREACHABLE" in codes[name]}
     command = _next_step.next_step(report).command
-    if _report.reaches_none(report):
+    if _report.checked_none(after):
         # Not all machines have died, but one network: that of this machine.
         why = "check this machine's own network and SSH key first"
         return Look(f"This machine reaches none of {_text.count(len(codes), 'node')}", {NO_NODE: why}, command)

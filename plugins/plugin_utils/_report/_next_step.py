@@ -10,7 +10,7 @@ import typing as t
 
 from .._base import _text
 from .._findings import _catalogue
-from ._report import Group, grouped
+from ._report import CLUSTER, Group, checked_none, grouped, quorum_status
 from ._shapes import Report
 
 # With one of these, a node stays out of the cluster however often it is restarted.
@@ -43,16 +43,19 @@ def _step(report: Report) -> Step:
     """The step of the first condition that holds; the most urgent ones come first."""
     run, after, now = report["run"], report["after"], _Situation(report)
     if run.get("plan_moved"):
-        return Step("make a new plan", "ansible-playbook ringrift.p2p.plan")
+        return Step("Make a new plan", "ansible-playbook ringrift.p2p.plan")
     if run.get("other_run"):
-        return Step(f"wait for the end of {run['other_run']}, then run this again", again(run))
+        return Step(f"Wait for {run['other_run']} to finish, then run this again", again(run))
+    outage = now.outage()
+    if outage:
+        return _by_hand(outage)
     if report["reached"]:
         if not after["leader_agreed"] and not run.get("rollback"):
-            return Step("the other workers, then the voters (docs/operating.md)", _catalogue.STABILIZE)
+            return Step("Repair the other workers, then the voters (see docs/operating.md)", _catalogue.STABILIZE)
         if now.has("NOT_STARTED"):
             return now.step_of("NOT_STARTED")
         if after["connected"] < after["expected"]:
-            return Step("look at the other nodes", _catalogue.DIAGNOSE)
+            return Step("Check the other nodes", _catalogue.DIAGNOSE)
         return _by_hand(now.for_people[0]) if now.for_people else Step("nothing")
     # Something keeps every run from its aim.
     if now.has("PAUSED"):
@@ -61,24 +64,27 @@ def _step(report: Report) -> Step:
     at_risk = any(group["code"] == "QUORUM_AT_RISK" for group in now.for_people)
     if at_risk and (after["connected"] > 0 or not now.has("UNREACHABLE")):
         return now.step_of("QUORUM_AT_RISK")
+    if checked_none(after) and (now.has("UNREACHABLE") or now.has("CONTROLLER_OFFLINE")):
+        return now.step_of("UNREACHABLE" if now.has("UNREACHABLE") else "CONTROLLER_OFFLINE")
     if run.get("check_mode"):
         if run.get("refused") or (report["stopped"] and not report["changes"]):
-            return Step("fix the reasons above, then check again", f"{again({**run, 'plan': ''})} --check --diff")
+            return Step("Fix the problems above, then check again", f"{again({**run, 'plan': ''})} --check --diff")
         if run.get("recovers"):
-            return Step("if you accept what may be lost", again(run))
+            return Step("If you accept what may be lost, run", again(run))
     if run.get("refused"):
-        return Step("fix the reasons above, then run this again", again(run))
+        return Step("Fix the problems above, then run this again", again(run))
     if (run.get("diagnose_only") or run.get("check_mode")) and now.has_work and now.repaired:
         first = now.before_a_repair()
-        codes = _text.names(list(dict.fromkeys(group["code"] for group in now.repaired)), 4)
-        return _by_hand(first) if first else Step(f"repair {codes}", again({**run, "diagnose_only": False}))
+        return _by_hand(first) if first else Step("Repair the cluster", again({**run, "diagnose_only": False}))
     # The run tried, or there was nothing that it could do.
     worst = now.worst()
     if worst:
         return _by_hand(worst)
     if now.has("STARTING") and not now.has_work:
-        return Step("look again in a few minutes, nodes are still starting", again({**run, "diagnose_only": True}))
-    return Step("fix the reasons above, then run this again; it continues with what is left", again(run))
+        return Step(
+            "Some nodes are still starting. Check again in a few minutes", again({**run, "diagnose_only": True})
+        )
+    return Step("Fix the problems above, then run this again to finish the remaining work", again(run))
 
 
 class _Situation:
@@ -91,6 +97,7 @@ class _Situation:
         self.groups = [
             group for group in groups if group["code"] != "UNREACHABLE" or not ended.issuperset(group["nodes"])
         ]
+        self.quorum_lost = quorum_status(report["after"]) == "failed"
         self.repaired = [group for group in self.groups if group["repair"]]
         self.for_people = [
             group for group in self.groups if not group["repair"] and group["severity"] not in ("low", "info")
@@ -101,6 +108,12 @@ class _Situation:
 
     def has(self, code: str) -> bool:
         return any(group["code"] == code for group in self.groups)
+
+    def outage(self) -> Group | None:
+        """Return the finding in the headline, if it has its own command and nothing must be resolved before it."""
+        if self.quorum_lost or self.has("PAUSED"):
+            return None
+        return next((group for group in self.for_people if group["severity"] == "critical" and group["headline"]), None)
 
     def step_of(self, code: str) -> Step:
         """The step that ends the first findings with this code. If something else keeps their nodes out, that of it."""
@@ -134,8 +147,8 @@ def _severity(group: Group) -> int:
 
 
 def _by_hand(group: Group) -> Step:
-    nodes, remedy = _text.names(group["nodes"], 3), _text.one_line(group["remedy"])
-    return Step(f"{group['code']} on {nodes}: {remedy}", group["first"])
+    where = "" if group["nodes"] == [CLUSTER] else f" on {_text.names(group['nodes'], 3)}"
+    return Step(f"{group['code']}{where}: {_text.one_line(group['remedy'])}", group["first"])
 
 
 def again(run: t.Mapping[str, t.Any]) -> str:

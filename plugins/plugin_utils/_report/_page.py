@@ -18,7 +18,7 @@ import jinja2
 
 from .._base import _text
 from .._findings import _catalogue
-from . import _console, _gpus, _next_step, _plan_words, _report
+from . import _console, _gpus, _headline, _next_step, _plan_words, _report
 from ._shapes import NodeSummary, Picture, Plan, Report, Restart
 
 # In larger clusters, the matrix of who reaches whom shows providers.
@@ -30,6 +30,16 @@ NOWHERE: NodeSummary = {"connected": False, "findings": []}
 Data = t.Dict[str, t.Any]
 
 
+class _Verbatim(str):
+    """Text for an indented code block, in which Markdown shows every character as it is."""
+
+    __slots__ = ()
+
+
+def _markdown(value: object) -> str:
+    return _text.printable(value, lines=False) if isinstance(value, _Verbatim) else _text.cell(value)
+
+
 @functools.lru_cache(maxsize=3)
 def _template(name: str) -> jinja2.Template:
     """A template that escapes whatever it is given: for HTML, or for a cell of a Markdown table."""
@@ -37,12 +47,12 @@ def _template(name: str) -> jinja2.Template:
     environment = jinja2.Environment(
         loader=jinja2.FileSystemLoader(str(pathlib.Path(__file__).parent)),
         autoescape=html,
-        finalize=None if html else _text.cell,
+        finalize=None if html else _markdown,
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,
         lstrip_blocks=True,
     )
-    environment.filters.update(names=_text.names, duration=_text.duration)
+    environment.filters.update(names=_text.names, duration=_text.duration, verbatim=_Verbatim)
     return environment.get_template(name)
 
 
@@ -53,7 +63,7 @@ def plan_as_html(plan: Plan, path: str = "PLAN") -> str:
         plan=_text.cleaned(plan),
         path=shlex.quote(path),
         # What the head of the page asks for.
-        report={"reached": not work},
+        healthy=not work,
         run={"diagnose_only": True},
         work=work,
         words=_plan_words,
@@ -79,7 +89,11 @@ def _rendered(name: str, report: Report) -> str:
     return _template(name).render(
         report=report,
         run=report["run"],
-        verdict=_report.verdict(report),
+        headline=_headline.lines(report),
+        healthy=report["reached"] and not _headline.cluster_lines(after),
+        disconnected=_report.disconnected,
+        node_status=_report.node_status,
+        quorum_status=_report.quorum_status,
         next_step=_next_step.next_step(report),
         pictures=pictures,
         counts=_console.counts,

@@ -16,17 +16,17 @@ from ._shapes import Plan
 
 
 def tolerance_in_words(plan: Plan) -> str:
-    """`2 of 5 voters may fail; during wave 4: 1; during waves 5 to 7: none`."""
+    """Return `can lose 2 of 5 voters; 1 during wave 4; 0 during waves 5 to 7`."""
     voters, waves = plan["voters"], plan["waves"]
     if voters["alive"] < voters["majority"]:
-        parts = [f"no majority: {voters['alive']} of {voters['count']} voters alive"]
+        parts = [f"not confirmed: {voters['alive']} of {voters['count']} voters are known to be up"]
     else:
-        parts = [f"{voters['tolerance'] or 'none'} of {voters['count']} voters may fail"]
+        parts = [f"can lose {voters['tolerance']} of {voters['count']} voters"]
     for tolerance, group in itertools.groupby(enumerate(waves, 1), key=lambda pair: pair[1]["tolerance"]):
         numbers = [number for number, _wave in group]
         if tolerance != voters["tolerance"]:
             span = f"wave {numbers[0]}" if len(numbers) == 1 else f"waves {numbers[0]} to {numbers[-1]}"
-            parts.append(f"during {span}: {tolerance or 'none'}")
+            parts.append(f"{tolerance} during {span}")
     return "; ".join(parts)
 
 
@@ -36,9 +36,9 @@ def time_in_words(plan: Plan) -> str:
     if not plan["waves"]:
         return f"about {_text.duration(time['seconds'])}, no restarts"
     if time["basis"] == "measured":
-        basis = f"by {_text.count(time['restarts'], 'measured restart')}"
+        basis = f"based on {_text.count(time['restarts'], 'measured restart')}"
     else:
-        basis = f"estimated with {_plan_file.USUAL_RESTART:g} s for each restart, as none has been measured yet"
+        basis = f"assuming {_plan_file.USUAL_RESTART:g} s per restart"
     jobs = f"; waiting for jobs may take {_text.duration(time['jobs'])} more" if time["jobs"] else ""
     return f"about {_text.duration(time['seconds'])}, {basis}{jobs}"
 
@@ -46,9 +46,9 @@ def time_in_words(plan: Plan) -> str:
 def jobs_in_words(plan: Plan) -> list[str]:
     """The jobs that would be affected, by node."""
     what = {
-        "wait": "the run waits for them, then leaves the node alone",
-        "leave": "the node is left alone",
-        "restart": "the node is restarted, which may end them",
+        "wait": "the run waits for them, and skips the node if they are still running",
+        "leave": "the run skips the node",
+        "restart": "the node is restarted, which may kill them",
     }[plan["busy"]]
     return [f"{name} runs {node['jobs']}: {what}" for name, node in plan["nodes"].items() if node["jobs"]]
 
@@ -63,7 +63,11 @@ def gossip_warning(judgement: Known, observed: t.Mapping[str, Known], setup: Kno
         written = [item for item in judgement["nodes"][name]["files"] if item["path"].endswith(_files.HOSTS_FILE)]
         if is_field(seen) and not all(_plan_file.is_as_wanted(item, seen) for item in written):
             names.append(name)
-    return [f"gossip   the hosts file of {_text.names(names, 4)} spreads to all nodes, or is undone"] if names else []
+    return (
+        [f"gossip   the hosts file of {_text.names(names, 4)} will spread to all nodes or be overwritten"]
+        if names
+        else []
+    )
 
 
 def dropped_settings(judgement: Known) -> list[str]:
@@ -75,22 +79,22 @@ def dropped_settings(judgement: Known) -> list[str]:
 
 def lines(plan: Plan) -> list[str]:
     """The plan in a few lines."""
-    left = [f"left     {name}: {_text.one_line('; '.join(why))}" for name, why in plan["left"].items()]
+    left = [f"skipped  {name}: {_text.one_line('; '.join(why))}" for name, why in plan["left"].items()]
     if not plan["nodes"] and not plan["hosts_file"]:
         return ["plan     nothing to do", *left]
     restarts = sum(len(wave["nodes"]) for wave in plan["waves"])
-    counted = f"{_text.count(len(plan['nodes']), 'node')} to work on"
+    counted = f"{_text.count(len(plan['nodes']), 'node')} to change"
     if restarts:
         counted += f", {_text.count(restarts, 'restart')} in {_text.count(len(plan['waves']), 'wave')}"
     found = [f"plan     {counted}: {time_in_words(plan)}"]
     hosts = [f"hosts    {_text.one_line(item)}" for item in plan["hosts_file"]]
-    found += _console.shortened(hosts, "changes of the hosts file")
+    found += _console.shortened(hosts, "changes to the hosts file")
     waves = [
         f"{f'wave {number}':<8} {wave['act']} {_text.names(wave['nodes'], 6)}"
         for number, wave in enumerate(plan["waves"], 1)
     ]
     found += _console.shortened(waves, "waves")
-    found.append(f"majority {tolerance_in_words(plan)}")
+    found.append(f"quorum   {tolerance_in_words(plan)}")
     found += _console.shortened([f"jobs     {text}" for text in jobs_in_words(plan)], "nodes with jobs")
-    found += _console.shortened(left, "nodes that are left")
+    found += _console.shortened(left, "skipped nodes")
     return found

@@ -13,6 +13,7 @@ import typing as t
 from .._base import _text
 from .._findings import _catalogue, _findings
 from .._observation._facts import Known
+from .._observation._status import Status
 from .._plan import _reach
 from . import _gpus, _history
 from ._shapes import (
@@ -21,6 +22,7 @@ from ._shapes import (
     Map,
     MappedNode,
     Mute,
+    NodeSummary,
     Picture,
     Point,
     Report,
@@ -37,6 +39,9 @@ UNKNOWN = {
     **dict.fromkeys(("check_mode", "rollback", "diagnose_only"), False),
 }
 
+# Stands for the node of a finding about the whole cluster.
+CLUSTER = "the cluster"
+
 # What a restart consists of, in seconds each.
 SPENT = ("stopped_after", "started_after", "joined_after")
 
@@ -44,16 +49,46 @@ SPENT = ("stopped_after", "started_after", "joined_after")
 def picture(diagnosis: Known) -> Picture:
     """The state of a cluster, from a diagnosis."""
     state, votes = diagnosis["state"], diagnosis["state"]["quorum"]
+    quorum = t.cast(Votes, {part: votes[part] for part in ("voters", "alive", "majority", "ok")})
+    if "quorum_status" in diagnosis:
+        quorum["status"] = diagnosis["quorum_status"]
+    nodes = diagnosis["nodes"]
     return {
         "expected": state["expected"],
         "connected": state["connected"],
+        "unknown": [name for name in state.get("missing", ()) if nodes[name].get("status") == "unknown"],
+        "evaluated": diagnosis.get("evaluated", True),
         "leader": state["leader"],
         "leader_agreed": state["leader_agreed"],
-        "quorum": t.cast(Votes, {part: votes[part] for part in ("voters", "alive", "majority", "ok")}),
+        "quorum": quorum,
         "tolerance": max(0, votes["alive"] - votes["majority"]),
-        "nodes": diagnosis["nodes"],
+        "nodes": nodes,
         "findings": diagnosis["findings"],
     }
+
+
+def quorum_status(picture: Picture) -> Status:
+    """Return the status of quorum. Reports of earlier releases have none."""
+    return picture["quorum"].get("status") or ("ok" if picture["quorum"]["ok"] else "failed")
+
+
+def node_status(node: NodeSummary) -> Status:
+    """Return the status of a node. Reports of earlier releases have none."""
+    return node.get("status") or ("ok" if node["connected"] else "failed")
+
+
+def disconnected(picture: Picture) -> int:
+    """Return how many of the expected nodes are proven to be disconnected."""
+    return picture["expected"] - picture["connected"] - len(picture.get("unknown", ()))
+
+
+def checked_none(picture: Picture) -> bool:
+    """Return whether nothing is known about the cluster, because every attempt to check a node failed."""
+    codes = {finding["code"] for finding in picture["findings"]}
+    if "CONTROLLER_OFFLINE" in codes:
+        return True
+    any_checked = any("failed_probes" in node for node in picture["nodes"].values())
+    return "UNREACHABLE" in codes and not (any_checked or picture["connected"] or disconnected(picture))
 
 
 def _cluster(cluster: Known | None, plan: Known | None, observations: Known | None) -> Map:
@@ -138,7 +173,7 @@ def build(
     left = last["problems"]
     if run.get("rollback"):
         # A rollback restores old problems, too. Its aim is only that all nodes came back and the majority stands.
-        left = [] if last["state"]["quorum"]["ok"] else ["no majority of the voters"]
+        left = [] if last["state"]["quorum"]["ok"] else ["quorum is not confirmed"]
     reasons = list(dict.fromkeys([*problems, *left]))
     # There is none if judging failed.
     work = {part: list(before["work"].get(part) or ()) for part in ("configure", "restart", "down")}
@@ -175,7 +210,7 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[Known
     started = str(report["run"].get("started") or "")
     pictures = [report["before"], report["after"]]
     records = _history.update_records(pictures, past, started, looked_at=report["observed"], mutes=mutes)
-    if reaches_none(report):
+    if checked_none(report["after"]):
         # It is this machine that was away. Otherwise, all others would be gone after a day.
         records = past["findings"]
     point: Point = {
@@ -189,11 +224,6 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[Known
     }
     report["history"] = {"runs": [*past["runs"], point][-_history.RUNS :], "findings": records}
     return report
-
-
-def reaches_none(report: Report) -> bool:
-    """Whether this machine probably had no network."""
-    return any(finding["code"] == "CONTROLLER_OFFLINE" for finding in report["after"]["findings"])
 
 
 def open_findings(report: Report) -> list[ReportedFinding]:
@@ -210,12 +240,14 @@ class Group(t.TypedDict):
     severity: str
     summary: str
     remedy: str
+    # The first line of a run, if the finding has its own.
+    headline: str | None
     # The stage that repairs it. None: a person has to.
     repair: str | None
     # The first command to run.
     first: str
     nodes: list[str]
-    # The nodes among them that are not connected.
+    # The nodes among them that are proven to be disconnected.
     out: list[str]
     # Each line of evidence, with the nodes that have it.
     evidence: list[tuple[str, list[str]]]
@@ -237,21 +269,20 @@ def grouped(picture: Picture) -> list[Group]:
 
 def _group(items: t.Sequence[ReportedFinding], picture: Picture) -> Group:
     one, evidence = items[0], dict[str, list[str]]()
-    nodes = list(dict.fromkeys(item["node"] or "the cluster" for item in items))
+    nodes = list(dict.fromkeys(item["node"] or CLUSTER for item in items))
     for item in items:
-        # The summary says more than the code if it is not the usual one.
-        usual = item["summary"] == _catalogue.CATALOGUE[item["code"]].summary and item["evidence"]
-        for words in [*([] if usual else [item["summary"]]), *item["evidence"]]:
-            evidence.setdefault(words, []).append(item["node"] or "the cluster")
+        for words in item["evidence"]:
+            evidence.setdefault(words, []).append(item["node"] or CLUSTER)
     return {
         "code": one["code"],
         "severity": one["severity"],
         "summary": one["summary"],
-        "remedy": one["remedy"],
+        "remedy": _findings.on_nodes(one["remedy"], [item["node"] for item in items if item["node"]]),
+        "headline": one.get("headline"),
         "repair": one["repair"],
         "first": _findings.first_command(items),
         "nodes": nodes,
-        "out": [name for name in nodes if name in picture["nodes"] and not picture["nodes"][name]["connected"]],
+        "out": [name for name in nodes if name in picture["nodes"] and node_status(picture["nodes"][name]) == "failed"],
         "evidence": list(evidence.items()),
         "new": len({item["node"] for item in items if item.get("new")}),
         "first_seen": min((item["first_seen"] for item in items if item.get("first_seen")), default=None),
@@ -294,43 +325,19 @@ def kind_of_change(item: str) -> str:
     return " ".join(words) or item
 
 
-def verdict(report: Report) -> str:
-    """The result of a run in one sentence."""
-    after, left, quorum = report["after"], open_findings(report), report["after"]["quorum"]
-    rest = f"; {_text.count(len(left), 'finding')} {'is' if len(left) == 1 else 'are'} left" if left else ""
-    nodes, out = _text.count(after["expected"], "node"), after["expected"] - after["connected"]
-    if not report["reached"]:
-        if not quorum["ok"]:
-            alive = f"{quorum['alive']} of {quorum['voters']} voters alive"
-            return f"The cluster has no majority: {alive}, {quorum['majority']} needed."
-        if out:
-            return f"{out} of {nodes} {'is' if out == 1 else 'are'} out of the cluster."
-        return "All nodes are connected, but not everything is as it should be."
-    if report["run"].get("rollback"):
-        return "The nodes went back one generation." if report["changes"] else "There was nothing to roll back."
-    dead = _text.names(_not_started(after), 3)
-    if dead:
-        return f"{after['connected']} of {nodes} are connected; {dead} could not be started."
-    if out:
-        # A run with --limit is only responsible for its own nodes.
-        were = "was" if out == 1 else "were"
-        return f"The nodes of this run are in the cluster, {out} of all {after['expected']} {were} not heard{rest}."
-    healthy = all(finding["severity"] in ("medium", "low") for finding in left)
-    return f"{'The cluster is healthy' if healthy else 'The run did all that it had to do'}{rest}."
-
-
 def changed_places(report: Known) -> list[str]:
     """The nodes, and the controller, that a run has changed. If a node could not be started, its old files are back."""
-    restored = _not_started(report.get("after") or {})
+    restored = not_started(report.get("after") or {})
     return [place for place in report.get("changes") or () if place not in restored]
 
 
-def _not_started(picture: Known) -> list[str]:
+def not_started(picture: Known) -> list[str]:
+    """Return the nodes that the run could not start."""
     return [str(finding["node"]) for finding in picture.get("findings") or () if finding["code"] == "NOT_STARTED"]
 
 
 def machine_line(report: Report, path: str | None = None) -> str:
-    """The last line of a run, for scripts."""
+    """Return the summary line, for scripts. It is a released interface: add keys only at the end."""
     after = report["after"]
     quorum = after["quorum"]
     leader = after["leader"] if after["leader"] and after["leader_agreed"] else "none"
@@ -340,4 +347,6 @@ def machine_line(report: Report, path: str | None = None) -> str:
         f"p2p: connected={after['connected']}/{after['expected']} quorum={quorum['alive']}/{quorum['voters']}"
         f" tolerance={after['tolerance']} leader={leader} findings={len(open_findings(report))}"
         f" changed={changed} gpus={gpus['ready']}/{gpus['total']} report={path or 'none'}"
+        f" quorum_status={quorum_status(after)} unknown_nodes={len(after.get('unknown', ()))}"
+        f" unknown_gpus={gpus.get('unknown', 0)}"
     )

@@ -9,6 +9,7 @@ import typing as t
 
 from .._diagnosis._shapes import GpuCount
 from .._findings._findings import BasicFinding, Severity
+from .._observation._status import Status
 
 REPORT_SCHEMA = 2
 PLAN_SCHEMA = 1
@@ -29,18 +30,23 @@ class ReportedFinding(BasicFinding):
     new: t.Annotated[bool, "it was not there when last looked at"]
     muted: t.NotRequired[Mute]
     mute_ended: t.NotRequired[t.Annotated[str, "why a mute no longer holds"]]
+    headline: t.NotRequired[t.Annotated[str, "the first line of a run, if this is its most severe finding"]]
 
 
 class Votes(t.TypedDict):
     voters: int
     alive: int
     majority: int
-    ok: bool
+    ok: t.Annotated[bool, "quorum is confirmed; `status` tells a lost quorum from an unknown one"]
+    status: t.NotRequired[Status]
 
 
 class NodeSummary(t.TypedDict):
-    connected: bool
+    connected: t.Annotated[bool, "confirmed; `status` tells a disconnected node from an unknown one"]
+    status: t.NotRequired[Status]
     findings: t.Annotated[list[str], "codes"]
+    acts_as_leader: t.NotRequired[bool]
+    failed_probes: t.NotRequired[t.Annotated[list[str], "probes without a result; missing: the node was not checked"]]
     keeps_jobs: t.NotRequired[t.Annotated[bool, "a restart by a run ends no training"]]
     gpus: t.NotRequired[t.Annotated[GpuCount, "missing: it has none, or nothing is known"]]
 
@@ -50,6 +56,8 @@ class Picture(t.TypedDict):
 
     expected: int
     connected: int
+    unknown: t.NotRequired[t.Annotated[list[str], "the expected nodes whose status is unknown"]]
+    evaluated: t.NotRequired[t.Annotated[bool, "false: an error kept the run from looking for findings"]]
     leader: str | None
     leader_agreed: bool
     quorum: Votes

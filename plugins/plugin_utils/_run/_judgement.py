@@ -18,7 +18,7 @@ from .._diagnosis import _diagnosis, _files, _first_findings, _gone, _left_alone
 from .._diagnosis._shapes import Diagnosis
 from .._hosts_file import _file_findings, _gpu_roles, _hosts_edit, _spelling
 from .._node_files import _cluster_secrets, _firewall, _requested
-from .._observation import _facts, _proof
+from .._observation import _facts, _proof, _status
 from .._plan import _raft, _voter_change, _wave_order
 from .._plan._shapes import ClusterPlan, Edits
 from . import _early_start, _inputs, _node_work, _pause
@@ -95,9 +95,12 @@ def without_judgement(
     """The result if judging failed: no work, and the state of the nodes for the report."""
     views = {name: (item.get("observation") or {}).get("view") for name, item in observed.items()}
     state = _cluster_view.judge(views, expected, voters)
-    nodes = {name: {"connected": state["nodes"][name]["connected"], "findings": []} for name in expected}
+    statuses = {name: _status.of_node(name, state, None, views) for name in state["nodes"]}
+    nodes = {name: {"connected": statuses[name] == "ok", "status": statuses[name], "findings": ()} for name in expected}
+    quorum_status = _status.of_quorum(state, _status.spare_voters(state, voters, statuses, views))
+    diagnosis = {"findings": [], "state": state, "quorum_status": quorum_status, "nodes": nodes, "evaluated": False}
     return {
-        "before": {"findings": [], "state": state, "work": {}, "problems": [], "nodes": nodes},
+        "before": {**diagnosis, "work": {}, "problems": []},
         **dict.fromkeys(("touched", "configure", "waves"), ()),
         **dict.fromkeys(("refused", "cluster", "plan"), {}),
         **{"act": False, "digest": ""},

@@ -497,6 +497,7 @@ def test_what_is_certain_of_a_node_is_shown_while_others_are_still_asked(tmp_pat
     sick["observation"].update(processes=[], running=unknown(Running), view=None, health=None, health_error="refused")
     answer.write_text(json.dumps(sick))
     resting.unlink()
+    (tmp_path / "answers" / f"{healthy.address(3)}.slow").touch()
     hosts = tmp_path / "inventory" / "distributed_hosts.yaml"
     hosts.write_text(
         hosts.read_text().replace(f"{healthy.address(6)}\n", f"{healthy.address(6)}\n    p2p_maintenance: true\n")
@@ -504,9 +505,10 @@ def test_what_is_certain_of_a_node_is_shown_while_others_are_still_asked(tmp_pat
     done = nodes.play("diagnose")
     assert done["status"] == 0, done["output"]
     first = done["output"].partition("observed ")[0]
-    assert f"found    critical SERVICE_DOWN       {name}: no orchestrator process; refused\n" in first, done["output"]
+    assert f"  SERVICE_DOWN\n         {name}: no orchestrator process\n         refused\n" in first, done["output"]
     assert f"\n         ansible-playbook ringrift.p2p.stabilize -l {name} -i {tmp_path}" in first
-    assert "critical UNREACHABLE        hetzner-4: " in first
+    assert "  UNREACHABLE\n         hetzner-4: " in first
+    assert done["output"].count("  SERVICE_DOWN\n") == done["output"].count("  UNREACHABLE\n") == 1
     # It is in maintenance.
     assert "nebius-6" not in first
 

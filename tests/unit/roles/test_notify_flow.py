@@ -44,7 +44,7 @@ def test_the_first_look_sends_a_message_and_nothing_shows_its_address(cluster, s
     status, output, _touched, report = cluster("plan", "-e", f"p2p_notify={server.address}", "-vvv")
     assert status == 0, output
     assert [text.splitlines()[0] for text in server.texts] == [
-        "4 of 4 nodes connected, 3 of 3 voters alive (1 more may fail), leader hetzner-0"
+        "4 of 4 nodes connected, 3 of 3 voters up (can lose 1), leader hetzner-0"
     ]
     assert (report / "plan.json").exists()
     assert "SECRET" not in output and "SECRET" not in everything_in(cluster.folder)

@@ -87,11 +87,11 @@ def test_each_node_is_observed_with_its_own_variables(cluster):
 def test_a_plan_changes_nothing_and_a_later_run_follows_it(cluster):
     status, output, touched, report = cluster("plan")
     assert status == 0 and touched == [], output
-    assert "2 nodes to work on, 2 restarts in 2 waves" in output
-    assert "majority 1 of 3 voters may fail; during wave 2: none" in output
+    assert "2 nodes to change, 2 restarts in 2 waves" in output
+    assert "quorum   can lose 1 of 3 voters; 0 during wave 2" in output
     plan = json.loads((report / "plan.json").read_text())
     assert [wave["nodes"] for wave in plan["waves"]] == [[WORKER], [VOTER]]
-    assert "2 nodes would be worked on" in (report / "plan.html").read_text()
+    assert "2 nodes would be changed" in (report / "plan.html").read_text()
     kept = (report / "plan.json").resolve()
     assert json.loads((report / "report.json").read_text())["run"]["plan"] == str(kept)
 

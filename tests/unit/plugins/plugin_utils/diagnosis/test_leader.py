@@ -141,7 +141,7 @@ def test_raft_that_still_elects_without_a_majority_is_switched_off_everywhere(ob
 def test_a_majority_lost_to_unreachable_voters_needs_a_person(observed):
     for name in (SECOND, THIRD):
         observed[name] = {"unreachable": True, "msg": "no route to host"}
-    judgement = healthy.judge(TEXT, list(observed), observed)
+    judgement = healthy.judge(TEXT, list(observed), healthy.unheard(observed, SECOND, THIRD))
     (found,) = [item for item in judgement["before"]["findings"] if item["code"] == "QUORUM_AT_RISK"]
     assert not found["repairable"] and f"Bring {SECOND}, {THIRD} back" in found["remedy"]
     assert "cluster: QUORUM_AT_RISK" in judgement["before"]["problems"]

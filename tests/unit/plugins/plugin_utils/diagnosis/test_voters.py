@@ -38,15 +38,15 @@ def test_an_unreachable_voter_never_counts_as_alive():
         {**LIMITS, "unreachable": {"v3": "timed out"}, "targets": targets()},
     )
     assert result["state"]["quorum"]["alive"] == 2 and codes(result, "v3") == ["UNREACHABLE"]
-    assert "QUORUM_AT_RISK" in codes(result, None) and "v3" not in result["work"]["restart"]
+    assert codes(result, None) == ["QUORUM_UNKNOWN"] and "v3" not in result["work"]["restart"]
 
 
 def test_a_lost_voter_is_no_failure_of_a_run_for_another_node():
     there = {name: observation(name) for name in NODES if name != "v3"}
     settings = {**LIMITS, "unreachable": {"v3": "timed out"}, "targets": targets()}
-    assert "cluster: QUORUM_AT_RISK" in _diagnosis.diagnose(cluster(), plan(), there, settings)["problems"]
+    assert "cluster: QUORUM_UNKNOWN" in _diagnosis.diagnose(cluster(), plan(), there, settings)["problems"]
     limited = _diagnosis.diagnose(cluster(), plan(), there, {**settings, "scope": ["gpu1"]})
-    assert limited["problems"] == [] and "QUORUM_AT_RISK" in codes(limited, None)
+    assert limited["problems"] == [] and "QUORUM_UNKNOWN" in codes(limited, None)
 
 
 def test_a_voter_that_does_not_vote_is_reported_and_counts_as_down():
@@ -66,7 +66,7 @@ def test_a_voter_that_does_not_vote_is_reported_and_counts_as_down():
 def test_a_lost_majority_is_critical():
     result = diagnose({name: down(name) for name in ("v2", "v3")})
     assert [item["severity"] for item in result["findings"] if item["code"] == "QUORUM_AT_RISK"] == ["critical"]
-    assert any(item.startswith("no majority: 1 of 3") for item in result["problems"])
+    assert any(item.startswith("quorum is lost: 1 of 3") for item in result["problems"])
 
 
 @pytest.mark.parametrize(

@@ -157,10 +157,7 @@ def without(observed, names):
     """The cluster without machines that are gone."""
     for name in names:
         observed[name] = {"unreachable": True, "msg": "no route to host"}
-    for item in observed.values():
-        for name in names if "observation" in item else ():
-            item["observation"]["view"]["peers"].pop(name, None)
-    return observed
+    return healthy.unheard(observed, *names)
 
 
 def reported(judgement):
@@ -171,7 +168,7 @@ def test_the_majority_is_that_of_the_present_list_of_voters(observed):
     """The hosts file replaces two lost voters, but the running voters still use the old list."""
     replaced = f"{', '.join(VOTERS[:3])}, vultr-5, hetzner-8"
     report = reported(judge(without(observed, LOST), text=LISTED.replace(", ".join(VOTERS), replaced)))
-    assert report["after"]["quorum"] == {"voters": 5, "alive": 3, "majority": 3, "ok": True}
+    assert report["after"]["quorum"] == {"voters": 5, "alive": 3, "majority": 3, "ok": True, "status": "ok"}
     assert report["after"]["tolerance"] == 0 and " quorum=3/5 tolerance=0 " in _report.machine_line(report)
 
 

@@ -7,7 +7,13 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _console, _next_step, _report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
+    _console,
+    _finding_lines,
+    _layout,
+    _next_step,
+    _report,
+)
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
 RESTART = _console.STAGES["Restart"]
@@ -78,11 +84,11 @@ def test_skipped_and_lost_nodes_are_counted_as_restarts():
     progress = _console.Progress(RESTART, 0.0, waves=[_console.Wave(1)] * 5)
     left = {"left": True, "left_reason": "2 training jobs still run; the orchestrator was not touched."}
     assert rolled(progress, "a", 0.0, 1.0, left)[0].startswith(
-        "restarting 1 of 5: a left as it is: 2 training jobs still run, about"
+        "restarting 1 of 5: a skipped: 2 training jobs still run, about"
     )
-    assert "2 of 5: b does not answer any more" in rolled(progress, "b", 1.0, 2.0, {"unreachable": True})[0]
+    assert "2 of 5: b is no longer reachable" in rolled(progress, "b", 1.0, 2.0, {"unreachable": True})[0]
     assert rolled(progress, "c", 2.0, 3.0, back(1.0, None, failed=True)) == [None]
-    assert "3 of 5: c back after 14 s, with what ran before" in rolled(progress, "c", 3.0, 4.0)[0]
+    assert "3 of 5: c back after 14 s, with its previous configuration" in rolled(progress, "c", 3.0, 4.0)[0]
     assert "restarting 4 of 5: d back" in rolled(progress, "d", 4.0, 5.0)[0]
     assert rolled(progress, "e", 5.0, 6.0, back(None, None, None)) == [None]
 
@@ -96,7 +102,7 @@ def test_an_observation_counts_the_nodes_that_answered():
     progress.finish("b", failed=True)
     assert progress.line(8.0) == "observing: observe each node, 2 of 3 nodes, 8 s"
     progress.finish("c")
-    assert progress.end(9.0) == "observed 2 nodes in 9 s; no answer from b"
+    assert progress.end(9.0) == "observed 2 nodes in 9 s; no response from b"
 
 
 def test_the_progress_of_a_task_is_shown_until_the_next_task():
@@ -127,39 +133,67 @@ def test_the_planned_repairs_are_shown():
     assert _console.judgement_lines(cases.sick())[-2:] == [f"to do    configure {nodes}", f"         start {nodes}"]
 
 
+def finding_lines(findings, width=None, **options):
+    return _finding_lines.lines(_report.picture(cases.diagnosis(22, findings=findings)), width, **options)
+
+
 def test_new_and_muted_findings_are_marked():
     report = _report.with_history(cases.diagnosed(), cases.diagnosed())
-    assert not any(", new" in line for line in _console.finding_lines(report["after"]))
+    assert not any("new)" in line for line in _finding_lines.lines(report["after"]))
     mutes = [{"code": "CLOCK_SKEW", "until": "2026-03-01", "reason": "known"}]
-    lines = _console.finding_lines(_report.with_history(cases.diagnosed(), None, mutes)["after"])
-    assert lines[-1].startswith(
-        "medium   CLOCK_SKEW         hetzner-node-0, muted until 2026-03-01 (known): 41 s ahead"
-    )
-    assert ", new:" in lines[0]
+    lines = _finding_lines.lines(_report.with_history(cases.diagnosed(), None, mutes)["after"])
+    assert lines[-1].strip() == "hetzner-node-0 (muted until 2026-03-01: known): 41 s ahead"
+    assert " (new): " in lines[1]
+
+
+def test_a_finding_shows_its_meaning_before_its_evidence():
+    assert finding_lines([_findings.make("SEEDS_OVERLAY_ONLY", "vast-1", ["seeds: 100.64.4.51:8770"])], 80) == [
+        "HIGH     The node is not on Tailscale, but all its seeds are  SEEDS_OVERLAY_ONLY",
+        "         Tailscale addresses",
+        "         vast-1: seeds: 100.64.4.51:8770",
+    ]
 
 
 def test_if_evidence_differs_one_node_is_shown():
-    findings = [_findings.make("STALE_LOCK", node, [f"/tmp/{node}: dead"]) for node in cases.names(22)[:3]]
-    findings.append(_findings.make("VOTER_UNFIT", "x", ["hosts.yaml, line 1"], summary="The voter x is no host"))
-    lines = _console.finding_lines(_report.picture(cases.diagnosis(22, findings=findings)))
-    assert lines[0].endswith("hetzner-node-0: /tmp/hetzner-node-0: dead; the others in the report")
-    assert lines[1].endswith("x: The voter x is no host; hosts.yaml, line 1")
+    findings = [_findings.make("STALE_LOCK", node, [f"/tmp/{node}: dead"]) for node in "abc"]
+    assert [line.strip() for line in finding_lines(findings)[1:]] == ["a, b, c", "for example, a: /tmp/a: dead"]
 
 
-def test_long_evidence_is_cut_but_paths_and_reasons_are_not():
-    findings = [_findings.make("STALE_LOCK", cases.names(22)[0], ["x" * 500])]
+@pytest.mark.parametrize("width", [60, 80, 100, 200])
+@pytest.mark.parametrize("code", sorted(_findings.CATALOGUE))
+def test_every_finding_is_wrapped_and_loses_no_word(code, width):
+    evidence = " ".join(f"word{number}" for number in range(60))
+    findings = [_findings.make(code, name, [evidence]) for name in cases.names(22)[5:8]]
+    report = _report.build(cases.diagnosis(22, findings=findings), None, {}, {**cases.RUN, "diagnose_only": True})
+    lines = _console.report_lines(report, "/r/1", width=width)
+    command = _layout.command(_next_step.next_step(report).command)
+    too_long = [line for line in lines[:-1] if len(line) > width and line != command]
+    # Only a quoted command that is longer than a line may overflow.
+    assert all(len(_layout.wrap(line, 1)) == 1 for line in too_long), too_long
+    text = " ".join(" ".join(lines).replace(f"  {code}", "", 1).split())
+    assert text.index(_findings.CATALOGUE[code].summary) < text.index(evidence) and "…" not in text
+
+
+def test_huge_evidence_is_bounded_but_paths_and_reasons_are_not():
+    findings = [_findings.make("STALE_LOCK", cases.names(22)[0], ["x " * 5000])]
     report = _report.build(cases.diagnosis(22, findings=findings), None, {}, cases.RUN, ["y" * 500])
-    lines = _console.report_lines(report, "/r/" + "z" * 500)
-    assert max(len(line) for line in lines if line.startswith("found")) == _console.WIDE
+    lines = _console.report_lines(report, "/r/" + "z" * 500, width=80)
+    assert len(lines) < 30 and "(continued in the report)" in " ".join(" ".join(lines).split())
     assert all(any(mark * 500 in line for line in lines) for mark in "yz")
-    assert max(len(line) for line in _console.report_lines(report, width=80) if line.startswith("found")) == 80
 
 
-def test_long_lists_refer_to_the_report():
-    codes = [code for code, entry in _findings.CATALOGUE.items() if entry.severity != "low"][:14]
-    findings = [_findings.make(code, cases.names(22)[0]) for code in codes]
-    lines = _console.finding_lines(_report.picture(cases.diagnosis(22, findings=findings)))
-    assert len(lines) == _console.MOST + 1 and lines[-1] == "… and 6 more findings, see the report"
+def test_severe_findings_are_all_printed_and_only_minor_ones_are_left_to_the_report():
+    severe = [code for code, entry in _findings.CATALOGUE.items() if entry.severity in ("critical", "high")]
+    lines = finding_lines([_findings.make(code) for code in [*severe, "ZOMBIES", "CLOCK_SKEW"]])
+    assert {line.split()[-1] for line in lines[:-1]} == set(severe)
+    assert lines[-1] == "The report has 2 more findings: CLOCK_SKEW, ZOMBIES."
+
+
+def test_a_finding_that_was_printed_is_repeated_only_if_it_got_worse():
+    disk = _findings.make("DISK_LOW", "a", ["86 % used"])
+    printed = {_finding_lines.identity(disk)}
+    assert finding_lines([disk], printed=printed) == ["1 finding printed above is still open."]
+    assert finding_lines([{**disk, "severity": "high"}], printed=printed)[0].endswith("DISK_LOW")
 
 
 def test_the_end_shows_why_a_run_stopped_and_what_a_check_would_do():
@@ -192,11 +226,11 @@ def test_equal_reasons_of_many_nodes_share_one_line():
 
 def test_a_diagnosis_does_not_look_like_a_failed_run():
     text = "\n".join(_console.report_lines(cases.diagnosed(), "/r/1"))
-    assert "fail" not in text.replace("may fail", "").lower() and "error" not in text and "NOT" not in text
+    assert "fail" not in text.lower() and "error" not in text and "NOT" not in text
 
 
-def test_a_healthy_cluster_needs_seven_lines():
-    assert len(_console.report_lines(cases.healthy(), "/r/1")) == 7
+def test_a_healthy_cluster_needs_six_lines():
+    assert len(_console.report_lines(cases.healthy(), "/r/1")) == 6
 
 
 def test_a_healthy_run_prints_at_most_twelve_lines():
@@ -204,18 +238,8 @@ def test_a_healthy_run_prints_at_most_twelve_lines():
     report = _report.build(cases.diagnosis(22, findings=[_findings.make(code) for code in codes]), None, {}, cases.RUN)
     lines = _console.report_lines(report, "/r/1")
     # The stage that observed has a line of its own.
-    assert report["reached"] and len(codes) > 12 and len(lines) == 11, lines
-    assert any("more findings, see the report" in line for line in lines)
-
-
-def test_findings_of_low_severity_share_one_line():
-    codes = ["FILE_CONTRADICTION", "REVISION_SKEW", "ZOMBIES"]
-    found = cases.diagnosis(22, findings=[_findings.make(code) for code in codes])
-    report = _report.build(found, None, {}, cases.RUN)
-    first = _console.finding_lines(report["after"])
-    assert first == ["low      3 findings, 3 new: FILE_CONTRADICTION, REVISION_SKEW, ZOMBIES; see the report"]
-    second = _console.finding_lines(_report.with_history(report, report)["after"])
-    assert second == ["low      3 findings: FILE_CONTRADICTION, REVISION_SKEW, ZOMBIES; see the report"]
+    assert report["reached"] and len(codes) > 12 and len(lines) <= 11, lines
+    assert any(line.startswith("The report has ") for line in lines)
 
 
 def test_equal_differences_are_merged():

@@ -33,7 +33,7 @@ def test_every_form_of_a_report_counts_the_gpus() -> None:
     lines = _console.report_lines(report, "/r/1")
     state = next(number for number, line in enumerate(lines) if line.startswith("state "))
     assert lines[state + 1] == "gpus     8 of 9 ready, 3 without a job"
-    assert re.search(r" changed=0 gpus=8/9 report=/r/1$", lines[-1])
+    assert re.search(r" changed=0 gpus=8/9 report=/r/1 ", lines[-1])
     assert "gpus     8 of 9 ready, 3 without a job" in _console.judgement_lines(with_gpus(cases.sick()))
     page = _page.as_html(report)
     assert "<th>GPUs</th>" in page and "<td>8 of 8 ready, 3 without a job</td>" in page
@@ -47,11 +47,11 @@ def test_the_gpus_after_a_repair_are_those_that_count() -> None:
     assert lines[after + 1].startswith("gpus     8 of 9 ready")
 
 
-def test_a_healthy_run_with_gpus_prints_no_more_lines() -> None:
+def test_a_healthy_run_with_gpus_stays_short() -> None:
     codes = [code for code, entry in _findings.CATALOGUE.items() if entry.severity in ("medium", "low")]
     found = cases.diagnosis(22, findings=[_findings.make(code) for code in codes])
     without, with_some = (_report.build(one, None, {}, cases.RUN) for one in (found, with_gpus(copy.deepcopy(found))))
-    assert len(_console.report_lines(with_some, "/r/1")) == len(_console.report_lines(without, "/r/1")) == 11
+    assert len(_console.report_lines(with_some, "/r/1")) == len(_console.report_lines(without, "/r/1")) + 1 == 11
 
 
 def test_a_cluster_without_gpus_hears_nothing_of_them() -> None:

@@ -61,14 +61,14 @@ class Looks:
 def look():
     """The looks at a cluster that was healthy in the first one."""
     looks = Looks()
-    assert looks()[0].startswith("12 of 12 nodes connected, 5 of 5 voters alive")
+    assert looks()[0].startswith("12 of 12 nodes connected, 5 of 5 voters up")
     return looks
 
 
 def test_the_first_look_tells_what_is_there():
     first = Looks()(*down(A))
     assert first == [
-        "11 of 12 nodes connected, 5 of 5 voters alive (2 more may fail), leader hetzner-node-0",
+        "11 of 12 nodes connected, 5 of 5 voters up (can lose 2), leader hetzner-node-0",
         f"new: SERVICE_DOWN {A}: The orchestrator is not running",
         "next: ansible-playbook ringrift.p2p.stabilize --check --diff",
     ]
@@ -118,7 +118,7 @@ def test_the_loss_of_the_majority_is_told_at_once(look):
     voters = cases.names(3)
     risk = finding("QUORUM_AT_RISK", None)
     message = look(*down(*voters), risk, alive=2)
-    assert "NO MAJORITY" in message[0] and message[1].startswith("new: NO_MAJORITY")
+    assert "quorum lost" in message[0] and message[1].startswith("new: NO_MAJORITY")
     assert not any("SERVICE_DOWN" in line for line in message)
 
 

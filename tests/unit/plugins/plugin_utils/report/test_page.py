@@ -13,6 +13,7 @@ import re
 import shutil
 import subprocess
 
+import markdown_it
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
@@ -100,14 +101,14 @@ def test_the_page_stays_small(size, most):
 def test_the_page_shows_the_result_and_the_next_step():
     text = " ".join(" ".join(Page(_page.as_html(cases.repaired())).text).split())
     for part in (
-        "The cluster is healthy; 1 finding is left.",
+        "The cluster is healthy, with 1 minor finding.",
         "13 of 22",
         "22 of 22",
         "Next: CLOCK_SKEW on hetzner-node-0: Start a time service on the node.",
         "wrote generation: 9",
         "hetzner (4 of 4)",
         "★ hetzner-node-0 ⇄",
-        "4 alive without it, 3 needed",
+        "4 up without it, 3 needed",
         "First command: ansible-playbook ringrift.p2p.stabilize -l runpod-node-3,hetzner-node-6,nebius-node-8,"
         "vast-node-10,hetzner-node-12 . If it remains: Something recreates the lock",
     ):
@@ -136,14 +137,14 @@ def test_restarts_are_drawn_by_time():
 def test_a_report_without_details_has_a_page():
     bare = _report.build(cases.sick(), None, {}, {"id": "1"})
     page = _page.as_html(bare)
-    assert "Who reaches whom" not in page and "The restarts" not in page and "9 of 22 nodes are out" in page
+    assert "Reachability" not in page and "<h2>Restarts" not in page and "9 of 22 nodes are disconnected" in page
 
 
 def test_the_markdown_page_shows_the_result():
     page = _page.as_markdown(cases.repaired())
-    assert "**The cluster is healthy; 1 finding is left.**" in page
-    assert "| runpod-node-3 | **out** | STALE_LOCK | connected | – | wrote generation" in page
-    assert "Done on controller: hosts file, lambda-node-1.role" in page
+    assert "**The cluster is healthy, with 1 minor finding.**" in page
+    assert "| runpod-node-3 | **disconnected** | STALE_LOCK | connected | – | wrote generation" in page
+    assert "Changes on controller: hosts file, lambda-node-1.role" in page
 
 
 def test_the_page_links_to_the_evidence():
@@ -164,12 +165,31 @@ def test_the_page_links_to_the_evidence():
         _page.as_html(_report.build(cases.sick(), None, {}, cases.RUN, evidence=dict.fromkeys("abcdefgh", much)))
     )
     assert size - len(_page.as_html(_report.build(cases.sick(), None, {}, cases.RUN))) < 8 * 700
-    assert "Evidence, kept" not in _page.as_html(cases.repaired()) + _page.as_markdown(cases.repaired())
+    assert "Evidence saved" not in _page.as_html(cases.repaired()) + _page.as_markdown(cases.repaired())
+
+
+def rendered(markdown):
+    return markdown_it.MarkdownIt("commonmark").enable("table").render(markdown)
+
+
+def test_commands_in_the_markdown_page_render_as_they_must_be_typed():
+    command = "ansible a -m shell -a 'pip install \"x>=1\" && ls [a]* | wc < f'"
+    finding = _findings.make("ENGINE_UNSAFE", cases.names(22)[0], [f"run `{command}`"], first=command)
+    page = _page.as_markdown(_report.build(cases.diagnosis(22, findings=[finding]), None, {}, cases.RUN))
+    codes = [html.unescape(code).strip() for code in re.findall(r"<code>(.*?)</code>", rendered(page), re.DOTALL)]
+    assert codes.count(command) == 2 and f"\n    {command}\n" in page
+
+
+@pytest.mark.parametrize("text", ["`<img>", "``<img>`", "`a``<img>`", "\\`<img>`", "`a` ` <img> ``", "`|`<img>`|`"])
+def test_backticks_cannot_smuggle_html_into_the_markdown_page(text):
+    finding = _findings.make("CLOCK_SKEW", cases.names(22)[0], [text, text])
+    page = _page.as_markdown(_report.build(cases.diagnosis(22, findings=[finding]), None, {}, cases.RUN, [text]))
+    assert "<img" not in rendered(page)
 
 
 def test_text_can_not_break_a_markdown_table():
     page = _page.as_markdown(evil())
-    assert "<script" not in page and "<img" not in page and _text.printable(page) == page
+    assert not {"script", "img"} & set(re.findall(r"<(\w+)", rendered(page))) and _text.printable(page) == page
     report = _report.build(cases.diagnosis(22), None, {cases.names(22)[0]: ["a | b\n| c"]}, cases.RUN)
     row = next(line for line in _page.as_markdown(report).splitlines() if line.startswith("| hetzner-node-0"))
     assert len(re.findall(r"(?<!\\)\|", row)) == 7

@@ -247,7 +247,7 @@ def test_a_limited_run_warns_that_the_hosts_file_spreads(look):
     assert _plan_words.gossip_warning(told, look.observed, begun) == []
     look.node(WELL)["orchestrator"]["kind"] = "field"
     (line,) = _plan_words.gossip_warning(told, look.observed, begun)
-    assert f"the hosts file of {WELL} spreads to all nodes" in line
+    assert f"the hosts file of {WELL} will spread to all nodes" in line
     whole = _questions.prepare(TEXT.encode(), "x", healthy.SETTINGS, list(look.observed))
     assert _plan_words.gossip_warning(told, look.observed, whole) == []
 
@@ -434,13 +434,16 @@ def test_a_plan_has_the_work_the_reasons_the_order_and_the_risk(look):
     assert [wave["nodes"] for wave in plan["waves"]] == [[VOTER], [WORKER], [LEADER]]
     assert [(wave["alive"], wave["tolerance"]) for wave in plan["waves"]] == [(4, 1), (5, 2), (4, 1)]
     lines = _plan_words.lines(plan)
-    assert lines[0].startswith("plan     3 nodes to work on, 3 restarts in 3 waves: about ")
-    assert "majority 2 of 5 voters may fail; during wave 1: 1; during wave 3: 1" in lines
-    assert f"jobs     {WORKER} runs 2 training: the run waits for them, then leaves the node alone" in lines
+    assert lines[0].startswith("plan     3 nodes to change, 3 restarts in 3 waves: about ")
+    assert "quorum   can lose 2 of 5 voters; 1 during wave 1; 1 during wave 3" in lines
+    assert (
+        f"jobs     {WORKER} runs 2 training: the run waits for them, and skips the node if they are still running"
+        in lines
+    )
     assert "wave 1   restart vultr-1" in lines
     many = _plan_words.lines({**plan, "hosts_file": [f"node-{number}.role: a" for number in range(21)]})
     assert "hosts    node-7.role: a" in many and "hosts    node-8.role: a" not in many
-    assert "… and 13 more changes of the hosts file, see the report" in many
+    assert "… and 13 more changes to the hosts file, see the report" in many
 
 
 def test_a_plan_shows_the_changes_of_the_hosts_file(look):
@@ -460,14 +463,14 @@ def test_a_started_voter_counts_from_the_next_wave(look):
     plan = look.plan()
     assert plan["waves"][0]["nodes"] == [VOTER] and plan["waves"][0]["act"] == "start"
     assert [wave["alive"] for wave in plan["waves"]] == [4, 5, 4]
-    assert _plan_words.tolerance_in_words(plan) == "1 of 5 voters may fail; during wave 2: 2"
+    assert _plan_words.tolerance_in_words(plan) == "can lose 1 of 5 voters; 2 during wave 2"
     assert plan["nodes"][VOTER]["does"][-1] == "start the orchestrator in wave 1"
 
 
 def test_without_a_majority_it_says_so(look):
     for name in ("vultr-1", "nebius-2", "lambda-3"):
         look.node(name)["view"].update(answers=False, error="refused")
-    assert _plan_words.tolerance_in_words(look.plan()).startswith("no majority: 2 of 5 voters alive")
+    assert _plan_words.tolerance_in_words(look.plan()).startswith("not confirmed: 2 of 5 voters")
 
 
 def test_the_estimated_time_uses_measured_restarts_if_there_are_any(look):
@@ -475,11 +478,11 @@ def test_the_estimated_time_uses_measured_restarts_if_there_are_any(look):
     assert (reckoned["basis"], reckoned["restarts"]) == ("settings", 0)
     # Three waves, a heartbeat's watch for each of two voters, and the look at the end.
     assert reckoned["seconds"] == 3 * 30 + 2 * 15 + 2 * 15 + 10
-    assert "none has been measured yet" in _plan_words.lines(look.plan())[0]
+    assert "assuming 30 s per restart" in _plan_words.lines(look.plan())[0]
     plan = look.plan(measured={WORKER: [10.0, 20.0, 60.0], VOTER: [30.0]})
     # The leader, of which nothing was measured, takes as long as the others.
     assert [wave["seconds"] for wave in plan["waves"]] == [20.0, 45.0, 40.0]
-    assert "by 4 measured restarts" in _plan_words.lines(plan)[0]
+    assert "based on 4 measured restarts" in _plan_words.lines(plan)[0]
 
 
 def test_restart_times_are_read_from_earlier_reports(tmp_path):
@@ -507,14 +510,14 @@ def test_a_plan_with_nothing_to_do_says_so(whole):
     plan = look.plan()
     assert plan["nodes"] == {} and plan["waves"] == [] and _plan_words.lines(plan) == ["plan     nothing to do"]
     assert plan["time"]["seconds"] == 0
-    assert "Nothing is to be done" in _page.plan_as_html(plan)
+    assert "There is nothing to do" in _page.plan_as_html(plan)
 
 
 def test_what_is_left_alone_is_in_the_plan(look):
     look.node(WORKER)["machine"] = "sparc64"
     plan = look.plan()
     assert "sparc64" in plan["left"][WORKER][0] and WORKER not in plan["nodes"]
-    assert any(line.startswith(f"left     {WORKER}: ") for line in _plan_words.lines(plan))
+    assert any(line.startswith(f"skipped  {WORKER}: ") for line in _plan_words.lines(plan))
 
 
 def test_every_plan_keeps_its_published_schema(look, whole):
@@ -567,8 +570,8 @@ def test_the_page_of_a_thousand_nodes_stays_small(look):
 def test_the_page_tells_the_order_the_risk_and_the_reasons(look):
     text = " ".join(" ".join(Page(_page.plan_as_html(look.plan())).text).split())
     for part in (
-        "3 nodes would be worked on",
-        "2 of 5 voters may fail; during waves 2 to 3: 1",
+        "3 nodes would be changed",
+        "can lose 2 of 5 voters; 1 during waves 2 to 3",
         "RESTART_PENDING",
         "restart the orchestrator in wave 2",
         "4 of 5, 3 needed",

@@ -12,7 +12,14 @@ import jsonschema
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _console, _history, _next_step, _page, _report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
+    _console,
+    _headline,
+    _history,
+    _next_step,
+    _page,
+    _report,
+)
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _judgement
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
@@ -76,7 +83,7 @@ def test_a_run_that_could_not_judge_has_a_report():
 def test_a_rollback_aims_at_the_majority_alone():
     back = {**cases.RUN, "rollback": True}
     report = _report.build(cases.well(), cases.sick(), {}, back)
-    assert report["reached"] and "nothing" in _report.verdict(report)
+    assert report["reached"] and _headline.lines(report)[-1] == "There was nothing to roll back."
     assert not _report.build(cases.well(), cases.diagnosis(22, alive=2), {}, back)["reached"]
 
 
@@ -121,10 +128,8 @@ def test_equal_findings_of_many_nodes_are_one_and_causes_stand_before_what_follo
     ]
     assert len(groups[0]["nodes"]) == len(groups[0]["out"]) == 3
     assert groups[0]["evidence"] == [("/tmp/x: dead", cases.names(22)[5:8])]
-    assert [words for words, _nodes in groups[1]["evidence"]] == [
-        "The voter x is no host of this file",
-        "hosts.yaml, line 1",
-    ]
+    assert groups[1]["summary"] == "The voter x is no host of this file"
+    assert groups[1]["evidence"] == [("hosts.yaml, line 1", ["x"])]
 
 
 def test_changes_are_counted_by_kind():
@@ -145,7 +150,7 @@ def test_changes_are_counted_by_kind():
         (cases.healthy(), "The cluster is healthy.", ("nothing", "")),
         (
             cases.repaired(),
-            "The cluster is healthy; 1 finding is left.",
+            "The cluster is healthy, with 1 minor finding.",
             (
                 "CLOCK_SKEW on hetzner-node-0: Start a time service on the node.",
                 "ansible hetzner-node-0 -b -m command -a 'timedatectl set-ntp true'",
@@ -153,26 +158,26 @@ def test_changes_are_counted_by_kind():
         ),
         (
             cases.diagnosed(limit="vast"),
-            "9 of 22 nodes are out of the cluster.",
-            ("repair SERVICE_DOWN, STALE_LOCK", "ansible-playbook ringrift.p2p.stabilize -l vast"),
+            "9 of 22 nodes are disconnected.",
+            ("Repair the cluster", "ansible-playbook ringrift.p2p.stabilize -l vast"),
         ),
         # What a limited run has reached says nothing of the nodes outside.
         (
             _report.build({**cases.sick(), "problems": []}, None, {}, {**cases.RUN, "limit": "vast"}),
-            "The nodes of this run are in the cluster, 9 of all 22 were not heard; 10 findings are left.",
-            ("look at the other nodes", "ansible-playbook ringrift.p2p.diagnose"),
+            "9 of 22 nodes are disconnected.",
+            ("Check the other nodes", "ansible-playbook ringrift.p2p.diagnose"),
         ),
         (
             _report.build(cases.diagnosis(22, alive=2), None, {}, cases.RUN, ["no majority"]),
-            "The cluster has no majority: 2 of 5 voters alive, 3 needed.",
+            "Quorum is lost: 2 of 5 voters confirmed up, 3 needed.",
             (
-                "fix the reasons above, then run this again; it continues with what is left",
+                "Fix the problems above, then run this again to finish the remaining work",
                 "ansible-playbook ringrift.p2p.stabilize",
             ),
         ),
         (
             _report.build(cases.diagnosis(22, findings=[_findings.make("VOTER_UNFIT", "x")]), None, {}, cases.RUN),
-            "The run did all that it had to do; 1 finding is left.",
+            "x: A node in the voter list cannot be a voter.",
             (
                 "VOTER_UNFIT on x: Choose another voter in `p2p_voters`, or correct the entry.",
                 "ansible-playbook ringrift.p2p.stabilize --check --diff",
@@ -188,20 +193,20 @@ def test_changes_are_counted_by_kind():
             _report.build(
                 cases.diagnosis(22, cases.names(22)[:1], [_findings.make("PAUSED")]), None, {}, cases.RUN, ["paused"]
             ),
-            "1 of 22 nodes is out of the cluster.",
-            (f"PAUSED on the cluster: {_findings.CATALOGUE['PAUSED'].remedy}", "ansible-playbook ringrift.p2p.resume"),
+            "1 of 22 nodes is disconnected.",
+            (f"PAUSED: {_findings.CATALOGUE['PAUSED'].remedy}", "ansible-playbook ringrift.p2p.resume"),
         ),
     ],
 )
 def test_how_things_stand_and_the_one_next_step(report, verdict, step):
-    assert (_report.verdict(report), _next_step.next_step(report)) == (verdict, step)
+    assert (_headline.lines(report)[0], _next_step.next_step(report)) == (verdict, step)
 
 
 def test_a_repair_that_is_not_through_is_not_answered_with_a_side_issue():
     findings = [*cases.sick()["findings"], _findings.make("LOOP_BLOCKED", cases.names(22)[1], ["1066 ms"])]
     lost = cases.sick()["work"]["down"]
     report = _report.build(cases.sick(), cases.diagnosis(22, lost, findings), {}, cases.RUN)
-    assert _next_step.next_step(report).why.startswith("fix the reasons above")
+    assert _next_step.next_step(report).why.startswith("Fix the problems above")
     alone = [_findings.make("UNREACHABLE", lost[0], ["timed out"])]
     report = _report.build(cases.sick(), cases.diagnosis(22, lost[:1], alone), {}, cases.RUN)
     assert _next_step.next_step(report).why.startswith(f"UNREACHABLE on {lost[0]}: Check that the machine")
@@ -282,12 +287,13 @@ def test_a_run_that_met_another_one_advises_to_wait():
     other = "run 20260125T0 of bob on desk (pid 7)"
     report = _report.build(cases.sick(), None, {}, {**cases.RUN, "other_run": other}, ["the lease is held"])
     step = _next_step.next_step(report)
-    assert step == (f"wait for the end of {other}, then run this again", "ansible-playbook ringrift.p2p.stabilize")
+    assert step == (f"Wait for {other} to finish, then run this again", "ansible-playbook ringrift.p2p.stabilize")
 
 
 def test_the_line_for_machines():
     assert _report.machine_line(cases.healthy(), "/r/1") == (
         "p2p: connected=22/22 quorum=5/5 tolerance=2 leader=hetzner-node-0 findings=0 changed=0 gpus=0/0 report=/r/1"
+        " quorum_status=ok unknown_nodes=0 unknown_gpus=0"
     )
     lost = _report.build(cases.diagnosis(22, alive=2), None, {}, cases.RUN)
     assert " quorum=2/5 tolerance=0 leader=none " in _report.machine_line(lost)

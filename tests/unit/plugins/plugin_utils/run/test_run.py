@@ -949,6 +949,7 @@ def test_a_voter_in_maintenance_counts_if_it_answers(observed):
     assert judgement["before"]["state"]["quorum"] == {**judgement["before"]["state"]["quorum"], "alive": 4, "voters": 5}
     assert judgement["before"]["problems"] == []
     observed["lambda-3"] = GONE
+    healthy.unheard(observed, "hetzner-4", "lambda-3")
     # The run has to repair lambda-3.
     assert "cluster: QUORUM_AT_RISK" in judge(observed, maintenance=resting)["before"]["problems"]
     judgement = judge(observed, maintenance={**resting, "lambda-3": True})
@@ -960,7 +961,8 @@ def test_a_voter_in_maintenance_counts_if_it_answers(observed):
 def test_a_lost_majority_is_reported_despite_maintenance(observed):
     resting = dict.fromkeys(["lambda-3", "hetzner-4", "nebius-2"], True)
     observed.update(dict.fromkeys(resting, GONE))
-    assert any("no majority" in line for line in judge(observed, maintenance=resting)["before"]["problems"])
+    healthy.unheard(observed, *resting)
+    assert any("quorum is lost" in line for line in judge(observed, maintenance=resting)["before"]["problems"])
 
 
 def test_a_node_in_maintenance_is_not_compared_with_others(observed):

@@ -188,7 +188,7 @@ def test_busy_voters_are_not_started(observed):
     for names in (VOTERS[1:3], VOTERS[1:4]):
         judgement = judge(silent(observed, *names))
         assert judgement["touched"] == [] and judgement["before"]["state"]["connected"] == 12
-        (risk,) = [item for item in judgement["before"]["findings"] if item["code"] == "QUORUM_AT_RISK"]
+        (risk,) = [item for item in judgement["before"]["findings"] if item["code"] == "QUORUM_UNKNOWN"]
         assert not risk["repairable"] and command(judgement) == DIAGNOSE
 
 

@@ -1,0 +1,52 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Classify nodes and quorum as ok, failed or unknown. Pure.
+
+Something has failed only if `_proof` has evidence for that. A probe that got no response makes it unknown. Headlines,
+reports and alerts all use this classification.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._cluster.view import State, Views, abstains
+from ...module_utils._observation.shapes import Observation
+from . import _proof
+from ._facts import answers
+
+# These are stored in reports, so they are plain strings.
+Status = t.Literal["ok", "failed", "unknown"]
+
+
+def of_node(name: str, state: State, observation: Observation | None, views: Views) -> Status:
+    """Return whether a node is connected, proven to be disconnected, or neither."""
+    if state["nodes"][name]["connected"]:
+        return "ok"
+    if _proof.is_out(name, state):
+        return "failed"
+    if observation and (_proof.is_down(observation) or _proof.is_hung(name, observation, views)):
+        return "failed"
+    return "unknown"
+
+
+def spare_voters(state: State, voters: t.Iterable[str], statuses: t.Mapping[str, Status], views: Views) -> int:
+    """Return how many voters the cluster could lose if every unknown voter were up. Negative if quorum is lost."""
+    lost = {name for name in voters if statuses[name] == "failed" or abstains(views.get(name))}
+    return state["quorum"]["voters"] - len(lost) - state["quorum"]["majority"]
+
+
+def of_quorum(state: State, spare: int) -> Status:
+    """Return the status of quorum. `spare` is the result of `spare_voters`."""
+    if state["quorum"]["ok"]:
+        return "ok"
+    return "failed" if spare < 0 else "unknown"
+
+
+def failed_probes(observation: Observation) -> list[str]:
+    """Return the names of the probes that gave no result. `view` is the probe of the orchestrator itself."""
+    failed = set(observation.get("errors") or ())
+    if not answers(observation):
+        failed.add("view")
+    return sorted(failed)

@@ -1,0 +1,150 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Choose the first lines of a result: the most severe fact first. Pure.
+
+The terminal, the report pages and alerts all start with these lines.
+"""
+
+from __future__ import annotations
+
+import enum
+import typing as t
+
+from .._base import _causes, _text
+from . import _report
+from ._shapes import Picture, Report
+
+
+class Rank(enum.IntEnum):
+    """The kinds of facts, from the most severe to the least."""
+
+    NOT_EVALUATED = enum.auto()
+    QUORUM_LOST = enum.auto()
+    # A critical finding that has its own headline, such as a dead leader.
+    OUTAGE = enum.auto()
+    SPLIT_BRAIN = enum.auto()
+    CRITICAL_FOR_CLUSTER = enum.auto()
+    DISCONNECTED = enum.auto()
+    QUORUM_UNKNOWN = enum.auto()
+    CRITICAL_FOR_NODES = enum.auto()
+    NO_LEADER = enum.auto()
+    STOPPED = enum.auto()
+    HIGH = enum.auto()
+    UNKNOWN_NODES = enum.auto()
+    ROLLBACK = enum.auto()
+
+
+# These facts get a line even if another one is more severe. The rest are visible in the findings.
+ALWAYS_SHOWN = frozenset(Rank) - {Rank.CRITICAL_FOR_CLUSTER, Rank.CRITICAL_FOR_NODES, Rank.NO_LEADER, Rank.HIGH}
+
+
+class Fact(t.NamedTuple):
+    """A sentence about the cluster or the run."""
+
+    rank: Rank
+    sentence: str
+
+
+def lines(report: Report) -> list[str]:
+    """Return the result of a run in a few sentences."""
+    facts = [*_facts_of_cluster(report["after"]), *_facts_of_run(report)]
+    return _sentences(facts) or [_without_severe_facts(report)]
+
+
+def cluster_lines(picture: Picture) -> list[str]:
+    """Return the severe facts about a cluster. The list is empty if there are none."""
+    return _sentences(_facts_of_cluster(picture))
+
+
+def _sentences(facts: t.Iterable[Fact]) -> list[str]:
+    ordered = sorted(facts, key=lambda fact: fact.rank)
+    shown = ordered[:1] + [fact for fact in ordered[1:] if fact.rank in ALWAYS_SHOWN]
+    return list(dict.fromkeys(_text.one_line(fact.sentence) for fact in shown))
+
+
+def _facts_of_cluster(picture: Picture) -> list[Fact]:
+    if _report.checked_none(picture):
+        return [Fact(Rank.NOT_EVALUATED, _nothing_reached(picture))]
+    facts = [*_quorum_facts(picture), *_node_facts(picture), *_finding_facts(picture)]
+    if not picture.get("evaluated", True):
+        facts.append(Fact(Rank.NOT_EVALUATED, "An error stopped the run before it could evaluate the cluster."))
+    return facts
+
+
+def _nothing_reached(picture: Picture) -> str:
+    """Return the sentence for a check that reached no node, with the cause if the nodes have the same one."""
+    findings = [item for item in picture["findings"] if item["code"] in ("UNREACHABLE", "CONTROLLER_OFFLINE")]
+    causes = [_causes.of(line) for item in findings for line in item["evidence"][:1]]
+    meanings = {cause.meaning if cause else None for cause in causes}
+    meaning = meanings.pop() if len(meanings) == 1 else None
+    tried = sum(1 for item in findings if item["node"]) or picture["expected"]
+    nodes = "the node" if tried == 1 else f"any of the {tried} nodes"
+    return f"Cannot reach {nodes}{f': {meaning}' if meaning else ''}. The state of the cluster is unknown."
+
+
+def _quorum_facts(picture: Picture) -> t.Iterator[Fact]:
+    quorum, status = picture["quorum"], _report.quorum_status(picture)
+    counts = f"{quorum['alive']} of {quorum['voters']} voters confirmed up, {quorum['majority']} needed"
+    if status == "failed":
+        yield Fact(Rank.QUORUM_LOST, f"Quorum is lost: {counts}.")
+    elif status == "unknown":
+        yield Fact(Rank.QUORUM_UNKNOWN, f"Cannot verify quorum: {counts}.")
+    if picture["leader_agreed"]:
+        return
+    leaders = [name for name, node in picture["nodes"].items() if node.get("acts_as_leader")]
+    if len(leaders) == 2:
+        yield Fact(Rank.SPLIT_BRAIN, f"Split brain: {leaders[0]} and {leaders[1]} both act as leader.")
+    elif len(leaders) > 2:
+        yield Fact(Rank.SPLIT_BRAIN, f"Split brain: {_text.names(leaders, 4)} all act as leader.")
+    elif status == "ok":
+        yield Fact(Rank.NO_LEADER, "The voters have not agreed on a leader.")
+
+
+def _node_facts(picture: Picture) -> t.Iterator[Fact]:
+    total = _text.count(picture["expected"], "node")
+    disconnected, unknown = _report.disconnected(picture), len(picture.get("unknown", ()))
+    if disconnected:
+        not_started = _text.names(_report.not_started(picture), 3)
+        reason = f"; {not_started} could not be started" if not_started else ""
+        verb = "is" if disconnected == 1 else "are"
+        yield Fact(Rank.DISCONNECTED, f"{disconnected} of {total} {verb} disconnected{reason}.")
+    if unknown:
+        yield Fact(Rank.UNKNOWN_NODES, f"The state of {unknown} of {total} is unknown.")
+
+
+def _finding_facts(picture: Picture) -> t.Iterator[Fact]:
+    for group in _report.grouped(picture):
+        if group["muted"] or group["severity"] not in ("critical", "high"):
+            continue
+        of_cluster = group["nodes"] == [_report.CLUSTER]
+        if group["severity"] == "high":
+            rank = Rank.HIGH
+        elif group["headline"]:
+            rank = Rank.OUTAGE
+        else:
+            rank = Rank.CRITICAL_FOR_CLUSTER if of_cluster else Rank.CRITICAL_FOR_NODES
+        where = "" if of_cluster else f"{_text.names(group['nodes'], 3)}: "
+        yield Fact(rank, group["headline"] or f"{where}{group['summary']}.")
+
+
+def _facts_of_run(report: Report) -> t.Iterator[Fact]:
+    run = report["run"]
+    if report["stopped"] and report["after"].get("evaluated", True):
+        if run.get("diagnose_only") or run.get("check_mode"):
+            yield Fact(Rank.STOPPED, "A repair could not complete, for the reasons below.")
+        else:
+            yield Fact(Rank.STOPPED, "The run did not complete, for the reasons below.")
+    elif run.get("rollback") and report["reached"]:
+        verb = "would be" if run.get("check_mode") else "were"
+        done = f"The nodes {verb} rolled back." if report["changes"] else "There was nothing to roll back."
+        yield Fact(Rank.ROLLBACK, done)
+
+
+def _without_severe_facts(report: Report) -> str:
+    remaining = len(_report.open_findings(report))
+    if not report["reached"]:
+        return "All nodes are connected, but the cluster needs repairs."
+    if not remaining:
+        return "The cluster is healthy."
+    return f"The cluster is healthy, with {_text.count(remaining, 'minor finding')}."
