@@ -71,7 +71,8 @@ notes:
     A host is a member of the cluster unless C(p2p_enabled) or C(enabled) is V(false); its C(status) is V(offline),
     V(retired), V(terminated), V(destroyed), V(disabled), V(proxy_only), V(pending_setup), V(setup), V(needs_setup),
     V(needs_tailscale_auth), V(ssh_key_rejected), V(stopped), V(archived) or V(suspended); its C(role) is V(proxy);
-    C(ringrift_path) is null; or it has no usable address.
+    C(ringrift_path) is null; or it has no usable address. A status that means that the machine is gone, such as
+    V(decommissioned) or V(sold), also excludes it, with a warning.
 """
 
 EXAMPLES = r"""
@@ -109,7 +110,7 @@ from ..plugin_utils._base import _providers, _regular_file, _settings
 from ..plugin_utils._base._data import STRINGS_ARE_TEMPLATES, as_data
 from ..plugin_utils._base._host import Host
 from ..plugin_utils._base._names import Names
-from ..plugin_utils._hosts_file import _cluster_file, _host_entry, _yaml_lines
+from ..plugin_utils._hosts_file import _cluster_file, _file_findings, _host_entry, _yaml_lines
 from ..plugin_utils._hosts_file._shapes import Cluster
 from ..plugin_utils._report import _channel, _folder, _message, _telling
 
@@ -372,6 +373,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
             cluster = _cluster_file.parse(content, source, self._providers(path))
         except (_cluster_file.ClusterFileError, ValueError) as exc:
             raise HostsFileError(to_native(exc)) from None
+        for warning in _file_findings.warnings(cluster):
+            self.display.warning(warning)
         self.inventory.set_variable("all", "p2p_reports_directory", _folder.usual(path))
         self._populate(cluster)
         _check_variables(os.path.dirname(os.path.abspath(path)), {*self.inventory.groups, *self.inventory.hosts})

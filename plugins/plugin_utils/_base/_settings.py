@@ -355,10 +355,13 @@ def _numbers(options: Data, values: Data) -> list[str]:
 
 
 def for_ansible(variables: Data, extra_vars: t.Iterable[str]) -> list[str]:
-    """Faults for variables without any effect that ask for a check or a limit. `extra_vars`: the texts after -e."""
+    """Return a message for each variable that seems to ask for a check or a limit, but has no effect here.
+
+    `extra_vars`: the texts after -e.
+    """
     command_line = {name for text in extra_vars for name in re.findall(r"(\w+)[\"']?\s*[=:]", text)}
     return [
-        f"{name} is no setting, and would change nothing: use {option}"
+        f"{name} is not a setting of ringrift.p2p and has no effect on its tasks. Use {option} instead."
         for name in sorted(variables)
         for pattern, option, only_given in _FOR_ANSIBLE
         if pattern.match(name)

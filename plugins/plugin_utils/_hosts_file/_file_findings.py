@@ -104,6 +104,7 @@ def _contradictions(host: Host, hosts: t.Mapping[str, Host]) -> t.Iterator[_Cont
     """What contradicts itself in a host's entry."""
     yield from _provider(host)
     yield from _status(host)
+    yield from _surprises(host)
     yield from _addresses(host)
     yield from _nat(host)
     yield from _relays(host, hosts)
@@ -127,12 +128,37 @@ def _provider(host: Host) -> t.Iterator[_Contradiction]:
         yield _Contradiction(None, summary, "Keep the key that is right, or set the key provider.")
 
 
+def warnings(cluster: Cluster) -> list[str]:
+    """Return what every user of the inventory should know, also one who never reads a report."""
+    return [
+        f"{cluster['source']}: {name}: {item.summary}. {item.remedy}"
+        for name, host in cluster["hosts"].items()
+        for item in _surprises(host)
+    ]
+
+
+def _surprises(host: Host) -> t.Iterator[_Contradiction]:
+    """Yield the places where the inventory differs from what the entry says or from what RingRift's software reads."""
+    status = host["status"] or ""
+    if status.lower() in _values.GONE_STATUS:
+        summary = f"The node is excluded for its status {status!r}, which RingRift's software does not know"
+        yield _Contradiction("status", summary, "Write status: retired, so that the orchestrators exclude it, too.")
+    ignored = _values.ignored_ssh_options(host["entry"].get("ssh_host"))
+    if ignored and host["belongs"]:
+        summary = f"These options of the SSH command in ssh_host are not applied: {', '.join(ignored)}"
+        remedy = (
+            "Write only the address in ssh_host. Name a jump host in ssh_proxy, and put other options "
+            "in ~/.ssh/config or in ansible_ssh_extra_args."
+        )
+        yield _Contradiction("ssh_host", summary, remedy)
+
+
 def _status(host: Host) -> t.Iterator[_Contradiction]:
     status, note = host["status"], host["entry"].get("note")
     if status is None:
         return
     if status.lower() != "ready":
-        if status.lower() not in EXCLUDING_STATUS:
+        if status.lower() not in (*EXCLUDING_STATUS, *_values.GONE_STATUS):
             remedy = f"Use one of: {', '.join(sorted(['ready', *EXCLUDING_STATUS]))}."
             summary = f"The status {status!r} is unknown; the node counts as part of the cluster"
             yield _Contradiction("status", summary, remedy)
@@ -155,7 +181,9 @@ def _addresses(host: Host) -> t.Iterator[_Contradiction]:
         summary += f"; {others[0]} is not read" if others else ""
         remedy = f"{read} If it is to stay out, set a status that says so."
         yield _Contradiction(others[0] if others else None, summary, remedy, severity="medium")
-    user, _host, port = addresses.split(str(entry.get("ssh_host") or ""))
+    target = str(entry.get("ssh_host") or "")
+    command = _values.pasted(target)
+    user, _host, port = addresses.split(command.target if command else target)
     for key, part, in_host, used in (
         ("ssh_user", "user", user, host["ssh_user"]),
         ("ssh_port", "port", port, host["ssh_port"]),

@@ -168,6 +168,8 @@ class Entry:
         status = values.get("status")
         if status is not None and status.lower() in _values.EXCLUDING_STATUS:
             return f"status {status}: the node {_values.EXCLUDING_STATUS[status.lower()]}"
+        if status is not None and status.lower() in _values.GONE_STATUS:
+            return f"status {status}: the machine is gone"
         if (values.get("role") or "").lower() == "proxy":
             return "role proxy: no orchestrator runs there"
         if "ringrift_path" in values and values["ringrift_path"] is None:

@@ -29,13 +29,12 @@ OTHER_ENTRY_KEYS = (
 )
 TOP_KEYS = ("hosts", "p2p_voters", "preferred_leader", "coordinator_nodes", "raft_members", "elo_sync", "protocols")
 OTHER_TOP_KEYS = ("sync_routing", "auto_sync", "disk_management", "consolidation", "provider_timeouts")
-STATUSES = ("ready", *_values.EXCLUDING_STATUS)
+STATUSES = ("ready", *_values.EXCLUDING_STATUS, *_values.GONE_STATUS)
 # Words that RingRift does not know: for it, such a host is part of the cluster.
 STATUS_HINTS = {
     **dict.fromkeys("down dead inactive paused unreachable broken maintenance in_maintenance".split(), "offline"),
     **dict.fromkeys("stop shutdown shut_down powered_off unavailable not_available not_running".split(), "offline"),
     **dict.fromkeys("not_ready notready unready".split(), "offline"),
-    **dict.fromkeys("decommissioned deleted removed gone sold returned".split(), "retired"),
 }
 # Roles may have any name, so only names that resemble one of these are typing errors.
 ROLES = ("coordinator", "standby_coordinator", "proxy")
@@ -204,6 +203,9 @@ class _SpellingCheck:
                     self._check_name(value, place, known_names[key])
                 elif key == "provider" and _providers.of_key(value.text) == "other":
                     self._meant_name(value, place, providers)
+                elif key == "ssh_host" and command and command.ignored_options:
+                    # A correction would drop these options from the operator's file.
+                    continue
                 elif key in _values.KINDS:
                     # What is not clear is reported when the entry is read.
                     with contextlib.suppress(ValueError):
@@ -308,7 +310,7 @@ def _effect(key: str, written: str, value: Node) -> bool | None:
     if meant is None or meant == _WITHOUT_KEY.get(key, False) or (kind.expected == "text" and value.tag != "str"):
         return None
     if key == "status":
-        return str(meant).lower() in _values.EXCLUDING_STATUS
+        return str(meant).lower() in (*_values.EXCLUDING_STATUS, *_values.GONE_STATUS)
     # `maintenance: sundays` may be a note.
     return key in _DECISIVE and (meant is True or key != "p2p_maintenance" or written.startswith("p2p"))
 

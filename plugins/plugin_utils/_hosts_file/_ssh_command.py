@@ -6,11 +6,16 @@
 from __future__ import annotations
 
 import getopt
+import re
 import shlex
 import typing as t
 
-# Those of ssh that say where to connect to, and those that don't matter for that.
-_OPTIONS = "p:i:l:L:46ACNTqtv"
+# All options of OpenSSH's client, in the notation of getopt.
+_OPTIONS = "1246AaCfGgKkMNnqsTtVvXxYyB:b:c:D:E:e:F:I:i:J:L:l:m:O:o:P:p:Q:R:S:W:w:"
+# These don't affect how a connection is made, so nothing is lost without them.
+_HARMLESS = frozenset(("-L", "-4", "-6", "-A", "-C", "-N", "-T", "-q", "-t", "-v"))
+# Settings of `-o` that mean the same as an option that is applied.
+_APPLIED_SETTINGS = {"port": "-p", "user": "-l", "identityfile": "-i"}
 
 
 class SshCommand(t.NamedTuple):
@@ -21,10 +26,12 @@ class SshCommand(t.NamedTuple):
     key: str | None
     # The port is only a word after the host.
     port_follows: bool
+    # The options that are not applied, such as `-J` or `-o ProxyCommand`. Their values may be secret, and are left out.
+    ignored_options: tuple[str, ...]
 
 
 def parse(text: str) -> SshCommand | None:
-    """The command, or the part of it that somebody copied. None if it says more than can be kept."""
+    """Parse the command, or the part of it that somebody copied. Return None if it does not name one destination."""
     lexer = shlex.shlex(text, posix=True)
     lexer.whitespace_split, lexer.commenters, lexer.escape = True, "", ""
     try:
@@ -32,9 +39,24 @@ def parse(text: str) -> SshCommand | None:
         options, others = getopt.gnu_getopt(words[words[:1] == ["ssh"] :], _OPTIONS)
     except (ValueError, getopt.GetoptError):
         return None
-    given = dict(options)
-    ports = [item for item in (given.get("-p"), *others[1:]) if item is not None]
+    applied, ignored = _split_options(options)
+    ports = [item for item in (applied.get("-p"), *others[1:]) if item is not None]
     if not 1 <= len(others) <= 2 or len(set(ports)) > 1 or not all(item.isdecimal() for item in ports):
         return None
-    user = f"{given['-l']}@" if "-l" in given and "@" not in others[0] else ""
-    return SshCommand(user + others[0], next(iter(ports), None), given.get("-i"), len(others) > 1)
+    user = f"{applied['-l']}@" if "-l" in applied and "@" not in others[0] else ""
+    return SshCommand(user + others[0], next(iter(ports), None), applied.get("-i"), len(others) > 1, ignored)
+
+
+def _split_options(options: t.Iterable[tuple[str, str]]) -> tuple[dict[str, str], tuple[str, ...]]:
+    """Return the values of the options that are applied, and the names of those that are ignored."""
+    applied: dict[str, str] = {}
+    ignored: list[str] = []
+    for option, value in options:
+        if option == "-o":
+            setting, setting_value = [*re.split(r"\s*=\s*|\s+", value.strip(), maxsplit=1), ""][:2]
+            option, value = _APPLIED_SETTINGS.get(setting.lower(), f"-o {setting}"), setting_value
+        if option in _APPLIED_SETTINGS.values():
+            applied[option] = value
+        elif option not in _HARMLESS:
+            ignored.append(option)
+    return applied, tuple(dict.fromkeys(ignored))

@@ -33,6 +33,11 @@ EXCLUDING_STATUS = {
     "archived": "is archived",
     "suspended": "is suspended",
 }
+# Statuses that RingRift's software does not know, but that can only mean that the machine is gone. They exclude a host,
+# too, because its address may belong to somebody else by now. Words such as `down` and `broken` don't.
+GONE_STATUS = tuple(
+    "decommissioned deleted removed gone sold returned deprovisioned scrapped disposed cancelled canceled".split()
+)
 # Three digits after a point may be thousands.
 _AMOUNT = re.compile(r"(\d+(?:\.\d\d?)?|\.\d\d?)\s*(?:(tb?|tib)|(gb?|gib)|(mb?|mib))?\Z", re.IGNORECASE)
 # No machine has more video memory. A larger number must be megabytes.
@@ -139,6 +144,12 @@ def _address(text: str, node: Node, host_only: bool) -> str:
 def pasted(text: str) -> _ssh_command.SshCommand | None:
     """The SSH command that a text is, or a part of one. None if it is something else."""
     return _ssh_command.parse(_names.ordinary(text).strip(_AROUND))
+
+
+def ignored_ssh_options(value: object) -> tuple[str, ...]:
+    """Return the options that are not applied, if the value is an SSH command."""
+    command = pasted(value) if isinstance(value, str) else None
+    return command.ignored_options if command else ()
 
 
 def _without_prefix_length(host: str) -> str:

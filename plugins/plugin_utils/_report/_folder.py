@@ -5,11 +5,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 
+from ...module_utils._node import files
+
 NAME = "reports"
-# In a folder with one of these, runs have always written their reports there.
-OF_A_PROJECT = ("ansible.cfg", f"{NAME}/latest")
+LATEST = "latest"
 
 
 def usual(inventory: str) -> str:
@@ -18,11 +20,30 @@ def usual(inventory: str) -> str:
     So a service and a person share one history, and a rollback finds the run that it undoes.
     """
     here, beside = _working_folder(), os.path.dirname(os.path.abspath(inventory))
-    if any(os.path.lexists(os.path.join(here, name)) for name in OF_A_PROJECT):
+    if os.path.lexists(os.path.join(here, "ansible.cfg")) or _has_own_reports(here):
         return os.path.join(here, NAME)
     if os.path.basename(beside) == "inventory":
         beside = os.path.dirname(beside)
     return os.path.join(beside if os.access(beside, os.W_OK) else here, NAME)
+
+
+def link_from_working_folder(report_folder: str, inventory: str) -> None:
+    """Make `reports/latest` in the working folder lead to a report that was written to the default folder elsewhere.
+
+    Jobs that were written for earlier releases read it there. A working folder that is read-only is no error.
+    """
+    with contextlib.suppress(OSError):
+        here = os.path.join(_working_folder(), NAME)
+        directory = os.path.dirname(report_folder)
+        if directory == usual(inventory) and os.path.realpath(directory) != os.path.realpath(here):
+            os.makedirs(here, exist_ok=True)
+            files.link(os.path.join(here, LATEST), report_folder)
+
+
+def _has_own_reports(folder: str) -> bool:
+    """Return whether runs have written their reports below this folder, and have not only linked to them."""
+    latest = os.path.join(folder, NAME, LATEST)
+    return os.path.lexists(latest) and not (os.path.islink(latest) and os.path.isabs(os.readlink(latest)))
 
 
 def _working_folder() -> str:

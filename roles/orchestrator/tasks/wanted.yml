@@ -30,3 +30,5 @@
     orchestrator_service: "{{ __orchestrator_wanted.service }}"
   vars:
     __orchestrator_wanted: "{{ orchestrator_judged.wanted[inventory_hostname] }}"
+  # A node that is unreachable or skipped has no desired state.
+  when: inventory_hostname in orchestrator_judged.wanted

@@ -13,13 +13,17 @@ from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
 
 # {host: groups that it has left on purpose, and why}
 LEFT = {"local-mac": ["p2p"]}  # Runs don't manage Macs.
+# The releases disagree on these files. This one has the right result.
+REFERENCE = {"gone.yaml": ["30be9b4"]}
 
 
 @pytest.mark.parametrize("path", hosts.FILES, ids=lambda path: path.stem)
 def test_a_hosts_file_is_read_as_before(path):
     now = hosts.read(source.ROOT, path)
     assert now is not None
-    for release in RELEASES:
+    readings = [json.loads(path.with_name(f"{release}.json").read_text())[path.name] for release in RELEASES]
+    assert any(readings), "no release has accepted this file, so it shows nothing"
+    for release in REFERENCE.get(path.name, RELEASES):
         before = json.loads(path.with_name(f"{release}.json").read_text())[path.name] or {}
         lacking = {name: {*found} - {*now.get(name, ())} - {*LEFT.get(name, ())} for name, found in before.items()}
         assert not any(lacking.values()), (release, lacking)

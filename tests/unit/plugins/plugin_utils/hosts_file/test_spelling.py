@@ -187,9 +187,43 @@ def test_the_key_of_a_copied_command_becomes_the_hosts_key(command, target, entr
     assert found["ssh_key"] == "~/.ssh/id_ed25519" and found["ssh_user"] == target.partition("@")[0]
 
 
-def test_a_command_that_says_more_than_can_be_kept_is_refused():
+@pytest.mark.parametrize(
+    "options, ignored, port",
+    [
+        ("-o StrictHostKeyChecking=no", "-o StrictHostKeyChecking", 22),
+        ("-oStrictHostKeyChecking=no -p 2222", "-o StrictHostKeyChecking", 2222),
+        ("-J admin@gate:2200", "-J", 22),
+        ("-o 'ProxyCommand sshpass -p SECRET ssh -W %h:%p gate' -o Port=2222 -X", "-o ProxyCommand, -X", 2222),
+    ],
+)
+def test_options_that_are_not_applied_are_reported_and_stay_in_the_file(options, ignored, port):
+    text = f"hosts:\n  beta-1:\n    ssh_host: ssh {options} root@198.51.100.21\n    ssh_user: root\n"
+    cluster = parse(text)
+    host = cluster["hosts"]["beta-1"]
+    assert (host["ssh_user"], host["ssh_host"], host["ssh_port"]) == ("root", "198.51.100.21", port)
+    (finding,) = [item for item in cluster["findings"] if item["node"] == "beta-1"]
+    assert finding["summary"].endswith(f"are not applied: {ignored}")
+    assert _spelling.corrected_file(text.encode()) == (text.encode(), [])
+
+
+def test_a_command_with_a_remote_command_is_refused():
     with pytest.raises(_cluster_file.ClusterFileError, match="more than an address.* ssh_proxy"):
-        parse("hosts:\n  beta-1:\n    ssh_host: ssh -J gate root@198.51.100.21\n")
+        parse("hosts:\n  beta-1:\n    ssh_host: ssh root@198.51.100.21 tmux attach\n")
+
+
+@pytest.mark.parametrize("status", ["decommissioned", "Sold", "DELETED", "returned", "cancelled"])
+def test_a_status_that_means_gone_excludes_the_host_with_a_warning_and_no_edit(status):
+    text = f"hosts:\n  beta-1: {{ssh_host: 198.51.100.21, status: {status}}}\n"
+    cluster = parse(text)
+    assert not cluster["hosts"]["beta-1"]["belongs"]
+    (finding,) = [item for item in cluster["findings"] if item["node"] == "beta-1" or item["code"] == "FILE_MISSPELT"]
+    assert f"excluded for its status {status!r}" in finding["summary"]
+    assert _spelling.corrected_file(text.encode()) == (text.encode(), [])
+
+
+@pytest.mark.parametrize("status", ["maintenance", "broken", "down", "not sold", "returned from repair"])
+def test_other_unknown_statuses_leave_the_host_a_member(status):
+    assert parse(f"hosts:\n  beta-1: {{ssh_host: 198.51.100.21, status: {status}}}\n")["hosts"]["beta-1"]["belongs"]
 
 
 @pytest.mark.parametrize(
@@ -233,7 +267,7 @@ def reported(text):
     [
         ("maintenence: disk", "hosts.beta-1.maintenence", "p2p_maintenance"),
         ("gamma-1: {ssh_host: 203.0.113.3}", "hosts.beta-1.gamma-1", "not below hosts"),
-        ("status: decomissioned", "hosts.beta-1.status", "retired"),
+        ("status: decomissioned", "hosts.beta-1.status", "decommissioned"),
         ("status: maintenance", "hosts.beta-1.status", "offline"),
         ("status: retired since May", "hosts.beta-1.status", "retired"),
         ("force_relay: true", "hosts.beta-1.force_relay", "force_relay_mode"),

@@ -15,3 +15,17 @@ def test_with_an_inventory_that_only_others_may_change_reports_lie_where_one_sta
     for may_write, wanted in ((True, "/etc/cluster/reports"), (False, f"{tmp_path}/reports")):
         monkeypatch.setattr(os, "access", lambda _path, _mode, answer=may_write: answer)
         assert _folder.usual("/etc/cluster/p2p.yml") == wanted
+
+
+def test_the_working_folder_gets_no_link_to_a_folder_that_the_operator_chose(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    _folder.link_from_working_folder("/srv/chosen/20260101T030000Z", f"{tmp_path}/cluster/p2p.yml")
+    assert os.listdir(tmp_path) == []
+
+
+def test_a_working_folder_that_cannot_take_the_link_is_no_error(tmp_path, monkeypatch):
+    (tmp_path / "job").mkdir()
+    (tmp_path / "job" / "reports").write_text("the operator's own file", encoding="utf-8")
+    monkeypatch.chdir(tmp_path / "job")
+    _folder.link_from_working_folder(f"{tmp_path}/reports/20260101T030000Z", f"{tmp_path}/p2p.yml")
+    assert (tmp_path / "job" / "reports").read_text(encoding="utf-8") == "the operator's own file"

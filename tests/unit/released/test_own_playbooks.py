@@ -1,0 +1,95 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Playbooks and jobs that operators wrote for 30be9b4 keep working.
+
+With RELEASE=30be9b4 in the environment, the tests run against that release instead, which shows the expected results.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+
+import pytest
+from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
+from ansible_collections.ringrift.p2p.tests.released import source
+
+pytestmark = pytest.mark.slow
+
+RELEASE = os.environ.get("RELEASE")
+PLAYBOOKS = source.HERE / "own"
+only_today = pytest.mark.skipif(bool(RELEASE), reason="earlier releases did not do this")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def collection(tmp_path_factory):
+    with pytest.MonkeyPatch.context() as patch, contextlib.ExitStack() as stack:
+        patch.setenv("RECORDED_MODULES", str(tmp_path_factory.mktemp("built")))
+        if RELEASE:
+            patch.setattr(fake_nodes, "ROOT", stack.enter_context(source.tree(RELEASE)))
+        yield
+
+
+def run(nodes, *words, place=None):
+    done = nodes.run("playbook", *map(str, words), place=place or nodes.folder)
+    return done["status"], " ".join(done["output"].split())
+
+
+def assert_warned(output, name):
+    assert RELEASE or f"[WARNING]: {name} is not a setting of ringrift.p2p" in output, output
+
+
+def test_an_own_playbook_may_have_a_switch_named_dry_run(tmp_path):
+    status, output = run(fake_nodes.Nodes(tmp_path, 3), PLAYBOOKS / "switch.yml", "-e", "dry_run=true")
+    assert status == 0 and "own switch is True" in output, output
+    assert_warned(output, "dry_run")
+
+
+def test_an_own_playbook_may_choose_its_hosts_with_a_variable(tmp_path):
+    nodes = fake_nodes.Nodes(tmp_path, 5)
+    status, output = run(nodes, PLAYBOOKS / "target.yml", "-e", "p2p_hosts=hetzner", "--check")
+    assert status == 0 and "ok: [hetzner-0]" in output and "ok: [lambda-3]" not in output, output
+    assert_warned(output, "p2p_hosts")
+
+
+@pytest.mark.parametrize("command", [["ringrift.p2p.diagnose"], ["ringrift.p2p.stabilize", "--check"]], ids=" ".join)
+def test_dry_run_is_accepted_where_nothing_changes(tmp_path, command):
+    status, output = run(fake_nodes.Nodes(tmp_path, 3), *command, "-e", "dry_run=true")
+    assert status == 0, output
+    assert_warned(output, "dry_run")
+
+
+@only_today
+@pytest.mark.parametrize("playbook", ["ringrift.p2p.stabilize", source.ROOT / "playbooks" / "rollback.yml"])
+def test_dry_run_is_rejected_where_our_own_playbook_would_change_something(tmp_path, playbook):
+    nodes = fake_nodes.Nodes(tmp_path, 3)
+    status, output = run(nodes, playbook, "-e", "dry_run=true")
+    assert status == 2 and "Use --check --diff instead" in output, output
+    assert nodes.remote() == []
+
+
+def test_the_stage_wanted_succeeds_while_a_node_is_off(tmp_path):
+    status, output = run(fake_nodes.Nodes(tmp_path, 6, dead=(5,)), PLAYBOOKS / "wanted.yml")
+    assert status == 0 and "-5 has a desired state: False" in output, output
+
+
+def test_a_job_in_an_empty_folder_finds_the_latest_report_there(tmp_path):
+    nodes = fake_nodes.Nodes(tmp_path / "project", 3)
+    variables = nodes.folder / "inventory" / "group_vars" / "all.yml"
+    settings = json.loads(variables.read_text())
+    del settings["p2p_reports_directory"]
+    variables.write_text(json.dumps(settings))
+    job = tmp_path / "job"
+    job.mkdir()
+    run_ids = set()
+    for _run in range(2):
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("PWD", str(job))
+            status, output = run(nodes, "ringrift.p2p.diagnose", place=job)
+        assert status == 0, output
+        run_ids.add(json.loads((job / "reports" / "latest" / "report.json").read_text())["run"]["id"])
+    assert len(run_ids) == 2
+    # The history stays in one place, so that a rollback from another folder finds it.
+    assert RELEASE or run_ids <= set(os.listdir(nodes.folder / "reports"))
