@@ -9,11 +9,12 @@ import datetime
 import os
 import typing as t
 
+from ansible import constants as C
 from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _changes
 from ..plugin_utils._base._module_action import Arguments, Result, Variables, warn_of_deprecated
-from ..plugin_utils._report import _evidence, _message, _report, _report_files, _telling
+from ..plugin_utils._report import _evidence, _report, _report_files, _telling
 from ..plugin_utils._report._shapes import Plan, Report, Run
 from ..plugin_utils._run import _controller, _ending, _inputs, _waves
 
@@ -43,25 +44,28 @@ class ActionModule(_controller.ControllerAction):
         if (arguments["plan"] or preview) and not (judgement.get("moved") or judgement.get("failed")):
             plan = _controller.plan(setup, judgement, _controller.first_look(task_vars))
         result = _written(report, audit, setup["settings"], plan)
-        self._tell(result, task_vars)
+        self._notify(result, task_vars)
         if judgement.get("failed") or not (arguments["diagnose_only"] or self._task.check_mode):
             result["failing"] = [*report["problems"], *result["failing"]]
+        result["printed_by_callback"] = _printed_by_callback()
         result["_ansible_verbose_override"] = True
         return result
 
-    def _tell(self, result: Result, task_vars: Variables) -> None:
-        """Sends a message if there is something to tell, and adds to the result what became of it."""
-        written = result["ansible_stats"]["data"]
-        failed = _controller.judgement(task_vars).get("failed")
-        found = _message.failed("the cluster can't be judged, see the report") if failed else written["p2p_report"]
+    def _notify(self, result: Result, task_vars: Variables) -> None:
+        """Send a notification if one is due, and add its outcome to the result."""
+        published = result["ansible_stats"]["data"]
+        _telling.mark_handled()
         try:
             address = None if self._task.check_mode else _controller.notify_address(self, task_vars)
-            said = address and _telling.tell(os.path.dirname(result["path"]), address, found)
-        except (OSError, ValueError) as exc:
-            said = f"perhaps not sent: {exc}"
-        if said:
-            written["p2p_notification"], written["p2p_message"] = said, f"message  {said}"
-            result["lines"].insert(-1, written["p2p_message"])
+            outcome = address and _telling.tell(os.path.dirname(result["path"]), address, published["p2p_report"])
+        except ValueError as exc:
+            outcome = _telling.Outcome(f"not sent: {exc}", failed=True)
+        if outcome:
+            published["p2p_notification"], published["p2p_message"] = outcome.text, f"message  {outcome.text}"
+            result["lines"].insert(-1, published["p2p_message"])
+            if outcome.failed:
+                # Cron mails what is printed to standard error.
+                _controller.display.warning("p2p_notify failed. The line `message` in the result has the reason.")
 
     def _run(self, task_vars: Variables, diagnose_only: bool, rollback: bool) -> Run:
         """What kind of run it was, and with which options."""
@@ -129,6 +133,12 @@ class ActionModule(_controller.ControllerAction):
             "problems": report["problems"],
         }
         return report, [] if diagnose_only else _changes.events(acts, run, summary)
+
+
+def _printed_by_callback() -> bool:
+    """Return whether one of the collection's callbacks prints the result, so that no task has to."""
+    # ansible-runner, and with it AWX and ansible-navigator, replaces the stdout callback with its own.
+    return C.DEFAULT_STDOUT_CALLBACK == "ringrift.p2p.console" or "ringrift.p2p.report" in (C.CALLBACKS_ENABLED or ())
 
 
 def _written(report: Report, audit: t.Sequence[object], settings: Arguments, plan: Plan | None = None) -> Result:

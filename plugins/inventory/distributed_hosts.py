@@ -91,7 +91,6 @@ keyed_groups:
     prefix: gpu
 """
 
-import contextlib
 import os
 import shlex
 import typing as t
@@ -112,7 +111,8 @@ from ..plugin_utils._base._host import Host
 from ..plugin_utils._base._names import Names
 from ..plugin_utils._hosts_file import _cluster_file, _file_findings, _host_entry, _yaml_lines
 from ..plugin_utils._hosts_file._shapes import Cluster
-from ..plugin_utils._report import _channel, _folder, _message, _telling
+from ..plugin_utils._report import _folder
+from ..plugin_utils._run import _check_watchdog
 
 # No other keys of an agent are offered.
 ONLY_GIVEN_KEY = ["-o", "IdentitiesOnly=yes"]
@@ -334,20 +334,23 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
         if not (_is_configuration(path) or _is_hosts_file(path)):
             self._parse_other(inventory, loader, path, cache)
             return
+        if _check_watchdog.is_check():
+            self._alert_unless_reported(path)
         try:
             self._read(path)
         except HostsFileError:
-            self._tell_of_failure(path)
+            if "p2p_notify" in self._vars and not context.CLIARGS.get("check"):
+                self._alert_unless_reported(path)
             raise
 
-    def _tell_of_failure(self, path: str) -> None:
-        """Tells people that runs fail, if the command has an address for that: nothing else of the collection runs."""
-        with contextlib.suppress(AnsibleError, OSError, ValueError):
-            address = _channel.address_of(_settings.plain(self._vars.get("p2p_notify")))
-            if address:
-                directory = self._variables(path).get("p2p_reports_directory") or _folder.usual(path)
-                why = "the hosts file, or a variable beside it, can't be used"
-                _telling.tell(os.path.abspath(os.path.expanduser(directory)), address, _message.failed(why))
+    def _alert_unless_reported(self, path: str) -> None:
+        """Arrange an alert for a run that ends without a report. If Ansible stops early, no other plugin runs."""
+
+        def render(name: str) -> object:
+            variables = self._variables(path)
+            return ansible.template.Templar(loader=self.loader, variables=variables).template(variables.get(name))
+
+        _check_watchdog.arm(path, self._vars, render)
 
     def _read(self, path: str) -> None:
         if _is_hosts_file(path):

@@ -19,7 +19,10 @@ description:
     link C(latest) to it. Adds all changes to C(audit.jsonl), which has one JSON object per line.
   - The previous report there shows how long a finding has existed, and how the last runs ended. C(p2p_muted_findings)
     are shown but don't count.
-  - With C(p2p_notify), sends a message if something has changed. C(told.json) beside the reports has what people know.
+  - With C(p2p_notify), sends a message if something has changed.
+    C(told.json) next to the reports stores the open alerts.
+  - Publishes RV(summary) as the statistic C(p2p_summary), as M(ansible.builtin.set_stats) does.
+    AWX shows it as an artifact.
   - With O(plan), also writes what a run would do, and its premises. A run with C(p2p_plan) follows such a plan.
   - Runs on the controller. P(ringrift.p2p.console#callback) and P(ringrift.p2p.report#callback) show the report.
   - The report is the output of a run, so it is written in check mode too.
@@ -89,6 +92,14 @@ failing:
   type: list
   elements: str
   returned: success
+summary:
+  description: The keys C(headline), C(summary_line), C(next_step), C(next_command) and C(report), a path.
+  type: dict
+  returned: success
+printed_by_callback:
+  description: Whether one of the collection's callbacks prints RV(lines).
+  type: bool
+  returned: success, without O(report)
 lines:
   description: A summary in a few lines. The last one is for machines.
   type: list

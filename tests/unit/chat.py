@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import http.server
 import json
+import ssl
 import threading
 import typing as t
 
@@ -15,7 +16,7 @@ PATH = "/services/T00/B00/SECRET"
 
 
 class Chat(http.server.ThreadingHTTPServer):
-    """Keeps what is sent to it, and answers with the status `answer`."""
+    """Keeps what is sent to it, and answers with the status `answer` and the text `body`."""
 
     daemon_threads = True
 
@@ -23,6 +24,7 @@ class Chat(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), _Handler)
         self.address = f"http://127.0.0.1:{self.server_port}{PATH}"
         self.answer = 200
+        self.body = ""
         self.requests: list[tuple[str, dict[str, t.Any], t.Mapping[str, str]]] = []
 
     @property
@@ -40,17 +42,21 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(self.server.answer, f"no such channel {self.path}")
         if self.server.answer == 302:
             self.send_header("Location", f"http://127.0.0.1:{self.server.server_port}/elsewhere")
-        self.send_header("Content-Length", "0")
+        self.send_header("Content-Length", str(len(self.server.body.encode())))
         self.end_headers()
+        self.wfile.write(self.server.body.encode())
 
     def log_message(self, *_arguments: object) -> None:
         pass
 
 
 @contextlib.contextmanager
-def running() -> t.Iterator[Chat]:
+def running(tls: ssl.SSLContext | None = None) -> t.Iterator[Chat]:
     """A server that runs meanwhile."""
     with Chat() as server:
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
+            server.address = server.address.replace("http:", "https:")
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
             yield server

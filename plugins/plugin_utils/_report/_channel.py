@@ -13,17 +13,30 @@ import http.client
 import json
 import os
 import re
+import subprocess
+import sys
 import typing as t
-import urllib.error
 import urllib.parse
-import urllib.request
 
-from .._base import _names, _switch
+from .._base import _names, _switch, _text
+from . import _webhook_post
 
 # Where RingRift's own scripts look for the address of their channel, in this order.
 VARIABLES = ("RINGRIFT_SLACK_WEBHOOK", "SLACK_WEBHOOK_URL")
 FILE = "~/.ringrift_slack_webhook"
-TIMEOUT = 10.0
+MAX_FILE = 65536
+# Seconds for each step of the request, and for the whole process.
+TIMEOUT, DEADLINE = 10.0, 60.0
+# The longest reason that is quoted, and the shortest part of a URL that is treated as a secret.
+MAX_REASON, MIN_TOKEN = 300, 6
+# Bodies with which services confirm a message. Discord's is empty; Slack and Mattermost send `ok`.
+ACKNOWLEDGEMENTS = ("", "ok", "1", "true", "accepted", "success", "created", "queued", "received", "sent")
+FAILURES = ("false", "error", "fail", "failed", "failure")
+CERTIFICATE_ADVICE = (
+    "Python does not trust the server's certificate. With Python from python.org on macOS, run "
+    "`Install Certificates.command` in its folder under /Applications. Otherwise, set SSL_CERT_FILE to a CA bundle"
+)
+_ASSIGNMENT = re.compile(r"\A\s*(export\s+)?[A-Za-z_]\w*(\s*=\s*|:\s+)")
 # Characters that Discord accepts. The others accept more.
 LONGEST = 2000
 _ADDRESS = re.compile(r"https?://[!-~]+\Z", re.IGNORECASE)
@@ -37,28 +50,33 @@ def address_of(setting: object) -> str | None:
     if _switch.meant(text):
         return _known_address()
     if not _is_address(text):
-        raise ValueError("p2p_notify is neither true nor an address that begins with https://")
+        raise ValueError("p2p_notify must be true or a webhook URL that begins with https://")
     return text
 
 
 def _known_address() -> str:
     for name in VARIABLES:
         if os.environ.get(name):
-            return _checked(os.environ[name], name)
+            return _only_address(os.environ[name], name)
     try:
         with open(os.path.expanduser(FILE), encoding="utf-8", errors="replace") as file:
-            return _checked(file.read(4096), FILE)
+            return _only_address(file.read(MAX_FILE), FILE)
     except OSError as exc:
         raise ValueError(
-            f"p2p_notify is true, but {FILE} can't be read ({exc.strerror}): write the address of your channel there"
+            f"p2p_notify is true, but {FILE} cannot be read ({exc.strerror}). Write your webhook URL to that file."
         ) from None
 
 
-def _checked(text: str, source: str) -> str:
-    text = _bare(text)
-    if not _is_address(text):
-        raise ValueError(f"p2p_notify: {source} holds no address that begins with https://")
-    return text
+def _only_address(text: str, source: str) -> str:
+    """Return the URL in a text that may have comments and shell assignments such as `export NAME=<url>`."""
+    lines = [re.sub(r"(^|\s)#.*", "", _bare(line)) for line in text.splitlines()]
+    values = [_bare(_ASSIGNMENT.sub("", line)) for line in lines]
+    addresses = list(dict.fromkeys(filter(_is_address, values)))
+    if len(addresses) > 1:
+        raise ValueError(f"p2p_notify: {source} contains {len(addresses)} URLs. Comment out all but one.")
+    if not addresses:
+        raise ValueError(f"p2p_notify: {source} has no line with a webhook URL that begins with https://")
+    return addresses[0]
 
 
 def _bare(text: str) -> str:
@@ -79,32 +97,62 @@ def mark(address: str) -> str:
     return hashlib.sha256(address.encode()).hexdigest()[:4]
 
 
-class _NoRedirect(urllib.request.HTTPRedirectHandler):
-    def redirect_request(self, *_arguments: object) -> None:
-        return None
-
-
 def send(address: str, text: str) -> None:
-    """Sends a message. Raises OSError, without the address."""
-    request = urllib.request.Request(
-        address,
-        json.dumps(_body(address, text)).encode(),
-        # Discord refuses the name that Python gives itself.
-        {"Content-Type": "application/json", "User-Agent": "ringrift.p2p"},
-    )
-    # Python would ask a Mac for its proxies, which crashes in a process such as that of an Ansible task.
-    proxies = urllib.request.ProxyHandler(urllib.request.getproxies_environment())
+    """Send a message. Raise OSError with the service's reason, but without the URL, unless delivery is confirmed."""
+    request = json.dumps({"url": address, "body": _body(address, text), "timeout": TIMEOUT})
+    command = [sys.executable, "-I", os.path.join(os.path.dirname(__file__), "_webhook_post.py")]
     try:
-        with urllib.request.build_opener(proxies, _NoRedirect).open(request, timeout=TIMEOUT):
-            pass
-    except urllib.error.HTTPError as exc:
-        raise OSError(f"it answered {exc.code} {http.client.responses.get(exc.code, '')}".rstrip()) from None
-    except (OSError, ValueError, http.client.HTTPException) as exc:
-        cause = getattr(exc, "reason", exc)
-        reason = str(getattr(cause, "strerror", None) or cause or type(cause).__name__)
-        for part in (address, urllib.parse.urlsplit(address).hostname or address):
-            reason = reason.replace(part, "the address")
-        raise OSError(reason) from None
+        done = subprocess.run(command, input=request, capture_output=True, text=True, timeout=DEADLINE, check=True)
+        reply: _webhook_post.Reply = json.loads(done.stdout)
+    except subprocess.TimeoutExpired:
+        raise OSError(f"timed out after {DEADLINE:g} s") from None
+    except (subprocess.CalledProcessError, ValueError):
+        raise OSError(f"the helper process ({sys.executable}) failed") from None
+    problem = _problem(reply)
+    if problem:
+        advice = f". {CERTIFICATE_ADVICE}" if reply["untrusted"] else ""
+        raise OSError(_text.one_line(_redacted(problem, address))[:MAX_REASON] + advice)
+
+
+def _problem(reply: _webhook_post.Reply) -> str | None:
+    """Return why a reply does not confirm delivery. None if it does."""
+    status, body = reply["status"], reply["text"].strip()
+    if not status:
+        return body
+    reason = _refusal(body)
+    if not 200 <= status < 300:
+        response = f"the service responded with {status} {http.client.responses.get(status, '')}".rstrip()
+        return f"{response}: {reason or body}" if body else response
+    return reason and f"the service responded with {status}, but did not accept the message: {reason}"
+
+
+def _refusal(body: str) -> str | None:
+    """Return the reason in a response body that is not an acknowledgement."""
+    if body.startswith("<"):
+        title = re.search(r"<title[^>]*>([^<]*)", body, re.IGNORECASE)
+        return f"it sent a web page ({title[1].strip()})" if title else "it sent a web page"
+    try:
+        data = json.loads(body)
+    except (ValueError, RecursionError):
+        data = body
+    if not isinstance(data, dict):
+        return None if str(data).lower().rstrip(".!") in ACKNOWLEDGEMENTS else body
+    refused = (
+        any(str(data.get(key)).lower() in FAILURES for key in ("ok", "success", "status", "result"))
+        or any(data.get(key) for key in ("error", "errors", "errcode"))
+        or any(isinstance(data.get(key), int) and data[key] >= 400 for key in ("code", "status", "status_code"))
+    )
+    reasons = (data.get(key) for key in ("error", "errors", "errmsg", "description", "message"))
+    return str(next(filter(None, reasons), body)) if refused else None
+
+
+def _redacted(text: str, address: str) -> str:
+    """Remove the URL from a text, including the parts of it that a service may quote."""
+    parts = urllib.parse.urlsplit(address)
+    tokens = [token for token in re.split(r"[/?&=]", f"{parts.path}?{parts.query}") if len(token) >= MIN_TOKEN]
+    for secret in filter(None, (address, parts.path.strip("/"), parts.hostname, *tokens)):
+        text = text.replace(secret, "***")
+    return text
 
 
 def _body(address: str, text: str) -> dict[str, t.Any]:

@@ -10,7 +10,7 @@ import typing as t
 
 from .._base import _text
 from .._observation._facts import Known
-from . import _finding_lines, _gpus, _headline, _layout, _next_step, _report
+from . import _finding_lines, _gpus, _headline, _layout, _next_step, _picture, _report
 from ._shapes import Picture, Report
 
 # The terminal shows at most this many kinds of changes or reasons. The report has all.
@@ -180,9 +180,9 @@ class Progress:
 
 def counts(picture: Picture) -> str:
     """Return the state of a cluster in one line."""
-    if _report.checked_none(picture):
+    if _picture.checked_none(picture):
         return f"unknown: none of the {picture['expected']} nodes could be checked"
-    quorum, status, unknown = picture["quorum"], _report.quorum_status(picture), len(picture.get("unknown", ()))
+    quorum, status, unknown = picture["quorum"], _picture.quorum_status(picture), len(picture.get("unknown", ()))
     nodes = f"{picture['connected']} of {picture['expected']} nodes connected"
     nodes += f" ({unknown} unknown)" if unknown else ""
     margin = {"ok": f"can lose {picture['tolerance']}", "failed": "quorum lost", "unknown": "quorum unknown"}[status]
@@ -253,7 +253,7 @@ def reason_lines(reasons: t.Iterable[str]) -> list[str]:
 def _unexplained(report: Report) -> list[str]:
     """Return the problems that neither the headline nor the findings explain."""
     codes = {finding["code"] for finding in report["after"]["findings"]}
-    explained = _report.checked_none(report["after"])
+    explained = _picture.checked_none(report["after"])
     return [
         line
         for line in report["problems"]

@@ -12,7 +12,7 @@ import enum
 import typing as t
 
 from .._base import _causes, _text
-from . import _report
+from . import _picture, _report
 from ._shapes import Picture, Report
 
 
@@ -64,7 +64,7 @@ def _sentences(facts: t.Iterable[Fact]) -> list[str]:
 
 
 def _facts_of_cluster(picture: Picture) -> list[Fact]:
-    if _report.checked_none(picture):
+    if _picture.checked_none(picture):
         return [Fact(Rank.NOT_EVALUATED, _nothing_reached(picture))]
     facts = [*_quorum_facts(picture), *_node_facts(picture), *_finding_facts(picture)]
     if not picture.get("evaluated", True):
@@ -84,7 +84,7 @@ def _nothing_reached(picture: Picture) -> str:
 
 
 def _quorum_facts(picture: Picture) -> t.Iterator[Fact]:
-    quorum, status = picture["quorum"], _report.quorum_status(picture)
+    quorum, status = picture["quorum"], _picture.quorum_status(picture)
     counts = f"{quorum['alive']} of {quorum['voters']} voters confirmed up, {quorum['majority']} needed"
     if status == "failed":
         yield Fact(Rank.QUORUM_LOST, f"Quorum is lost: {counts}.")
@@ -103,7 +103,7 @@ def _quorum_facts(picture: Picture) -> t.Iterator[Fact]:
 
 def _node_facts(picture: Picture) -> t.Iterator[Fact]:
     total = _text.count(picture["expected"], "node")
-    disconnected, unknown = _report.disconnected(picture), len(picture.get("unknown", ()))
+    disconnected, unknown = _picture.disconnected(picture), len(picture.get("unknown", ()))
     if disconnected:
         not_started = _text.names(_report.not_started(picture), 3)
         reason = f"; {not_started} could not be started" if not_started else ""

@@ -96,22 +96,21 @@ def update_records(
     earlier: History,
     now: str,
     *,
-    looked_at: t.Collection[str],
+    is_resolved: t.Callable[[str], bool],
     mutes: t.Sequence[MuteSetting] = (),
 ) -> dict[str, Record]:
     """The records of all findings after this run. Also adds the history to the findings of `pictures`.
 
     `pictures`: the report's `before` and `after`, or only one of them; the last one is the current state. `earlier`:
-    the history in the newest earlier report. `now`: when the run started (`2026-01-25T03:00:00Z`). `looked_at`: the
-    nodes that this run observed; the records of others stay as they are.
+    the history in the newest earlier report. `now`: when the run started (`2026-01-25T03:00:00Z`). `is_resolved`:
+    whether this run has seen that the finding with a key is gone; the records of others stay as they are.
     """
     old = earlier["findings"]
     left = {key(finding) for finding in pictures[-1]["findings"]}
     records = {name: record.copy() for name, record in old.items()}
-    seen = {"", *looked_at}
     for name, record in records.items():
-        if name.partition(" ")[2] in seen:
-            record["present"] = name in left
+        if record["present"] and name not in left and is_resolved(name):
+            record["present"] = False
     for picture in pictures:
         for finding in picture["findings"]:
             name = key(finding)

@@ -1,178 +1,238 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decides whether people get a message about the cluster (`p2p_notify`), and what it says. Pure."""
+"""Decide whether a check sends a notification (`p2p_notify`), and what it says. Pure.
+
+A problem is identified by its key: its code, followed by its node if it has one.
+"""
 
 from __future__ import annotations
 
 import typing as t
 
-from .._base import _text
+from .._base import _causes, _text
 from .._findings import _catalogue
-from . import _console, _history, _next_step, _report
+from . import _console, _headline, _history, _next_step, _picture, _resolution
+from ._resolution import NO_LOOK, NO_MAJORITY, NO_NODE
 from ._shapes import Report
 
 FORMAT = 1
 SEVERE = ("critical", "high")
-# Problems that are no findings: too few voters live, no node can be reached, the look failed.
-NO_MAJORITY, NO_NODE, NO_LOOK = "NO_MAJORITY", "NO_NODE", "NO_LOOK"
-# There is a message each day, so that silence never means that all is well. Looks are not quite punctual. Seconds.
+# Seconds between messages when nothing changes, so that silence means a broken check. Timers are not quite punctual.
 DAY = 86400 - 300
-# The most lines for new problems, and as many for those that are over; the longest line and command; the most names in
-# a line. So a message has less than 2000 characters, which is what Discord accepts.
-LINES, WIDE, LONGEST_COMMAND, NAMES = 4, 160, 400, 3
+# These limits keep a message below the 2000 characters that Discord accepts.
+HEADLINE_LENGTH, LINE_LENGTH, SHORT_LINE_LENGTH, COMMAND_LENGTH = 240, 150, 100, 260
+NEW_LINES, RESOLVED_LINES, NAMES = 4, 3, 3
 
 
 class Memory(t.TypedDict):
-    """What is remembered between looks."""
+    """What is stored between checks."""
 
     format: int
-    # When the last message arrived, in epoch seconds. 0: there was none.
+    # When the last message was delivered, in epoch seconds. 0: there was none.
     at: float
-    # Tells one address for messages from another, and nothing else of it.
+    # Distinguishes one webhook URL from another without revealing it.
     channel: str
-    # The problems that people know of, each named by its code and its node.
+    # The open alerts.
     told: list[str]
-    # The problems that the last two looks found, the newest first.
+    # The problems that the last two checks found, the newest first.
     looks: list[list[str]]
-    # Runs whose reports had nothing to tell.
+    # Checks whose reports led to no message.
     quiet: list[str]
+    # {problem of the whole cluster: the nodes that were checked while it was open}
+    witnesses: t.NotRequired[dict[str, list[str]]]
+    # New problems in messages that could not be delivered.
+    undelivered: t.NotRequired[list[str]]
 
 
 class Look(t.NamedTuple):
-    """What a look has found."""
+    """The result of one check."""
 
-    # In one line.
-    state: str
-    # {problem: in words}, the gravest first.
+    headline: str
+    # {problem: its description}, the most severe first.
     problems: t.Mapping[str, str]
     # The command to run next.
     command: str
-    # Problems that people know of: those that are not there any more, and those that nobody waits for.
+    # The counts of nodes and voters.
+    state: str = ""
+    # Known problems that the check has seen to be gone, and those that are muted or no longer apply.
     absent: t.Collection[str] = ()
     dropped: t.Collection[str] = ()
-    # It was a run that has repaired the cluster, and looked before and after that.
+    # The run has repaired the cluster and verified the result, so one check is enough.
     certain: bool = False
+    checked_nodes: t.Collection[str] = ()
 
 
 class Decision(t.NamedTuple):
-    # None: there is nothing to tell.
+    """A message, and what to store if it is delivered or lost."""
+
+    # None: there is nothing to report.
     text: str | None
-    # What to remember if the message arrives, and if it does not.
     arrived: Memory
     lost: Memory
 
 
 def readable(data: object) -> Memory:
-    """The memory as it was stored. If anything is wrong with it, nothing is remembered."""
+    """Return the stored memory, or an empty one if it is damaged."""
     fresh: Memory = {"format": FORMAT, "at": 0.0, "channel": "", "told": [], "looks": [], "quiet": []}
     if not isinstance(data, dict) or data.get("format") != FORMAT:
         return fresh
-    looks = data.get("looks")
-    right = (
+    looks, witnesses = data.get("looks"), data.get("witnesses", {})
+    valid = (
         isinstance(data.get("at"), (int, float))
         and isinstance(data.get("channel"), str)
         and isinstance(looks, list)
-        and all(map(_are_texts, [data.get("told"), data.get("quiet"), *looks]))
+        and isinstance(witnesses, dict)
+        and all(map(_are_texts, [data.get("told"), data.get("quiet"), data.get("undelivered", []), *looks]))
+        and all(map(_are_texts, witnesses.values()))
     )
-    return t.cast(Memory, {key: data[key] for key in fresh}) if right else fresh
+    return t.cast(Memory, {key: data[key] for key in Memory.__annotations__ if key in data}) if valid else fresh
 
 
 def _are_texts(items: object) -> bool:
     return isinstance(items, list) and all(isinstance(item, str) for item in items)
 
 
-# --- what a look has found ---
+def known_problems(memory: Memory) -> list[str]:
+    """Return the problems about which the next check must say whether they are gone."""
+    return list(dict.fromkeys([*memory["told"], *memory.get("undelivered", ())]))
 
 
-def failed(why: str) -> Look:
-    """A look that ended before it could ask any node."""
-    return Look("Nobody looks after the cluster any more", {NO_LOOK: why}, _catalogue.DIAGNOSE)
+# --- the result of a check ---
 
 
-def look_at(report: Report, told: t.Iterable[str]) -> Look:
-    """What the run with this report has found."""
-    after, observed = report["after"], set(report["observed"])
-    codes = {name: node["findings"] for name, node in after["nodes"].items()}
-    unreached = {name for name in codes if "UNREACHABLE" in codes[name]}
-    command = _next_step.next_step(report).command
-    if _report.checked_none(after):
-        # Not all machines have died, but one network: that of this machine.
-        why = "check this machine's own network and SSH key first"
-        return Look(f"This machine reaches none of {_text.count(len(codes), 'node')}", {NO_NODE: why}, command)
-    severe = [item for item in after["findings"] if item["severity"] in SEVERE and not item.get("muted")]
-    problems = {_history.key(item): item["summary"] for item in severe}
-    if "QUORUM_AT_RISK" in problems and _majority_is_lost(report):
-        del problems["QUORUM_AT_RISK"]
-        problems = {NO_MAJORITY: "nobody can lead, so nobody hands out work", **problems}
+def failed(reason: str) -> Look:
+    """Return the result of a check that could not run."""
+    return Look(
+        "The cluster check could not run, so the cluster is not monitored.", {NO_LOOK: reason}, _catalogue.DIAGNOSE
+    )
+
+
+def look_at(report: Report, known: t.Iterable[str], witnesses: t.Mapping[str, t.Collection[str]] | None = None) -> Look:
+    """Return the result of the check with this report. `known` and `witnesses` come from the memory."""
+    after = report["after"]
+    if not after.get("evaluated", True):
+        return failed("An error stopped the evaluation. The report has the details.")
+    problems = _problems(report)
     muted = {_history.key(item) for item in after["findings"] if item.get("muted")}
-    resting = {name for name in codes if "MAINTENANCE" in codes[name]}
-    answering = {"", *observed} - {name for name in codes if "OBSERVATION_INVALID" in codes[name]} - unreached
     absent, dropped = [], []
-    for name in told:
-        node = name.partition(" ")[2]
-        if name in muted or node in resting or (node and node not in codes):
-            dropped.append(name)
-        elif name not in problems and node in answering:
-            absent.append(name)
+    for key in known:
+        node = key.partition(" ")[2]
+        if key in problems:
+            continue
+        if _resolution.is_resolved(key, report, (witnesses or {}).get(key)):
+            absent.append(key)
+        elif key in muted or (node and not _is_monitored(node, report) and not key.startswith("LEADER_")):
+            dropped.append(key)
+    command = _next_step.next_step(report).command
     if "ringrift.p2p.stabilize" in command and "--check" not in command:
         command += " --check --diff"
-    # The leader's name may come from any node, and must not call everybody in the chat.
-    state = _console.counts(after).replace("@", "")
-    return Look(state, problems, command, absent, dropped, report["verified"])
+    return Look(
+        headline=" ".join(_headline.lines(report)),
+        problems=problems,
+        command=command,
+        state="" if _picture.checked_none(after) else _console.counts(after),
+        absent=absent,
+        dropped=dropped,
+        certain=report["verified"],
+        checked_nodes=_resolution.checked_nodes(report),
+    )
 
 
-def _majority_is_lost(report: Report) -> bool:
-    """Whether too few voters live. Those that only this machine can't reach do."""
+def _is_monitored(name: str, report: Report) -> bool:
+    node = report["after"]["nodes"].get(name)
+    return node is not None and "MAINTENANCE" not in node["findings"]
+
+
+def _problems(report: Report) -> dict[str, str]:
     after = report["after"]
-    voters = [name for name, node in report["cluster"]["nodes"].items() if node["voter"]]
-    living = sum(after["nodes"][name]["connected"] for name in voters if name in after["nodes"])
-    return not after["quorum"]["ok"] and living < after["quorum"]["majority"]
+    severe = [item for item in after["findings"] if item["severity"] in SEVERE and not item.get("muted")]
+    if _picture.checked_none(after):
+        # It is far more likely that this machine has a problem than that all nodes have.
+        causes = (_causes.of(line) for item in severe for line in item["evidence"])
+        cause = next(filter(None, causes), None)
+        return {NO_NODE: cause.remedy if cause else "Check this machine's network and SSH key."}
+    problems = {_history.key(item): item["summary"] for item in severe}
+    if "QUORUM_AT_RISK" in problems and _picture.quorum_status(after) == "failed":
+        del problems["QUORUM_AT_RISK"]
+        problems = {NO_MAJORITY: "Too few voters are up to elect a leader", **problems}
+    return problems
 
 
 # --- the message ---
 
 
 def decide(look: Look, memory: Memory, now: float) -> Decision:
-    """What to tell after a look.
+    """Return the message for a check, if it needs one.
 
-    One look can meet a slow answer. So a problem is told when two of the last three looks have found it, and its end
-    when two in a row have not. Only the loss of the majority can't wait.
+    A single check can hit a slow response. So an alert opens when two of the last three checks have found the problem,
+    and resolves when two in a row have seen it gone. A lost quorum is reported at once.
     """
     first = not memory["at"]
-    # What people know of is still there, unless the look says otherwise.
-    known = [name for name in memory["told"] if name not in (*look.problems, *look.absent, *look.dropped)]
-    looks = [[*look.problems, *known], *memory["looks"]]
+    unverified = [key for key in memory["told"] if key not in (*look.problems, *look.absent, *look.dropped)]
+    looks = [[*look.problems, *unverified], *memory["looks"]]
+    undelivered = [key for key in memory.get("undelivered", ()) if key not in look.dropped]
     new = {
-        name: words
-        for name, words in look.problems.items()
-        if name not in memory["told"]
-        and (first or look.certain or name == NO_MAJORITY or sum(name in found for found in looks) > 1)
+        key: description
+        for key, description in look.problems.items()
+        if key not in memory["told"]
+        and (first or look.certain or key in (NO_MAJORITY, *undelivered) or sum(key in keys for keys in looks) > 1)
     }
-    over = [name for name in look.absent if look.certain or not any(name in found for found in looks[:2])]
-    lost: Memory = {**memory, "looks": looks[:2], "told": [name for name in memory["told"] if name not in look.dropped]}
-    if not (new or over or not 0 <= now - memory["at"] < DAY):
-        return Decision(None, lost, lost)
-    lines = [look.state, *_lines("new", new), *_lines("over", dict.fromkeys(over, ""))]
-    if not (new or over):
-        nothing = "There will be a message when something changes, and one each day" if first else "Nothing has changed"
-        still = {name: words for name, words in look.problems.items() if name in lost["told"]}
-        lines += _lines("still", still) or [nothing]
+    missed = [key for key in undelivered if key not in new]
+    gone = [key for key in look.absent if key in memory["told"]]
+    resolved = [key for key in gone if look.certain or not any(key in keys for keys in looks[:2])]
+    still_open = [key for key in memory["told"] if key not in look.dropped]
+    if not (new or resolved or missed or not 0 <= now - memory["at"] < DAY):
+        unchanged = _updated(memory, look, looks, still_open, [])
+        return Decision(None, unchanged, unchanged)
+
+    lines = [_console.fit(_text.one_line(look.headline), HEADLINE_LENGTH)]
+    lines += _lines("new", new, NEW_LINES, LINE_LENGTH)
+    lines += _lines("resolved", dict.fromkeys(resolved, ""), RESOLVED_LINES, SHORT_LINE_LENGTH)
+    if missed:
+        lines.append(_console.fit(_text.one_line(f"not delivered earlier: {_text.names(missed, NAMES)}"), LINE_LENGTH))
+    if not (new or resolved or missed):
+        lines += _daily_lines(look, still_open, first)
+    if look.state:
+        lines.append(_console.fit(f"state: {look.state}", SHORT_LINE_LENGTH + 20))
+    # Names may come from any node, and must not mention everybody in the chat.
+    lines = [line.replace("@", "") for line in lines]
     if look.problems and look.command:
-        # A command for many nodes can be very long. This one shows it.
-        lines.append(f"next: {look.command if len(look.command) <= LONGEST_COMMAND else _catalogue.DIAGNOSE}")
-    told = [*(name for name in lost["told"] if name not in over), *new]
-    return Decision("\n".join(lines), {**lost, "told": told, "at": now}, lost)
+        # A command for many nodes can be very long. `diagnose` prints it in full.
+        lines.append(f"next: {look.command if len(look.command) <= COMMAND_LENGTH else _catalogue.DIAGNOSE}")
+    # A missed problem that was not seen to be gone is now an open alert.
+    opened = [*new, *(key for key in missed if key not in look.absent)]
+    told = [*(key for key in still_open if key not in resolved), *opened]
+    arrived: Memory = {**_updated(memory, look, looks, told, []), "at": now}
+    return Decision("\n".join(lines), arrived, _updated(memory, look, looks, still_open, [*missed, *new]))
 
 
-def _lines(label: str, problems: t.Mapping[str, str]) -> list[str]:
-    """`new: SERVICE_DOWN a, b and 3 more: No orchestrator answers on the node`."""
+def _updated(memory: Memory, look: Look, looks: list[list[str]], told: list[str], undelivered: list[str]) -> Memory:
+    witnesses = {}
+    for key in (*told, *undelivered):
+        nodes = memory.get("witnesses", {}).get(key)
+        if " " not in key and key in look.problems:
+            nodes = sorted({*(nodes or ()), *look.checked_nodes})
+        if nodes:
+            witnesses[key] = nodes
+    return {**memory, "looks": looks[:2], "told": told, "witnesses": witnesses, "undelivered": undelivered}
+
+
+def _daily_lines(look: Look, open_alerts: t.Sequence[str], first: bool) -> list[str]:
+    descriptions = {key: look.problems.get(key, "not confirmed as resolved") for key in open_alerts}
+    if descriptions:
+        return _lines("still open", descriptions, NEW_LINES, LINE_LENGTH)
+    return ["You will get a message when something changes, and one every day." if first else "Nothing has changed."]
+
+
+def _lines(label: str, problems: t.Mapping[str, str], most: int, length: int) -> list[str]:
+    """Return lines such as `new: SERVICE_DOWN a, b and 3 more: The orchestrator is not running`."""
     groups: dict[tuple[str, str], list[str]] = {}
-    for name, words in problems.items():
-        code, _blank, node = name.partition(" ")
-        groups.setdefault((code, words), []).append(node)
+    for key, description in problems.items():
+        code, _space, node = key.partition(" ")
+        groups.setdefault((code, description), []).append(node)
     lines = []
-    for (code, words), nodes in groups.items():
-        where = f"{code} {_text.names(nodes, NAMES)}".rstrip()
-        lines.append(_console.fit(_text.one_line(f"{label}: {where}{f': {words}' if words else ''}"), WIDE))
-    return _console.shortened(lines, "problems", LINES)
+    for (code, description), nodes in groups.items():
+        subject = f"{label}: {code} {_text.names(nodes, NAMES)}".rstrip()
+        lines.append(_console.fit(_text.one_line(f"{subject}: {description}" if description else subject), length))
+    return _console.shortened(lines, "problems", most)

@@ -10,7 +10,8 @@ import typing as t
 
 from .._base import _text
 from .._findings import _catalogue
-from ._report import CLUSTER, Group, checked_none, grouped, quorum_status
+from ._picture import checked_none, quorum_status
+from ._report import CLUSTER, Group, grouped
 from ._shapes import Report
 
 # With one of these, a node stays out of the cluster however often it is restarted.

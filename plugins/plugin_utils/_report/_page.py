@@ -18,7 +18,7 @@ import jinja2
 
 from .._base import _text
 from .._findings import _catalogue
-from . import _console, _gpus, _headline, _next_step, _plan_words, _report
+from . import _console, _gpus, _headline, _history, _next_step, _picture, _plan_words, _report, _resolution
 from ._shapes import NodeSummary, Picture, Plan, Report, Restart
 
 # In larger clusters, the matrix of who reaches whom shows providers.
@@ -83,17 +83,17 @@ def as_markdown(report: Report) -> str:
 def _rendered(name: str, report: Report) -> str:
     """Both pages say the same, so they get the same."""
     before, after = report["before"], report["after"]
-    left = {(finding["code"], finding["node"]) for finding in after["findings"]}
-    ended = [item for item in before["findings"] if (item["code"], item["node"]) not in left]
+    witnesses = [node for node, state in before["nodes"].items() if "failed_probes" in state]
+    ended = [item for item in before["findings"] if _resolution.is_resolved(_history.key(item), report, witnesses)]
     pictures = {"Before": before, "After": after} if report["verified"] else {"Now": after}
     return _template(name).render(
         report=report,
         run=report["run"],
         headline=_headline.lines(report),
         healthy=report["reached"] and not _headline.cluster_lines(after),
-        disconnected=_report.disconnected,
-        node_status=_report.node_status,
-        quorum_status=_report.quorum_status,
+        disconnected=_picture.disconnected,
+        node_status=_picture.node_status,
+        quorum_status=_picture.quorum_status,
         next_step=_next_step.next_step(report),
         pictures=pictures,
         counts=_console.counts,

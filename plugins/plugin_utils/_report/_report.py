@@ -8,21 +8,20 @@ The lines on the terminal (`_console.py`) and the pages (`_page.py`) are made fr
 
 from __future__ import annotations
 
+import functools
 import typing as t
 
 from .._base import _text
 from .._findings import _catalogue, _findings
 from .._observation._facts import Known
-from .._observation._status import Status
 from .._plan import _reach
-from . import _gpus, _history
+from . import _gpus, _history, _picture, _resolution
 from ._shapes import (
     REPORT_SCHEMA,
     KeptEvidence,
     Map,
     MappedNode,
     Mute,
-    NodeSummary,
     Picture,
     Point,
     Report,
@@ -65,30 +64,6 @@ def picture(diagnosis: Known) -> Picture:
         "nodes": nodes,
         "findings": diagnosis["findings"],
     }
-
-
-def quorum_status(picture: Picture) -> Status:
-    """Return the status of quorum. Reports of earlier releases have none."""
-    return picture["quorum"].get("status") or ("ok" if picture["quorum"]["ok"] else "failed")
-
-
-def node_status(node: NodeSummary) -> Status:
-    """Return the status of a node. Reports of earlier releases have none."""
-    return node.get("status") or ("ok" if node["connected"] else "failed")
-
-
-def disconnected(picture: Picture) -> int:
-    """Return how many of the expected nodes are proven to be disconnected."""
-    return picture["expected"] - picture["connected"] - len(picture.get("unknown", ()))
-
-
-def checked_none(picture: Picture) -> bool:
-    """Return whether nothing is known about the cluster, because every attempt to check a node failed."""
-    codes = {finding["code"] for finding in picture["findings"]}
-    if "CONTROLLER_OFFLINE" in codes:
-        return True
-    any_checked = any("failed_probes" in node for node in picture["nodes"].values())
-    return "UNREACHABLE" in codes and not (any_checked or picture["connected"] or disconnected(picture))
 
 
 def _cluster(cluster: Known | None, plan: Known | None, observations: Known | None) -> Map:
@@ -209,8 +184,9 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[Known
     past = _history.readable(earlier)
     started = str(report["run"].get("started") or "")
     pictures = [report["before"], report["after"]]
-    records = _history.update_records(pictures, past, started, looked_at=report["observed"], mutes=mutes)
-    if checked_none(report["after"]):
+    is_resolved = functools.partial(_resolution.is_resolved, report=report)
+    records = _history.update_records(pictures, past, started, is_resolved=is_resolved, mutes=mutes)
+    if _picture.checked_none(report["after"]):
         # It is this machine that was away. Otherwise, all others would be gone after a day.
         records = past["findings"]
     point: Point = {
@@ -282,7 +258,11 @@ def _group(items: t.Sequence[ReportedFinding], picture: Picture) -> Group:
         "repair": one["repair"],
         "first": _findings.first_command(items),
         "nodes": nodes,
-        "out": [name for name in nodes if name in picture["nodes"] and node_status(picture["nodes"][name]) == "failed"],
+        "out": [
+            name
+            for name in nodes
+            if name in picture["nodes"] and _picture.node_status(picture["nodes"][name]) == "failed"
+        ],
         "evidence": list(evidence.items()),
         "new": len({item["node"] for item in items if item.get("new")}),
         "first_seen": min((item["first_seen"] for item in items if item.get("first_seen")), default=None),
@@ -347,6 +327,6 @@ def machine_line(report: Report, path: str | None = None) -> str:
         f"p2p: connected={after['connected']}/{after['expected']} quorum={quorum['alive']}/{quorum['voters']}"
         f" tolerance={after['tolerance']} leader={leader} findings={len(open_findings(report))}"
         f" changed={changed} gpus={gpus['ready']}/{gpus['total']} report={path or 'none'}"
-        f" quorum_status={quorum_status(after)} unknown_nodes={len(after.get('unknown', ()))}"
+        f" quorum_status={_picture.quorum_status(after)} unknown_nodes={len(after.get('unknown', ()))}"
         f" unknown_gpus={gpus.get('unknown', 0)}"
     )

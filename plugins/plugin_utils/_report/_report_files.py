@@ -13,7 +13,7 @@ import typing as t
 
 from ...module_utils._node import files, formats
 from .._base import _changes
-from . import _console, _history, _page, _report
+from . import _console, _headline, _history, _next_step, _page, _report
 from ._shapes import Plan, Report
 
 # How many folders to try: the newest ones may be of unfinished runs.
@@ -126,11 +126,20 @@ def write(
     files.link(os.path.join(directory, "latest"), report["run"]["id"])
     _append(os.path.join(directory, "audit.jsonl"), audit)
     failing = _history.failing(report["after"]["findings"], settings["p2p_fail_on"])
-    said = {"p2p_report": report, "p2p_report_path": target, "p2p_failing": failing}
+    step = _next_step.next_step(report)
+    summary = {
+        "headline": _headline.lines(report),
+        "summary_line": _report.machine_line(report, target),
+        "next_step": step.why,
+        "next_command": step.command,
+        "report": os.path.join(target, "report.html"),
+    }
+    said = {"p2p_report": report, "p2p_report_path": target, "p2p_failing": failing, "p2p_summary": summary}
     return {
         "changed": False,
         "path": target,
         "lines": _console.report_lines(report, target, failing=failing),
+        "summary": summary,
         "problems": report["problems"],
         "failing": failing,
         "ansible_stats": {"data": said, "per_host": False, "aggregate": False},

@@ -10,6 +10,12 @@
   run_once: true
   register: p2p_report_written
 
+- name: Print the result, the next step and the path of the report
+  ansible.builtin.debug:
+    msg: "{{ p2p_report_written.lines }}"
+  run_once: true
+  when: not p2p_report_written.printed_by_callback
+
 - name: Fail if the run did not reach its goal
   ansible.builtin.fail:
     msg: "{{ ['See ' ~ p2p_report_written.path ~ '/report.md'] + p2p_report_written.failing }}"

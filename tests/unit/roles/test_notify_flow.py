@@ -9,6 +9,7 @@ import copy
 import json
 
 import pytest
+from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
 from ansible_collections.ringrift.p2p.tests.unit import chat
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
@@ -43,8 +44,8 @@ def everything_in(folder):
 def test_the_first_look_sends_a_message_and_nothing_shows_its_address(cluster, server):
     status, output, _touched, report = cluster("plan", "-e", f"p2p_notify={server.address}", "-vvv")
     assert status == 0, output
-    assert [text.splitlines()[0] for text in server.texts] == [
-        "4 of 4 nodes connected, 3 of 3 voters up (can lose 1), leader hetzner-0"
+    assert [text.splitlines()[-1] for text in server.texts] == [
+        "state: 4 of 4 nodes connected, 3 of 3 voters up (can lose 1), leader hetzner-0"
     ]
     assert (report / "plan.json").exists()
     assert "SECRET" not in output and "SECRET" not in everything_in(cluster.folder)
@@ -57,7 +58,8 @@ def test_the_first_look_sends_a_message_and_nothing_shows_its_address(cluster, s
 def test_a_channel_that_is_gone_is_said_and_is_no_failure(cluster, server):
     server.answer = 404
     status, output, _touched, _report = cluster("diagnose", "-e", f"p2p_notify={server.address}")
-    assert status == 0 and "message  not sent, and the next look tries again: it answered 404 Not Found" in output
+    assert status == 0 and "message  not sent; the next check tries again: the service responded with 404" in output
+    assert "[WARNING]: p2p_notify failed" in output
     server.answer = 200
     cluster("diagnose", "-e", f"p2p_notify={server.address}")
     assert len(server.texts) == 1
@@ -88,7 +90,7 @@ def test_settings_that_keep_looks_from_beginning_are_told(cluster, server):
     for _number in range(3):
         assert cluster("diagnose", "-e", f"p2p_notify={server.address} p2p_batch=0")[0] != 0
     (text,) = server.texts
-    assert text.startswith("Nobody looks after the cluster any more\nnew: NO_LOOK")
+    assert text.startswith("The cluster check could not run, so the cluster is not monitored.\nnew: NO_LOOK")
 
 
 def test_a_broken_hosts_file_is_told_although_no_play_begins(tmp_path, server):
@@ -108,5 +110,54 @@ def test_a_broken_hosts_file_is_told_although_no_play_begins(tmp_path, server):
         assert done.returncode != 0 and "line 2" in done.stderr + done.stdout
         assert "SECRET" not in done.stderr + done.stdout
     (text,) = server.texts
-    assert text.startswith("Nobody looks after the cluster any more\nnew: NO_LOOK")
+    assert text.startswith("The cluster check could not run, so the cluster is not monitored.\nnew: NO_LOOK")
     assert "SECRET" not in json.dumps(json.loads((tmp_path / "reports" / "told.json").read_text()))
+
+
+BROKEN_YAML = "p2p_muted_findings:\n  - code: GPU_UNUSABLE\n    reason: ticket: 4711\n"
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "options"),
+    [
+        ("group_vars/all.yml", BROKEN_YAML, ["-e", "p2p_notify=true"]),
+        ("group_vars/all.yml", f"p2p_notify: true\n{BROKEN_YAML}", []),
+        ("group_vars/p2p/main.yml", f"p2p_notify: yes  # alerts\n{BROKEN_YAML}", []),
+        ("host_vars/hetzner-0.yml", "$ANSIBLE_VAULT;1.1;AES256\n6162\n", ["-e", "p2p_notify=true"]),
+        ("group_vars/all.yml", 'p2p_notify: "{{ 1 == 1 }}"\n', ["-l", "misspelt"]),
+        ("group_vars/all.yml", "p2p_batch: '{{ undefined_name }}'\n", ["-e", "p2p_notify=true"]),
+        ("group_vars/all.yml", "p2p_batch: 0\np2p_reports_directory: /dev/null/x\n", ["-e", "p2p_notify=true"]),
+    ],
+    ids=["yaml", "setting in that file", "group folder", "no vault password", "limit", "undefined", "no folder"],
+)
+def test_a_check_that_cannot_run_sends_one_alert(tmp_path, server, name, text, options):
+    (tmp_path / "p2p.yml").write_text("plugin: ringrift.p2p.distributed_hosts\n")
+    (tmp_path / "distributed_hosts.yaml").write_text("hosts:\n  hetzner-0:\n    ssh_host: 127.0.0.1\n    ssh_port: 1\n")
+    (tmp_path / name).parent.mkdir(parents=True)
+    (tmp_path / name).write_text(text)
+    done = run_ansible(
+        tmp_path,
+        *("playbook", "-i", "p2p.yml", "ringrift.p2p.diagnose", *options),
+        ANSIBLE_INVENTORY_ANY_UNPARSED_IS_FAILED="true",
+        ANSIBLE_INVENTORY_ENABLED="ringrift.p2p.distributed_hosts",
+        ANSIBLE_SSH_EXECUTABLE="false",
+        RINGRIFT_SLACK_WEBHOOK=server.address,
+    )
+    assert done.returncode != 0 and "Traceback" not in done.stderr, done.stderr
+    assert [text.partition(",")[0] for text in server.texts] == ["The cluster check could not run"], done.stderr
+
+
+def test_a_check_that_runs_sends_no_alert_at_its_exit(tmp_path, server):
+    done = fake_nodes.Nodes(tmp_path, 5).run("playbook", "ringrift.p2p.diagnose", "-e", f"p2p_notify={server.address}")
+    assert [text.splitlines()[0] for text in server.texts] == ["The cluster is healthy."], done["output"]
+    assert done["output"].count("message  ") == 1
+
+
+def test_another_callback_gets_the_result_from_a_task_and_as_statistics(cluster):
+    settings = "[defaults]\nshow_custom_stats = true\ncallback_result_format = yaml\n"
+    (cluster.folder / "none.cfg").write_text(settings)
+    status, output, _touched, report = cluster("diagnose")
+    tasks, _recap, statistics = output.partition("PLAY RECAP")
+    assert status == 0 and "p2p: connected=4/4" in tasks and "next     Repair the cluster" in tasks, output
+    assert f"{report.resolve()}/report.html" in tasks
+    assert "p2p_summary" in statistics and "next_command" in statistics

@@ -5,6 +5,11 @@
 
 from __future__ import annotations
 
+import re
+import socket
+import ssl
+import subprocess
+
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _channel
 from ansible_collections.ringrift.p2p.tests.unit import chat
@@ -126,3 +131,74 @@ def test_a_channel_that_does_not_answer_is_not_waited_for_long(server, monkeypat
     monkeypatch.setattr(_channel, "TIMEOUT", 0.2)
     with pytest.raises(OSError, match="timed out"):
         _channel.send(server.address, "x")
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"# alerts channel\n{SLACK}\n",
+        f"{SLACK}  # alerts channel",
+        f"SLACK_WEBHOOK_URL={SLACK}",
+        f'export RINGRIFT_SLACK_WEBHOOK="{SLACK}"\r\n',
+        f"\ufeff# {SLACK}/old\n\nurl = '{SLACK}' # new\nCHANNEL=alerts\n",
+        f"webhook: {SLACK}",
+    ],
+)
+def test_the_file_may_have_comments_and_assignments(home, text):
+    (home / ".ringrift_slack_webhook").write_text(text)
+    assert _channel.address_of(True) == SLACK
+
+
+def test_a_file_with_two_urls_is_rejected(home):
+    (home / ".ringrift_slack_webhook").write_text(f"{SLACK}\n{SLACK}/2\n")
+    with pytest.raises(ValueError, match="contains 2 URLs"):
+        _channel.address_of(True)
+
+
+@pytest.mark.parametrize(
+    ("status", "body", "reason"),
+    [
+        (410, "channel_is_archived", "410 Gone: channel_is_archived"),
+        (404, '{"message": "Unknown Webhook", "code": 10015}', "404 Not Found: Unknown Webhook"),
+        (403, f"no access to {chat.PATH}", "403 Forbidden: no access to"),
+        (502, "<html><title>Bad gateway</title>" + "x" * 9999, "a web page (Bad gateway)"),
+        (200, "<!DOCTYPE html><html><title>Sign in</title></html>", "a web page (Sign in)"),
+        (200, '{"ok": false, "error": "invalid_token"}', "did not accept the message: invalid_token"),
+        (200, '{"ok": false}', "did not accept the message"),
+        (200, '{"status": "error", "message": "quota"}', "did not accept the message: quota"),
+        (200, "Please log in\x1b[2J", "did not accept the message: Please log in"),
+    ],
+)
+def test_a_reply_that_does_not_confirm_delivery_is_an_error_with_its_reason(server, status, body, reason):
+    server.answer, server.body = status, body
+    with pytest.raises(OSError, match=re.escape(reason)) as caught:
+        _channel.send(server.address, "x")
+    assert "SECRET" not in str(caught.value) and str(caught.value).isprintable() and len(str(caught.value)) < 400
+
+
+@pytest.mark.parametrize("body", ["", "ok", "OK\n", "1", '{"ok": true, "error": null}', '{"id": "7", "type": 0}'])
+def test_an_acknowledgement_counts_as_delivered(server, body):
+    server.body = body
+    _channel.send(server.address, "x")
+    assert server.texts == ["x"]
+
+
+def test_the_calling_process_does_not_use_the_network(server, monkeypatch):
+    """On macOS, that can crash a forked Ansible worker."""
+    monkeypatch.delattr(socket, "getaddrinfo")
+    _channel.send(server.address, "x")
+    assert server.texts == ["x"]
+
+
+def test_an_untrusted_certificate_gets_advice_that_works(tmp_path, monkeypatch):
+    key, certificate = tmp_path / "key.pem", tmp_path / "certificate.pem"
+    options = "req -x509 -newkey rsa:2048 -nodes -subj /CN=chat -addext subjectAltName=IP:127.0.0.1".split()
+    subprocess.run(["openssl", *options, "-keyout", key, "-out", certificate], check=True, capture_output=True)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(certificate, key)
+    with chat.running(context) as server:
+        with pytest.raises(OSError, match=r"Install Certificates\.command.*SSL_CERT_FILE"):
+            _channel.send(server.address, "x")
+        monkeypatch.setenv("SSL_CERT_FILE", str(certificate))
+        _channel.send(server.address, "x")
+        assert server.texts == ["x"]

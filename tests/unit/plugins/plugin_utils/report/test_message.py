@@ -41,7 +41,7 @@ def report(findings=(), alive=5, lost=(), muted=(), **run):
 
 
 class Looks:
-    """Looks every half an hour. Each call is one, and returns the message that arrives, in lines."""
+    """Looks every half an hour. Each call is one, and returns the delivered message without its counts."""
 
     def __init__(self):
         self.memory, self.now, self.arrives = _message.readable(None), START, True
@@ -50,25 +50,26 @@ class Looks:
         return self.see(lambda told: _message.look_at(report(findings, **more), told))
 
     def see(self, look):
-        decision = _message.decide(look(self.memory["told"]), self.memory, self.now)
+        decision = _message.decide(look(_message.known_problems(self.memory)), self.memory, self.now)
         # It is stored between looks.
         self.memory = _message.readable(json.loads(json.dumps(decision.arrived if self.arrives else decision.lost)))
         self.now += HALF_AN_HOUR
-        return decision.text.splitlines() if decision.text and self.arrives else None
+        lines = decision.text.splitlines() if decision.text and self.arrives else []
+        return [line for line in lines if not line.startswith("state: ")] or None
 
 
 @pytest.fixture
 def look():
     """The looks at a cluster that was healthy in the first one."""
     looks = Looks()
-    assert looks()[0].startswith("12 of 12 nodes connected, 5 of 5 voters up")
+    assert looks()[0] == "The cluster is healthy."
     return looks
 
 
 def test_the_first_look_tells_what_is_there():
     first = Looks()(*down(A))
     assert first == [
-        "11 of 12 nodes connected, 5 of 5 voters up (can lose 2), leader hetzner-node-0",
+        "1 of 12 nodes is disconnected.",
         f"new: SERVICE_DOWN {A}: The orchestrator is not running",
         "next: ansible-playbook ringrift.p2p.stabilize --check --diff",
     ]
@@ -79,7 +80,7 @@ def test_a_node_that_stops_starts_and_stops_again_is_told_three_times(look):
     messages = [look(*(down(A) if stopped else ())) for stopped in states]
     assert [message and message[1].partition(" ")[0] for message in messages] == [
         *(None, "new:", None),
-        *(None, "over:", None),
+        *(None, "resolved:", None),
         *(None, "new:", None),
     ]
 
@@ -118,13 +119,14 @@ def test_the_loss_of_the_majority_is_told_at_once(look):
     voters = cases.names(3)
     risk = finding("QUORUM_AT_RISK", None)
     message = look(*down(*voters), risk, alive=2)
-    assert "quorum lost" in message[0] and message[1].startswith("new: NO_MAJORITY")
+    assert message[0].startswith("Quorum is lost") and message[1].startswith("new: NO_MAJORITY")
     assert not any("SERVICE_DOWN" in line for line in message)
 
 
 def test_voters_that_only_this_machine_does_not_reach_are_no_lost_majority(look):
     # The others still see their heartbeats.
-    seen = report([finding("QUORUM_AT_RISK", None)], alive=2, lost=cases.names(3))
+    seen = report([finding("QUORUM_UNKNOWN", None)], alive=2, lost=cases.names(3))
+    seen["after"]["quorum"]["status"] = "unknown"
     for name in cases.names(3):
         seen["after"]["nodes"][name]["connected"] = True
     assert look.see(lambda told: _message.look_at(seen, told)) is None
@@ -136,9 +138,9 @@ def test_a_machine_without_a_network_accuses_no_node_and_calls_nothing_over(look
     offline = finding("CONTROLLER_OFFLINE", None)
     assert look(offline, alive=0) is None
     message = look(offline, alive=0)
-    assert "reaches none of 12 nodes" in message[0] and "network" in message[1]
+    assert "Cannot reach any of the 12 nodes" in message[0] and "network" in message[1]
     assert look(*down(A)) is None
-    assert [line[:13] for line in look(*down(A))[1:-1]] == ["over: NO_NODE"]
+    assert look(*down(A))[1:-1] == ["resolved: NO_NODE"]
 
 
 def test_a_node_that_can_not_be_reached_keeps_its_other_problems(look):
@@ -147,7 +149,7 @@ def test_a_node_that_can_not_be_reached_keeps_its_other_problems(look):
     look(lost=[A])
     assert [line.partition(":")[0] for line in look(lost=[A])[1:]] == ["new", "next"]
     assert look() is None
-    assert look()[1:] == [f"over: SERVICE_DOWN {A}", f"over: UNREACHABLE {A}"]
+    assert look()[1:] == [f"resolved: SERVICE_DOWN {A}", f"resolved: UNREACHABLE {A}"]
 
 
 def test_looks_that_fail_are_told_when_it_happens_twice(look):
@@ -157,11 +159,11 @@ def test_looks_that_fail_are_told_when_it_happens_twice(look):
     assert look.see(fail) is None and look() is None and look() is None
     assert look.see(fail) is None
     assert look.see(fail)[:2] == [
-        "Nobody looks after the cluster any more",
+        "The cluster check could not run, so the cluster is not monitored.",
         "new: NO_LOOK: the hosts file can't be used",
     ]
     assert look.see(fail) is None and look() is None
-    assert look()[1] == "over: NO_LOOK"
+    assert look()[1] == "resolved: NO_LOOK"
 
 
 def test_only_what_has_arrived_counts_as_told(look):
@@ -173,21 +175,25 @@ def test_only_what_has_arrived_counts_as_told(look):
     assert look(*down(A)) is None
 
 
-def test_what_is_over_before_the_channel_works_again_is_not_told(look):
+def test_an_alert_that_was_never_delivered_is_mentioned_when_the_channel_works_again(look):
     look.arrives = False
     assert look(*down(A)) is None and look(*down(A)) is None
     look.arrives = True
-    assert [look(), look(), look()] == [None] * 3
+    assert [look(), look(), look()] == [
+        ["The cluster is healthy.", f"not delivered earlier: SERVICE_DOWN {A}"],
+        None,
+        None,
+    ]
 
 
 def test_there_is_one_message_each_day_even_if_nothing_changes(look):
     well = [look() for _number in range(96)]
     assert [number for number, message in enumerate(well, 1) if message] == [48, 96]
-    assert well[47][1:] == ["Nothing has changed"]
+    assert well[47][1:] == ["Nothing has changed."]
     look(*down(A))
     look(*down(A))
     sick = [look(*down(A)) for _number in range(48)]
-    assert sick[47][1] == f"still: SERVICE_DOWN {A}: The orchestrator is not running"
+    assert sick[47][1] == f"still open: SERVICE_DOWN {A}: The orchestrator is not running"
 
 
 def test_a_clock_that_was_wrong_silences_nobody_for_ever(look):
@@ -206,7 +212,7 @@ def test_a_run_that_has_repaired_the_cluster_tells_it_at_once(look):
 
     assert [line.partition(": ")[::2] for line in look.see(repaired)[1:3]] == [
         ("new", f"SERVICE_DOWN {VOTER}: The orchestrator is not running"),
-        ("over", f"SERVICE_DOWN {A}"),
+        ("resolved", f"SERVICE_DOWN {A}"),
     ]
 
 
@@ -220,7 +226,8 @@ def test_a_message_is_never_long(look):
 def test_the_name_of_a_leader_calls_nobody_in_the_chat(look):
     seen = report(down(A))
     seen["after"]["leader"] = "@everyone"
-    assert "@" not in _message.look_at(seen, []).state
+    text = _message.decide(_message.look_at(seen, []), _message.readable(None), START).text
+    assert "everyone" in text and "@" not in text
 
 
 def test_what_a_release_has_stored_is_remembered():

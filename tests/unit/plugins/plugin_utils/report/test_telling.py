@@ -41,7 +41,7 @@ class Controller:
         report = make(id=run, started=started, finished=started, **changes)
         settings = {"p2p_reports_directory": self.reports, "p2p_muted_findings": [], "p2p_fail_on": "none"}
         written = _report_files.write(report, [], settings)["ansible_stats"]["data"]["p2p_report"]
-        return run, _telling.tell(self.reports, self.server.address, written) if notify else None
+        return run, _telling.tell(self.reports, self.server.address, written).text if notify else None
 
     def look(self, make=cases.healthy, **changes):
         return self.run(make, diagnose_only=True, **changes)

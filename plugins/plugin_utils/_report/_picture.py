@@ -1,0 +1,33 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read the status of nodes and quorum from a report, including those of earlier releases. Pure."""
+
+from __future__ import annotations
+
+from .._observation._status import Status
+from ._shapes import NodeSummary, Picture
+
+
+def quorum_status(picture: Picture) -> Status:
+    """Return the status of quorum. Reports of earlier releases have none."""
+    return picture["quorum"].get("status") or ("ok" if picture["quorum"]["ok"] else "failed")
+
+
+def node_status(node: NodeSummary) -> Status:
+    """Return the status of a node. Reports of earlier releases have none."""
+    return node.get("status") or ("ok" if node["connected"] else "failed")
+
+
+def disconnected(picture: Picture) -> int:
+    """Return how many of the expected nodes are proven to be disconnected."""
+    return picture["expected"] - picture["connected"] - len(picture.get("unknown", ()))
+
+
+def checked_none(picture: Picture) -> bool:
+    """Return whether nothing is known about the cluster, because every attempt to check a node failed."""
+    codes = {finding["code"] for finding in picture["findings"]}
+    if "CONTROLLER_OFFLINE" in codes:
+        return True
+    any_checked = any("failed_probes" in node for node in picture["nodes"].values())
+    return "UNREACHABLE" in codes and not (any_checked or picture["connected"] or disconnected(picture))
