@@ -101,7 +101,8 @@ options:
       command_of:
         description:
           - Creates a shell script with the command that currently starts the node's orchestrator, its folder, and the
-            variables that its unit doesn't set. Later calls don't change the script.
+            variables that its unit doesn't set. Later calls only remove from it what earlier releases of the
+            collection had added to the command.
           - The script may contain secrets, so it is created on the node and never shown. The default of O(files[].mode)
             is V(0700).
         type: dict
@@ -120,6 +121,13 @@ options:
               C(directory).
             type: dict
             required: true
+          overridden:
+            description: The names of the options and variables that the collection's other files set. If an earlier
+              release of the collection has started the orchestrator, they are not saved as the node's own.
+            type: list
+            elements: str
+            default: []
+            version_added: 1.3.0
       on_start:
         description:
           - Whether the file is a script that a container runs at its start. Where it starts an orchestrator, it will
@@ -333,6 +341,7 @@ FILE_OPTIONS = {
             "service": {"type": "str", "required": True},
             "port": {"type": "int", "required": True},
             "otherwise": {"type": "dict", "required": True},
+            "overridden": {"type": "list", "elements": "str", "default": []},
         },
     },
     "on_start": {"type": "bool", "default": False},

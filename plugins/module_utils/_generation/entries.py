@@ -24,7 +24,12 @@ class Command(t.TypedDict):
     directory: str
 
 
-class CommandOf(t.TypedDict):
+class _CommandDetails(t.TypedDict, total=False):
+    # The names of the options and variables that our files set.
+    overridden: t.Sequence[str]
+
+
+class CommandOf(_CommandDetails):
     """The service whose command is wanted, and the command to use if the node has none."""
 
     service: str

@@ -246,9 +246,7 @@ class Store:
         from . import own_command
 
         existing = self.storage.content(before["sha256"]) if before["kind"] == "file" else b""
-        if own_command.is_ours(existing.decode("utf-8", "surrogateescape")):
-            return existing
-        script = own_command.create(wanted["service"], wanted["port"], wanted["otherwise"])
+        script = own_command.content(existing.decode("utf-8", "surrogateescape"), wanted, self.storage.folder)
         return script.encode("utf-8", "surrogateescape")
 
     def _edited(self, entry: Entry, before: State) -> State:

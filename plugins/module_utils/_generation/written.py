@@ -23,6 +23,9 @@ LARGEST_FILE = 64 * 1024 * 1024
 # The node's own command, see `own_command`, and our variables for it.
 COMMAND = "/etc/ringrift/command"
 SETTINGS = "/etc/ringrift/p2p.conf"
+SECRET_SETTINGS = "/etc/ringrift/secrets.conf"
+# The variables of releases that wrote the whole command.
+NODE_CONF = "/etc/ringrift/node.conf"
 DROP_IN = "zz-ringrift-p2p.conf"
 # Where the first release kept its history, see `first_format`.
 FIRST_RECORDS = "records"

@@ -212,6 +212,8 @@ class Written(t.TypedDict):
     unit: dict[str, str | None]
     # The variables that we added to the node's own start.
     environment: dict[str, str | None]
+    # Whether an earlier release has saved our own options as part of the node's command.
+    command_has_our_options: bool | None
 
 
 class Running(t.TypedDict):

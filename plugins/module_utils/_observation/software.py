@@ -18,7 +18,7 @@ from .._node.records import unknown
 from .._node.users import user_name
 from .._release import installed as releases
 from .._release.rules import ReleaseError
-from .._starts import invocation
+from .._starts import invocation, our_options
 from .._starts.environment import as_environment, is_true, parse_environment_file
 from .._starts.script import join_path
 from .._starts.systemd import parse_unit
@@ -341,4 +341,6 @@ def written(node: Node) -> Written:
         "files": {path: left[path].get("sha256") for path in asked if path in left and path != generations.COMMAND},
         "unit": {item.key: item.value for item in unit if item.key in UNIT_SETTINGS and generation},
         "environment": {**secrets.without_secrets(own_settings(node))},
+        "command_has_our_options": generations.NODE_CONF in left
+        and our_options.in_saved_command(node.files.text(generations.COMMAND) or "") is not None,
     }

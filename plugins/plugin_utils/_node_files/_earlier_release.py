@@ -13,10 +13,10 @@ import typing as t
 
 from ...module_utils._generation import entries
 from ...module_utils._node import firewall
-from ...module_utils._starts import invocation
+from ...module_utils._starts import invocation, our_options
 from ...module_utils._starts.environment import is_true
 from .._observation._facts import section
-from . import _requested
+from . import _adopted, _paths, _requested, _saved_command
 
 if t.TYPE_CHECKING:
     from ._wanted import Node
@@ -57,6 +57,28 @@ def _differences_of_start(node: Node) -> dict[str, bool]:
     }
 
 
+def _written_files(node: Node) -> list[str]:
+    return [path for path, digest in node.observation["written"]["files"].items() if digest]
+
+
+def _has_removed_arguments(node: Node) -> bool:
+    """Return whether the process has an extra argument that the operator has removed since."""
+    parts = _saved_command.running_parts(node)
+    planned = {*our_options.PLANNED, _adopted.ADVERTISE_PORT, "--no-zombie-check"}
+    return bool(parts and our_options.names(parts.added) - planned - our_options.names(node.settings["extra_args"]))
+
+
+def _advertised_port_differs(node: Node) -> bool:
+    """Return whether the port that we advertise for the process has been changed, added or removed."""
+    running = node.observation["running"]
+    current, desired = (
+        [word for word in map(str, words) if word.startswith(f"{_adopted.ADVERTISE_PORT}=")]
+        for words in (running["argv"], node.start()["arguments"])
+    )
+    # The first releases, whose generations have no kind, did not always pass the port. That alone is no change.
+    return current != desired and bool(current or "-" in running["generation"])
+
+
 def _differences_of_content(node: Node) -> dict[str, bool]:
     """What the process was given, and the files that it reads."""
     settings, observation = node.settings, node.observation
@@ -65,7 +87,9 @@ def _differences_of_content(node: Node) -> dict[str, bool]:
     address = node.plan.get("advertise_host")
     voters = section(observation, "view").get("voter_node_ids") or []
     return {
-        "extra_args": not set(arguments) <= set(running["argv"]),
+        "extra_args": not set(arguments) <= set(running["argv"]) or _has_removed_arguments(node),
+        "advertise_port": _advertised_port_differs(node),
+        "secret_environment": not (node.systemd or node.hidden_environment) and _paths.SECRETS in _written_files(node),
         # Nodes only report variables with these prefixes.
         "environment": any(environment.get(name, value) != value for name, value in variables.items())
         or any(name.startswith(("RINGRIFT_", "P2P_")) and name not in environment for name in variables),

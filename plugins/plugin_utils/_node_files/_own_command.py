@@ -16,16 +16,17 @@ from ...module_utils._generation.entries import Command, Entry
 from ...module_utils._node import secrets
 from ...module_utils._node.command import SERVICE
 from ...module_utils._release.installed import SCRIPT
+from ...module_utils._starts import our_options
 from ...module_utils._starts.found import COORDINATOR
 from .._observation._facts import section
-from . import _adopted
+from . import _adopted, _saved_command
 
 if t.TYPE_CHECKING:
     from ._wanted import Node
 
 STATE_DIR = "RINGRIFT_P2P_STATE_DIR"
 # These variables stay once they are set. Without them, a node would lose its state, or become a second leader.
-STAYING = ("RINGRIFT_CONSENSUS_MODE", "RINGRIFT_RAFT_ENABLED", STATE_DIR)
+STAYING = ("RINGRIFT_CONSENSUS_MODE", "RINGRIFT_RAFT_ENABLED", STATE_DIR, _saved_command.CORRECTED)
 _NO_ZOMBIE_CHECK = "--no-zombie-check"
 
 
@@ -78,6 +79,7 @@ def environment(node: Node) -> dict[str, str]:
         "RINGRIFT_RAFT_ENABLED": "false" if plan.get("without_raft") else None,
         STATE_DIR: node.state_dir(),
         own_command.PYTHON: settings["python"] if "python" in settings["asked"] else None,
+        _saved_command.CORRECTED: "1" if _saved_command.needs_restart(node) else None,
         "PYTHONPATH": folder,
         own_command.FOLDER: folder,
         own_command.SCRIPT: SCRIPT if folder else None,
@@ -95,7 +97,8 @@ def arguments(node: Node) -> list[str]:
     # If the orchestrator runs with this check, the node has what it needs.
     checks_now = bool(running.get("pid")) and _NO_ZOMBIE_CHECK not in (running.get("argv") or [])
     can_check = checks_now or section(node.observation, "tools").get("lsof") is not False
-    options = {*node.adopted["options"] - {_NO_ZOMBIE_CHECK}, *(str(word).partition("=")[0] for word in given)}
+    ours = {_NO_ZOMBIE_CHECK, *([_adopted.ADVERTISE_PORT] if _saved_command.has_saved_port(node) else [])}
+    options = {*node.adopted["options"] - ours, *(str(word).partition("=")[0] for word in given)}
     return [*_adopted.planned_arguments(options, node.plan.get("advertise_port"), can_check), *given]
 
 
@@ -109,8 +112,14 @@ def command(node: Node) -> Entry:
         "arguments": ["--ringrift-path", node.adopted["ringrift_path"] or path],
         "directory": settings["path"],
     }
+    overridden = sorted({*our_options.names(arguments(node)), *environment(node)})
     return {
         "path": own_command.PATH,
-        "command_of": {"service": SERVICE, "port": int(settings["port"]), "otherwise": otherwise},
+        "command_of": {
+            "service": SERVICE,
+            "port": int(settings["port"]),
+            "otherwise": otherwise,
+            "overridden": overridden,
+        },
         "owner": settings["user"],
     }

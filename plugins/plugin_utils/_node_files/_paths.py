@@ -22,7 +22,8 @@ SECRETS = secrets.VARIABLES_FILE
 SECRET_OPTIONS = {TOKEN: "cluster_token", PASSWORD: "election_password"}
 # Earlier releases installed supervisord in containers.
 SUPERVISORD = "/etc/ringrift/supervisord.conf"
-SUPERVISOR_PROGRAMS = ("/etc/ringrift/supervisord", "/etc/ringrift/supervisorctl")
+SUPERVISORCTL = "/etc/ringrift/supervisorctl"
+SUPERVISOR_PROGRAMS = ("/etc/ringrift/supervisord", SUPERVISORCTL)
 ON_START = "/etc/ringrift/on-start"
 UNIT = "/etc/systemd/system/ringrift-p2p.service"
 GUARD_UNIT = "/etc/systemd/system/ringrift-p2p-lock-guard.service"

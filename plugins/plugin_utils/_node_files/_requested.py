@@ -62,6 +62,7 @@ def requested_changes(node: Node) -> list[str]:
         lacks_token = node.embedded and token not in (None, section(node.observation, "token").get("fingerprint"))
         found += ["restart"] * node.awaits_restart()
         return found + node.settings["unmet"] + ["cluster_token"] * lacks_token
+    found += ["corrections"] if node.files_to_correct() else []
     # Our files started it, and their identity covers everything that the process depends on.
     return found + (["settings"] if generation != node.generation["generation"] else [])
 

@@ -8,9 +8,16 @@ from __future__ import annotations
 import copy
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation import own_command
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options, _paths, _rendering, _wanted
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import (
+    _options,
+    _paths,
+    _rendering,
+    _requested,
+    _wanted,
+)
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files import test_wanted as wanted
 
@@ -169,25 +176,102 @@ def test_the_number_in_front_of_an_identity_changes_with_its_values(whole):
     assert node._identity("1" * 16) == "4-99edbf34cae963"
 
 
-def test_a_container_of_an_earlier_release_keeps_its_supervisord_until_it_needs_another_change():
-    start = {"kind": "supervisord", "location": _paths.SUPERVISORD, "name": "ringrift-p2p", "active": True}
-    argv = ["/opt/venv/bin/python", "scripts/p2p_orchestrator.py", "--node-id", "n", "--port", "8770"]
-    environment = {"RINGRIFT_P2P_GENERATION": "4-1", "RINGRIFT_NODE_ID": "n"}
-    running = {"pid": 7, "generation": "4-1", "argv": argv, "environment": environment, "user": "root"}
+# The arguments of 30be9b4 in a container, before the operator's extra arguments.
+WHOLE_COMMAND = ["--node-id", "n", "--port", "8770", "--ringrift-path", wanted.FIELD["path"], "--peers", "old:1"]
+SUPERVISORD_FILES = (_paths.START, _paths.NODE_CONF, _paths.ON_START, _paths.SUPERVISORD, *_paths.SUPERVISOR_PROGRAMS)
+
+
+def container(arguments, generation="4-1", paths=SUPERVISORD_FILES, written=None, port=None, **variables):
+    """The desired state of a container whose orchestrator runs with these arguments."""
+    argv = ["/opt/venv/bin/python", "scripts/p2p_orchestrator.py", *arguments, "--force-supervisor"]
+    environment = {"RINGRIFT_P2P_GENERATION": generation, "RINGRIFT_NODE_ID": "n"}
+    running = {"pid": 7, "generation": generation, "argv": argv, "environment": environment, "user": "root"}
     running.update(directory=wanted.FIELD["path"], ringrift_path=wanted.FIELD["path"])
-    paths = (_paths.START, _paths.NODE_CONF, _paths.ON_START, _paths.SUPERVISORD, *_paths.SUPERVISOR_PROGRAMS)
     seen = wanted.observation(
         orchestrator=wanted.FIELD,
         init="supervisord",
         running=running,
-        start_mechanisms=[{**start, "arguments": argv[2:], "environment": environment}],
-        files={path: {"exists": True, "sha256": "0", "mode": "0640"} for path in paths},
-        written={"generation": "4-1", "files": dict.fromkeys(paths, "0"), "unit": {}, "environment": {}},
+        start_mechanisms=[],
+        files={path: {"exists": True, "sha256": "0", "mode": "0600"} for path in (*paths, own_command.PATH)},
+        written={
+            "generation": generation,
+            "files": dict.fromkeys(paths, "0"),
+            "unit": {},
+            "environment": {},
+            **(written or {}),
+        },
         view={"voter_node_ids": []},
     )
-    case = {"cluster": wanted.host(), "node": wanted.node(), "observation": seen}
-    node = wanted.made("n", case)["node"]
-    assert node.files_stay and node.generation["generation"] == "4-1" and node.generation["remove"] == []
-    changed = wanted.made("n", {**case, "vars": {"orchestrator_extra_args": ["--storage-type", "disk"]}})
+    settings = {f"orchestrator_{name}": value for name, value in variables.items()}
+    plan = {**wanted.node(), "advertise_port": port}
+    return wanted.made("n", {"cluster": wanted.host(), "node": plan, "observation": seen, "vars": settings})
+
+
+def test_a_container_of_an_earlier_release_keeps_its_supervisord_until_it_needs_another_change():
+    unchanged = container(WHOLE_COMMAND)
+    assert unchanged["generation"] == "4-1" and unchanged["wanted"]["remove"] == []
+    assert _paths.SUPERVISORCTL not in wanted.files(unchanged)
+    changed = container(WHOLE_COMMAND, extra_args=["--storage-type", "disk"])
     assert changed["generation"].startswith(_wanted.KIND_IN_CONTAINER)
-    assert {*changed["wanted"]["remove"]} == {_paths.SUPERVISORD, *_paths.SUPERVISOR_PROGRAMS}
+    assert {*changed["wanted"]["remove"]} == {_paths.SUPERVISORD, "/etc/ringrift/supervisord"}
+    assert "moved from supervisord to the keeper" in wanted.content(changed, _paths.SUPERVISORCTL)
+
+
+def test_a_container_that_never_had_supervisorctl_gets_none():
+    assert _paths.SUPERVISORCTL not in wanted.files(container([], "5-1", paths=(_paths.START,)))
+
+
+@pytest.mark.parametrize(
+    "running, port, stays",
+    [
+        (["--advertise-port=40001"], 40001, True),
+        (["--advertise-port=40001"], 40002, False),
+        (["--advertise-port=40001"], None, False),
+        ([], 40002, False),
+        # The node's own port has always won.
+        (["--advertise-port", "40001"], 40002, True),
+    ],
+)
+def test_a_changed_public_port_is_applied(running, port, stays):
+    result = container([*WHOLE_COMMAND, *running], port=port)
+    assert (result["generation"] == "4-1") == stays
+    if not stays:
+        assert result["node"].start()["arguments"] == ([f"--advertise-port={port}"] if port else [])
+
+
+def test_a_removed_argument_or_secret_variable_is_applied():
+    running = [*WHOLE_COMMAND, "--training-only", "--skip-port-check"]
+    assert container(running, extra_args=running[-2:])["generation"] == "4-1"
+    assert container(running, extra_args=["--training-only"])["generation"] != "4-1"
+    assert container(WHOLE_COMMAND, paths=(*SUPERVISORD_FILES, _paths.SECRETS))["generation"] != "4-1"
+
+
+def moved_container(saved, port=None, corrected=False, environment=None):
+    """A container that 4a573d14 has moved to the keeper, with `saved` among the arguments of its saved command."""
+    arguments = [*WHOLE_COMMAND, *saved, "--force-supervisor", "--node-id", "n", "--port", "8770", "--peers", "new:1"]
+    paths = (_paths.START, _paths.NODE_CONF, _paths.ON_START)
+    generation = container([], "5-1", paths)["generation"]
+    files = {**dict.fromkeys(paths, "0"), **({} if corrected else {_paths.SUPERVISORCTL: None})}
+    written = {"files": files, "command_has_our_options": not corrected, "environment": environment or {}}
+    return generation, container(arguments, generation, paths, written, port)
+
+
+def test_a_saved_command_with_harmless_options_of_ours_is_corrected_without_a_restart():
+    before, result = moved_container([])
+    assert result["generation"] == before and _requested.requested_changes(result["node"]) == ["corrections"]
+    assert {own_command.PATH, _paths.SUPERVISORCTL} <= {*wanted.files(result)} & {*result["wanted"]["target"]["files"]}
+    assert _paths.START not in wanted.files(result)
+    assert _requested.requested_changes(moved_container([], corrected=True)[1]["node"]) == []
+
+
+def test_a_saved_argument_that_nobody_asks_for_causes_one_restart():
+    before, result = moved_container(["--skip-port-check"])
+    assert result["generation"] != before
+    after = moved_container([], corrected=True, environment=result["node"].environment())[1]
+    assert after["generation"] == result["generation"]
+
+
+def test_a_saved_port_gives_way_to_the_hosts_file():
+    before, result = moved_container(["--advertise-port", "40001"], port=40002)
+    assert result["generation"] != before and "--advertise-port=40002" in wanted.content(result, _paths.START)
+    assert "--advertise-port" in wanted.files(result)[own_command.PATH]["command_of"]["overridden"]

@@ -1,0 +1,58 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decides what to do where an earlier release has saved our own options as the node's command. Pure.
+
+The node corrects its saved command whenever that file is written. The orchestrator is only restarted for it if it
+runs with an option that nobody asks for any more.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._starts import our_options
+from ...module_utils._starts.actions import start_of
+from .._observation._facts import section
+from . import _adopted, _paths
+
+if t.TYPE_CHECKING:
+    from ._wanted import Node
+
+# This variable changes the identity of the generation, which causes one restart. It stays from then on.
+CORRECTED = "ORCHESTRATOR_COMMAND_CORRECTED"
+
+
+def needs_correction(node: Node) -> bool:
+    """Return whether the saved command contains our options."""
+    return not node.embedded and bool(section(node.observation, "written").get("command_has_our_options"))
+
+
+def running_parts(node: Node) -> our_options.Parts | None:
+    """Return the parts of the running command line, or None if our start script has not made it."""
+    running = section(node.observation, "running")
+    start = start_of(running.get("argv") or []) if running.get("generation") else None
+    return our_options.split(list(start.arguments)) if start else None
+
+
+def _saved_parts(node: Node) -> our_options.Parts | None:
+    """Return the parts of the saved command with which the orchestrator runs, if that is a whole command of ours."""
+    running = running_parts(node)
+    saved = our_options.split(running.own) if running else None
+    was_managed = _paths.NODE_CONF in section(section(node.observation, "written"), "files")
+    return saved if saved and saved.whole_command and was_managed else None
+
+
+def has_saved_port(node: Node) -> bool:
+    """Return whether the running `--advertise-port` is one of ours that only looks like the node's own."""
+    saved = _saved_parts(node)
+    return saved is not None and _adopted.ADVERTISE_PORT in (*saved.own, *saved.added)
+
+
+def needs_restart(node: Node) -> bool:
+    """Return whether the orchestrator runs with a saved option that no later option overrides."""
+    running, saved = running_parts(node), _saved_parts(node)
+    if not (running and saved and needs_correction(node)):
+        return False
+    # Old seeds do no harm to a running orchestrator.
+    return bool(our_options.names(saved.added) - our_options.names(running.added) - {"--peers"})
