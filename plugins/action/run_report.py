@@ -14,7 +14,7 @@ from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _changes
 from ..plugin_utils._base._module_action import Arguments, Result, Variables, warn_of_deprecated
-from ..plugin_utils._report import _evidence, _report, _report_files, _telling
+from ..plugin_utils._report import _evidence, _folder, _report, _report_files, _telling
 from ..plugin_utils._report._shapes import Plan, Report, Run
 from ..plugin_utils._run import _controller, _ending, _inputs, _waves
 
@@ -44,6 +44,8 @@ class ActionModule(_controller.ControllerAction):
         if (arguments["plan"] or preview) and not (judgement.get("moved") or judgement.get("failed")):
             plan = _controller.plan(setup, judgement, _controller.first_look(task_vars))
         result = _written(report, audit, setup["settings"], plan)
+        if task_vars.get("inventory_file"):
+            _folder.link_from_working_folder(result["path"], task_vars["inventory_file"])
         self._notify(result, task_vars)
         if judgement.get("failed") or not (arguments["diagnose_only"] or self._task.check_mode):
             result["failing"] = [*report["problems"], *result["failing"]]

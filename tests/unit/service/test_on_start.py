@@ -51,6 +51,14 @@ until(lambda: procfs.start_ticks(orchestrator()) is None and procfs.start_ticks(
 time.sleep(1)
 results["settings"] = [setting for _pid, setting in starts()]
 results["after"] = service.state().active
+def control(action):
+    words = [sys.executable, "-I", "ringrift/supervisorctl", "-c", "ringrift/supervisord.conf", action]
+    done = subprocess.run(words, capture_output=True, text=True)
+    return [done.returncode, " ".join(done.stdout.split())]
+results["supervisorctl"] = [control("status"), control("start")]
+until(lambda: len(starts()) == 4)
+results["supervisorctl"] += [control("status"), control("shutdown"), control("status")]
+results["controlled"] = [orchestrator(), procfs.start_ticks(orchestrator()), service.state().active]
 print(json.dumps(results))
 """
 )
@@ -63,6 +71,7 @@ def results(tmp_path_factory):
     own.mkdir()
     source = (test_keeper.ROOT / "roles/orchestrator/files/keeper.py").read_text()
     (own / "keeper").write_text(source.replace("\nPAUSE = 10\n", "\nPAUSE = 0.3\n"))
+    (own / "supervisorctl").write_text((test_keeper.ROOT / "roles/orchestrator/files/supervisorctl.py").read_text())
     values = {"node": "a", "python": sys.executable, "keeper": "/etc/ringrift/keeper"}
     settings = {"user": "root", "restart_seconds": 0.2}
     text = _rendering._templates().get_template("on-start.j2").render(values, settings=settings)
@@ -99,3 +108,12 @@ def test_whoever_starts_it_the_orchestrator_gets_the_containers_variables(result
 
 def test_a_killed_keeper_comes_back_and_a_stopped_one_does_not(results):
     assert not results["before"] and not results["after"]
+
+
+def test_the_supervisorctl_commands_of_an_earlier_manual_control_the_keeper(results):
+    before, started, running, shut_down, after = results["supervisorctl"]
+    pid, still_runs, active = results["controlled"]
+    assert before == after == [3, "ringrift-p2p STOPPED Not started"]
+    assert started == [0, "ringrift-p2p: started"] and shut_down == [0, "Shut down"]
+    assert running[0] == 0 and running[1].startswith(f"ringrift-p2p RUNNING pid {pid}, uptime 0:0")
+    assert not still_runs and not active

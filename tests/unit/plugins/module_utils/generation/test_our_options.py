@@ -32,7 +32,7 @@ ARGUMENTS = [
 ]
 ARGUMENTS.append("--force-supervisor")
 NODE_CONF = {"RINGRIFT_P2P_GENERATION": "4-1", "RINGRIFT_OWN": "kept", "RINGRIFT_LOG_LEVEL": "debug", "HF_HOME": "/x"}
-SECRETS = {"CUDA_VISIBLE_DEVICES": "0", "RINGRIFT_API_KEY": "it's\nexport secret"}
+SECRETS = {"CUDA_VISIBLE_DEVICES": "0", "RINGRIFT_API_KEY": "it's a planted secret"}
 INHERITED = {"FROM_ON_START": "two\nlines"}
 ORCHESTRATOR = """import json, os, sys
 print(json.dumps([sys.argv[1:], dict(os.environ)]), flush=True)
@@ -110,7 +110,7 @@ class Container:
         assert arguments == [*PATH, "--host", "::", "--ours"]
         kept = {name: value for name, value in environment.items() if name in self.start.environment}
         assert kept == {**INHERITED, "RINGRIFT_OWN": "kept"}
-        assert "export secret" not in self.command.read_text()
+        assert "planted secret" not in self.command.read_text()
 
 
 @pytest.fixture
@@ -135,7 +135,7 @@ def test_a_command_that_was_saved_with_our_part_is_corrected_once_and_can_be_rol
     container.set_up_by_earlier_release()
     saved = own_command.script(container.start, {})
     container.write([{"path": str(container.command), "content": saved, "mode": "0700"}], "5-1")
-    assert "export secret" not in json.dumps(container.write_command())
+    assert "planted secret" not in json.dumps(container.write_command())
     container.assert_starts_with_its_own_command()
     assert our_options.in_saved_command(container.command.read_text()) is None
     assert not container.write_command()["changed"]
