@@ -102,7 +102,7 @@ TEST_ALL = Run(
         scenario("seeds", 6, 6),
         scenario("default", 7, 51),
         scenario("roles", 8, 3),
-        scenario("upgrade", 9, 3),
+        scenario("upgrade", 9, 5),
         *(part for part in TEST.side_by_side if part != SANITY_QUICK),
     ),
     (

@@ -11,12 +11,20 @@ import re
 import subprocess
 import sys
 
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+import history
+from history import MOVED, STOPPED, UNDER_SUPERVISORD, WRITTEN
+
+# isort: split
+import containers
+
+import inventory
+
 LAB = [sys.executable, os.environ["LAB"]]
 PROJECT = os.environ["MOLECULE_PROJECT_DIRECTORY"]
 FOLDER = os.environ["MOLECULE_EPHEMERAL_DIRECTORY"]
 NODES = os.environ["LAB_NODES"].split()
-# The nodes on which a run was killed: after it had written files, and in the middle of a restart.
-WRITTEN, STOPPED = "vultr-a100-40gb", "nebius-h100-3"
 CRON = "/etc/cron.d/ringrift-watchdog"
 # Whatever starts, restarts or names an orchestrator, and the hosts file.
 OPERATORS = re.compile(
@@ -26,8 +34,7 @@ OPERATORS = re.compile(
 
 def _playbook(name, *words):
     """What a run said that ended well."""
-    inventory = f"{PROJECT}/.work/lab{os.environ.get('RINGRIFT_LAB', '')}/inventory/p2p.yml"
-    command = ["ansible-playbook", f"{PROJECT}/playbooks/{name}", f"--inventory={inventory}", *words]
+    command = ["ansible-playbook", f"{PROJECT}/playbooks/{name}", f"--inventory={inventory.FOLDER}/p2p.yml", *words]
     done = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout[-6000:]
     return done.stdout
@@ -58,16 +65,37 @@ def _running(taken):
     return {key for key, line in taken["processes"].items() if "p2p_orchestrator.py" in line}
 
 
-def test_the_first_run_of_today_only_finishes_what_killed_runs_began():
+def _command_line(node):
+    """The words of the orchestrator's command line."""
+    return containers.execute(node, "pgrep", "-af", "[p]2p_orchestrator.py", check=False).split()
+
+
+def _supervisorctl(node, action):
+    """The output of the command that the manual of 30be9b4 printed."""
+    command = f"python3 -I /etc/ringrift/supervisorctl -c /etc/ringrift/supervisord.conf {action}"
+    return containers.execute(node, *command.split(), check=False)
+
+
+def _assert_runs_with_current_settings_only(node, port):
+    words = _command_line(node)
+    assert [word for word in words if word.startswith("--advertise-port")] == [f"--advertise-port={port}"], words
+    assert "--skip-port-check" not in words and words.count("--training-only") == words.count("--peers") == 1, words
+    assert history.SECRET not in containers.execute(node, "cat", f"/proc/{words[0]}/environ", "/etc/ringrift/command")
+    assert " RUNNING " in _supervisorctl(node, "status")
+
+
+def test_the_first_run_of_today_only_finishes_what_earlier_runs_left():
     before = _snapshot("set-up")
+    assert "--skip-port-check" in _command_line(MOVED) and not _supervisorctl(MOVED, "status")
     _playbook("stabilize.yml")
     after = _snapshot("mended")
     assert all(map(_running, after.values()))
     same = {node for node, taken in before.items() if _running(taken) == _running(after[node])}
-    assert same == {*NODES} - {WRITTEN, STOPPED}
-    assert {*_differing(before, after, re.compile("/(etc|var/lib/ringrift-p2p)/"))} == {WRITTEN, STOPPED}
+    assert same == {*NODES} - {WRITTEN, STOPPED, MOVED}
+    assert {*_differing(before, after, re.compile("/(etc|var/lib/ringrift-p2p)/"))} == {WRITTEN, STOPPED, MOVED}
     # The voter runs again as before that run.
     assert not _differing({STOPPED: _snapshot("before")[STOPPED]}, after, OPERATORS)
+    _assert_runs_with_current_settings_only(MOVED, 40001)
 
 
 def test_the_next_run_changes_nothing():
@@ -77,9 +105,22 @@ def test_the_next_run_changes_nothing():
     assert not _differing(before, after, re.compile("/(etc|var/lib/ringrift-p2p)/"))
 
 
+def test_changed_settings_reach_a_container_under_supervisord_in_one_run():
+    history.set_public_port(UNDER_SUPERVISORD, 40002)
+    inventory.set_variables(UNDER_SUPERVISORD, **history.LATER_SETTINGS)
+    _playbook("stabilize.yml", f"--limit={UNDER_SUPERVISORD}")
+    _assert_runs_with_current_settings_only(UNDER_SUPERVISORD, 40002)
+    assert " changed=0 " in _playbook("stabilize.yml", f"--limit={UNDER_SUPERVISORD}")
+
+
+def test_supervisorctl_stops_and_starts_a_container_that_has_moved_to_the_keeper():
+    assert _supervisorctl(MOVED, "shutdown") == "Shut down\n" and not _command_line(MOVED)
+    assert _supervisorctl(MOVED, "start") == "ringrift-p2p: started\n" and _command_line(MOVED)
+
+
 def test_a_rollback_brings_back_what_the_operator_had():
     assert _differing(_snapshot("before"), _snapshot("upgraded"), re.compile(CRON))
-    _playbook("rollback.yml", f"--limit={','.join({*NODES} - {WRITTEN})}")
-    # Two runs have written there, and the first one's files have never run.
-    _playbook("rollback.yml", f"--limit={WRITTEN}", "--extra-vars=p2p_run=0")
+    written_again = {WRITTEN, MOVED, UNDER_SUPERVISORD}
+    _playbook("rollback.yml", f"--limit={','.join({*NODES} - written_again)}")
+    _playbook("rollback.yml", f"--limit={','.join(written_again)}", "--extra-vars=p2p_run=0")
     assert not _differing(_snapshot("before"), _snapshot("rolled-back"), OPERATORS)

@@ -1,0 +1,97 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Sets the lab's cluster up with every earlier release, each on some of its nodes. Run by prepare.yml."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import NamedTuple
+
+PROJECT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(PROJECT / "molecule" / "lab"), str(PROJECT / "playbooks" / "collections")]
+
+from ansible_collections.ringrift.p2p.tests.released import source
+from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
+
+import inventory
+
+# A run was killed on these nodes: after it had written the files, and in the middle of a restart.
+WRITTEN, STOPPED = "vultr-a100-40gb", "nebius-h100-3"
+# 30be9b4 ran both containers under supervisord. 4a573d14 has moved the second one to the keeper.
+UNDER_SUPERVISORD, MOVED = "vast-29128352", "vast-29129151"
+SECRET = "planted-secret-value"
+FIRST_SETTINGS = {
+    "orchestrator_extra_args": ["--training-only", "--skip-port-check"],
+    "orchestrator_environment": {"WANDB_API_KEY": SECRET},
+}
+LATER_SETTINGS = {"orchestrator_extra_args": ["--training-only"], "orchestrator_environment": None}
+
+
+class Run(NamedTuple):
+    """A run of `stabilize` with an earlier release."""
+
+    release: str
+    # {node: variables that the operator sets for it before the run}. A healthy node needs some to be changed at all.
+    nodes: dict[str, dict[str, object]]
+    # The moment at which the run is killed, see killed.py.
+    killed: str | None = None
+
+
+RUNS = (
+    Run("c23ed4a", {"hetzner-cpu3": {}, "hetzner-cpu1": {}, "vast-30274241": {}}),
+    Run("3074bc2", {"nebius-backbone-1": {}, "vultr-a100-20gb": {}, "vast-30274242": {}}),
+    Run("30be9b4", dict.fromkeys(("nebius-h100-1", UNDER_SUPERVISORD, MOVED), FIRST_SETTINGS)),
+    Run("4a573d14", {"nebius-l40s-1": FIRST_SETTINGS, MOVED: {**LATER_SETTINGS, "orchestrator_restart_seconds": 5}}),
+    Run("3074bc2", {WRITTEN: {}}, killed="written"),
+    Run("c23ed4a", {STOPPED: {}}, killed="stopped"),
+)
+# The stand-in reports a job too many at times, as RingRift's software does. Earlier releases then skip a node, and
+# 4a573d14 needs a second run to move a container that has a public port.
+RUNS_UNTIL_DONE = 3
+
+
+def set_public_port(node: str, port: int) -> None:
+    """Set `p2p_public_port` in the lab's hosts file."""
+    entry = rf"^(  {node}:\n)(?:    p2p_public_port: \d+\n)?"
+    text = re.sub(entry, rf"\1    p2p_public_port: {port}\n", inventory.hosts_file(), flags=re.MULTILINE)
+    Path(inventory.FOLDER, "distributed_hosts.yaml").write_text(text, encoding="utf-8")
+
+
+def stabilize(run: Run) -> None:
+    """Run the release's own playbook, as its operator would, until it succeeds."""
+    for node, variables in run.nodes.items():
+        inventory.set_variables(node, **variables)
+    command = ["ansible-playbook", f"--inventory={inventory.FOLDER}/p2p.yml", f"--limit={','.join(run.nodes)}"]
+    command.append("playbooks/stabilize.yml")
+    if run.killed:
+        command = [sys.executable, str(Path(__file__).with_name("killed.py")), *run.nodes, run.killed, *command]
+    with source.tree(run.release) as release:
+        environment = {
+            **os.environ,
+            "ANSIBLE_CONFIG": f"{release}/ansible.cfg",
+            "ANSIBLE_COLLECTIONS_PATH": f"{release}/playbooks/collections",
+        }
+        for _attempt in range(RUNS_UNTIL_DONE):
+            print(f"{run.release} on {', '.join(run.nodes)}", flush=True)
+            if subprocess.run(command, cwd=release, env=environment, check=False).returncode == 0:
+                return
+    raise SystemExit(f"{run.release} could not set up {', '.join(run.nodes)}")
+
+
+def main() -> None:
+    missing = {*RELEASES} - {run.release for run in RUNS}
+    if missing:
+        raise SystemExit(f"add a run of {', '.join(sorted(missing))} to RUNS in {__file__}")
+    for node in (UNDER_SUPERVISORD, MOVED):
+        set_public_port(node, 40001)
+    for run in RUNS:
+        stabilize(run)
+
+
+if __name__ == "__main__":
+    main()
