@@ -37,7 +37,7 @@ class ActionModule(ModuleAction):
         target = os.path.join(os.path.abspath(os.path.expanduser(folder)), f"{node}.tar.gz")
         kept: Result = {"changed": False, "path": None, "bytes": 0, "missing": []}
         if self._task.check_mode:
-            return {**kept, "skipped": True}
+            return {**kept, "msg": "Nothing is collected in check mode."}
         try:
             with bounded(_evidence.SECONDS, GROWTH):
                 answer = super().run(tmp, task_vars)

@@ -23,7 +23,7 @@ GROWTH = 48 * 1024 * 1024
 PAUSES = (5, 10, 15)
 _INTERPRETER = re.compile(r"/[A-Za-z0-9_./+-]+\Z")
 _MESSAGE = 500
-_KEPT = ("observation", "failed", "msg", "skipped")
+_KEPT = ("observation", "failed", "msg")
 
 
 class ActionModule(ActionBase):
@@ -92,11 +92,9 @@ def module_output(res: Result) -> str:
 
 
 def checked(answer: Result, node_id: str) -> Result:
-    """Reduces an answer to `{observation}`, `{observation_invalid}`, `{skipped}` or `{failed, msg}`. Pure."""
+    """Reduces an answer to `{observation}`, `{observation_invalid}` or `{failed, msg}`. Pure."""
     if answer.get("failed"):
         return {"failed": True, "msg": _shown(answer.get("msg") or "the module failed")}
-    if answer.get("skipped"):
-        return {"skipped": True}
     if "observation_invalid" in answer and "observation" not in answer:
         return {"observation_invalid": _shown(answer["observation_invalid"])}
     try:

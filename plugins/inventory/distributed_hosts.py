@@ -105,7 +105,7 @@ from ansible.plugins.loader import inventory_loader
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ..module_utils._node import address as addresses
-from ..plugin_utils._base import _providers, _regular_file, _settings
+from ..plugin_utils._base import _macos, _providers, _regular_file, _settings
 from ..plugin_utils._base._data import STRINGS_ARE_TEMPLATES, as_data
 from ..plugin_utils._base._host import Host
 from ..plugin_utils._base._names import Names
@@ -376,7 +376,9 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
             cluster = _cluster_file.parse(content, source, self._providers(path))
         except (_cluster_file.ClusterFileError, ValueError) as exc:
             raise HostsFileError(to_native(exc)) from None
-        for warning in _file_findings.warnings(cluster):
+        # This plugin runs in Ansible's main process, before that starts its workers.
+        workers = min(context.CLIARGS.get("forks") or 1, len(cluster["hosts"]))
+        for warning in filter(None, [*_file_findings.warnings(cluster), _macos.raise_open_file_limit(workers)]):
             self.display.warning(warning)
         self.inventory.set_variable("all", "p2p_reports_directory", _folder.usual(path))
         self._populate(cluster)

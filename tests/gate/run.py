@@ -32,7 +32,7 @@ SHOWN_FAILURES = 12
 # Processes of its own, for a part that is `apart`.
 APART = ("unshare", "--pid", "--fork", "--kill-child", "--mount-proc")
 # Tools that a machine of the gate may lack; what is shown with them is shown without them, too.
-MAY_LACK = ("chromium", "ssh-keygen", "Java")
+MAY_LACK = ("chromium", "ssh-keygen", "Java", "localedef")
 
 
 class Part(NamedTuple):

@@ -184,7 +184,11 @@ def _process_start(pid: int) -> int | None:
         return procfs.start_ticks(pid)
     # A controller may be a Mac, which has no /proc.
     moment = _output_of("/bin/ps", "-o", "lstart=", "-p", str(pid))
-    return int(time.mktime(time.strptime(moment))) if moment else None
+    # Unlike `time.strptime`, this reads English names whatever the controller's locale is.
+    from email.utils import parsedate
+
+    parsed = parsedate(moment) if moment else None
+    return int(time.mktime(parsed)) if parsed else None
 
 
 def identity(pid: int, run_id: str | None = None) -> Holder:

@@ -10,12 +10,14 @@ from __future__ import annotations
 
 import os
 import pwd
+import re
 import threading
 import typing as t
 
-from .._node import command, secrets
+from .._node import command, procfs, secrets
 from .._node.files import TEXT_LIMIT, Files
 from .._node.records import unknown
+from .._node.users import user_name
 from .._service.processes import Process
 from .._starts import invocation
 from .._starts.actions import Start
@@ -134,9 +136,25 @@ class Node:
         self.secrets |= secrets.values_in(environment, argv)
 
 
+def _user_who_called_su(procfs_at: str = "/proc") -> str | None:
+    """Return the user who became root with `su`. Unlike sudo, it leaves no trace in the environment."""
+    below_su = False
+    for pid in procfs.ancestry(procfs_at):
+        name = procfs.command_name(pid, procfs_at)
+        below_su = below_su or name in ("su", "ksu")
+        status = Files().text(f"{procfs_at}/{pid}/status") if below_su else None
+        real_uid = re.search(r"^Uid:\s*([1-9]\d*)", status or "", re.MULTILINE)
+        if real_uid:
+            return user_name(int(real_uid.group(1)))
+        if name.startswith("sshd"):
+            # Whoever has started the SSH server has nothing to do with this login.
+            break
+    return None
+
+
 def home_of(user: str | None) -> str:
-    """The home folder for `~`: that of the named user, of the user who called sudo, or of this process."""
-    for name in (user, os.environ.get("SUDO_USER")):
+    """The home folder for `~`: that of the named user, of the user who became root, or of this process."""
+    for name in (user, os.environ.get("SUDO_USER") or os.environ.get("DOAS_USER") or _user_who_called_su()):
         home = Files().home_of(name) if name else None
         if home:
             return home

@@ -168,7 +168,7 @@ def plan(
         if kind == "embedded":
             files.update(package())
             build_tools = (source / BUILD_TOOLS).read_text(encoding="utf-8")
-            for path in sorted(source.rglob("*.py")):
+            for path in sorted(source.rglob("[!.]*.py")):
                 files[path.relative_to(source).as_posix()] = path.read_bytes()
     except OSError as exc:
         raise BundleError(

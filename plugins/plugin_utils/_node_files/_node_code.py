@@ -36,7 +36,7 @@ def package() -> t.Mapping[str, bytes]:
 
 
 def _sources(*folders: str) -> dict[str, bytes]:
-    sources = sorted(path for folder in folders for path in (_MODULE_UTILS / folder).glob("*.py"))
+    sources = sorted(path for folder in folders for path in (_MODULE_UTILS / folder).glob("[!.]*.py"))
     found = {f"{PACKAGE}/{path.parent.name}/{path.name}": path.read_bytes() for path in sources}
     return {f"{PACKAGE}/__init__.py": b"", **found}
 

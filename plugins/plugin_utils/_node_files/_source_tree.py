@@ -19,6 +19,7 @@ import typing as t
 from pathlib import Path
 
 from ...module_utils._release.rules import LARGEST_RELEASE, SCRIPT
+from .._base import _macos
 
 # Where the orchestrator's folder may be in a source.
 PREFIXES = ("", "ai-service/")
@@ -148,6 +149,11 @@ def pack(source: Source, revision: str | None, shared: list[str], folder: Path) 
 
     `revision`: the commit, if it comes from git.
     """
+    if revision is None:
+        # A commit is taken as it is, because its files don't come and go.
+        source = source._replace(
+            files={name: file for name, file in source.files.items() if not _macos.is_metadata(name)}
+        )
     prefix = prefix_of(source)
     own = {name[len(prefix) :]: file for name, file in sorted(source.files.items()) if name.startswith(prefix)}
     files = {

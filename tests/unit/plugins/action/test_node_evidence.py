@@ -57,7 +57,7 @@ def test_evidence_is_kept_in_one_private_file(tmp_path):
 
 def test_check_mode_collects_nothing(tmp_path):
     answer = asked(tmp_path, {"n1": sys.executable}, "--check")[0]["n1"]
-    assert answer["skipped"] is True and not (tmp_path / "reports").exists()
+    assert "skipped" not in answer and answer["path"] is None and not (tmp_path / "reports").exists()
 
 
 LIES = {

@@ -51,7 +51,6 @@ def test_only_the_observation_of_an_answer_is_returned(said: dict[str, t.Any]) -
         ({}, {"observation_invalid": "observation: a record is needed"}),
         ({"observation": {"node_id": 3}}, {"observation_invalid": "observation: time is missing"}),
         ({"observation_invalid": "too much", "ansible_facts": {}}, {"observation_invalid": "too much"}),
-        ({"skipped": True, "msg": "check mode"}, {"skipped": True}),
     ],
 )
 def test_an_invalid_answer_is_reported_as_such(answer: dict[str, t.Any], result: dict[str, t.Any]) -> None:
