@@ -13,6 +13,7 @@ ATTACKS := tests/unit/attack tests/unit/plugins/module_utils/generation/test_att
 	tests/unit/plugins/module_utils/generation/test_killed.py tests/unit/plugins/action tests/unit/locks/test_lock_guard.py \
 	tests/unit/plugins/plugin_utils/observation/test_observation.py tests/unit/plugins/modules/test_node_config_shows.py \
 	tests/unit/orchestrator/test_trust.py tests/unit/orchestrator/test_hostile_messages.py
+CONTROLLER_TESTS := $(addprefix plugin_utils/,base diagnosis hosts_file plan report run) test_macos_controller.py
 # Where ansible-core looks for its own programs.
 export PATH := $(CURDIR)/$(BIN):$(PATH)
 export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
@@ -23,7 +24,7 @@ MUTATIONS ?= 100000
 SECONDS_OF_ATTACK ?= 60
 
 .DEFAULT_GOAL := help
-.PHONY: help setup host demo demo-down lint sanity sanity-quick unit unit-quick unit-slow unit-user explore attack matrix matrix-short molecule test test-all docs images bench chaos chaos-short model regressions build clean
+.PHONY: help setup host demo demo-down lint sanity sanity-quick unit unit-quick unit-slow unit-user explore attack matrix matrix-short molecule test test-all docs docsite unit-controller check-run images bench chaos chaos-short model regressions build clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -39,9 +40,9 @@ $(VENV)/.ready: requirements.txt constraints.txt
 host: setup ## Docker on this machine, installed and started where it is missing (root)
 	$(LAB) host
 
-demo: setup ## 22 nodes in Docker, 9 of them out of the cluster: diagnosed, repaired, and once more with nothing to do
+demo: setup ## diagnose and repair 22 nodes in Docker, 9 of them disconnected; OPTIONS=--small uses 6 nodes
 	$(LAB) host
-	$(BIN)/python molecule/lab/demo.py
+	$(BIN)/python molecule/lab/demo.py $(OPTIONS)
 
 demo-down: setup ## remove the lab's nodes, networks and images
 	$(LAB) down --images
@@ -68,6 +69,12 @@ unit-quick: setup ## the unit tests that neither run whole playbooks nor wait fo
 
 unit-slow: setup ## the others
 	$(UNIT) --numprocesses 4 -m slow
+
+unit-controller: setup ## the quick unit tests of what runs on the controller; needs neither Linux nor root
+	$(BIN)/python -m pytest -rs --numprocesses 2 -m "not slow" $(addprefix tests/unit/plugins/,$(CONTROLLER_TESTS))
+
+check-run: setup ## stabilize --check on 40 simulated nodes; needs neither Docker, Linux nor root
+	$(BIN)/python tests/bench/check_run.py
 
 unit-user: setup ## the unit tests without root's rights; what needs them is skipped with the reason
 	unshare --user --map-user=1000 --map-group=1000 $(UNIT) --numprocesses 4
@@ -101,6 +108,13 @@ test-all: setup ## everything but attack, chaos, bench and the full matrix: befo
 
 docs: setup ## the pages and schemas of docs/ that are made from code and measurements
 	$(BIN)/python tests/pages/make.py
+
+docsite: setup ## the reference of all plugins and roles as a web site, in .cache/docsite/build/html
+	rm -rf .cache/docsite/rst && mkdir -p -m 0755 .cache/docsite
+	$(BIN)/antsibull-docs sphinx-init --use-current --squash-hierarchy --fail-on-error --project ringrift.p2p --title ringrift.p2p --dest-dir .cache/docsite ringrift.p2p
+	test -x .cache/docsite-venv/bin/python || $(BIN)/python -m venv .cache/docsite-venv
+	.cache/docsite-venv/bin/python -m pip install --quiet --disable-pip-version-check --requirement .cache/docsite/requirements.txt --constraint requirements.txt
+	PATH="$(CURDIR)/.cache/docsite-venv/bin:$$PATH" .cache/docsite/build.sh
 
 images: ## the pictures of docs/images, of the report folders BEFORE and AFTER; needs chromium
 	$(PICTURE)docs/images/before.png file://$(abspath $(BEFORE))/report.html

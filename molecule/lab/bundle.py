@@ -6,12 +6,11 @@
 from __future__ import annotations
 
 import io
-import platform
 import tarfile
 from dataclasses import dataclass
 
 from archive import USERS
-from containers import LabError
+from containers import LabError, architecture
 from image import PYTHON
 
 CACHE = "~/.cache/ringrift-p2p"
@@ -31,7 +30,7 @@ def release(say):
     from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _bundle
 
     try:
-        planned = _bundle.plan("embedded", PYTHON, platform.machine())
+        planned = _bundle.plan("embedded", PYTHON, architecture())
         say(f"embedded orchestrator, release {planned.release}")
         built = _bundle.build(planned, CACHE)
     except _bundle.BundleError as error:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import socket
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
@@ -83,6 +84,26 @@ def create_networks(public, overlay):
         known = docker("network", "ls", "-q", "--filter", f"name=^{name}$").strip()
         if not known:
             docker("network", "create", "--internal", "--label", f"{LABEL}=network", "--subnet", subnet, name)
+
+
+def are_reachable(subnet):
+    """Return whether this machine has an address in the lab's network, which it lacks with Docker Desktop.
+
+    RINGRIFT_LAB_SSH=docker simulates that. Nothing is sent to find out: without a route, it would leave the machine.
+    """
+    if os.environ.get("RINGRIFT_LAB_SSH") == "docker":
+        return False
+    with socket.socket() as probe:
+        try:
+            probe.bind((str(subnet[1]), 0))
+        except OSError:
+            return False
+    return True
+
+
+def architecture():
+    """Return the processor architecture of the containers."""
+    return docker("info", "--format", "{{.Architecture}}").strip()
 
 
 def create(node, image, flags, files):

@@ -16,6 +16,7 @@ import subprocess
 import sys
 import time
 
+import host
 import lab
 from topology import NAMES, OUTSIDE, ROOT
 
@@ -25,6 +26,8 @@ PLAYBOOKS = os.path.join(ROOT, "playbooks")
 CONFIGURATION = os.path.join(inventory.FOLDER, "p2p.yml")
 # Fewer and larger waves, and time for them where the machine has other work, too.
 SETTINGS = "p2p_batch=50 p2p_join_timeout=180"
+# With --small, or where the kernel has no room for all nodes: four voters, a stale lock, and unreachable seeds.
+SMALL = ("hetzner-cpu1", "nebius-backbone-1", "vultr-a100-20gb", "nebius-h100-3", "lambda-gh200-2", "vast-30274241")
 # The last line of a run, for scripts.
 LAST = re.compile(r"^p2p: .*\bchanged=(\d+) ")
 WHAT_NEXT = f"""\
@@ -73,8 +76,13 @@ def main():
     """Gives the exit code."""
     times = {}
     reports = os.path.join(ROOT, "reports")
-    title(f"A cluster with {len(OUTSIDE)} of {len(NAMES)} nodes out of it")
-    timed(times, "lab up and broken", lab.raise_nodes, [], "break", False)
+    small = "--small" in sys.argv[1:] or not host.has_room_for_all_nodes()
+    names = SMALL if small else NAMES
+    disconnected = [name for name in names if name in OUTSIDE]
+    title(f"A cluster with {len(disconnected)} of {len(names)} nodes disconnected")
+    timed(times, "lab up and broken", lab.raise_nodes, list(names), "break", small)
+    if small:
+        lab.wait(len(names) - len(disconnected), 120)
     print(lab.show(lab.state()))
     title("What is wrong")
     timed(times, "diagnosis", play, "diagnose.yml", os.path.join(reports, "diagnosis"))
@@ -83,12 +91,12 @@ def main():
     title("Stabilise once more")
     changed = timed(times, "second stabilisation", play, "stabilize.yml", os.path.join(reports, "second"))
     title("The end")
-    judged = lab.wait(len(NAMES), 60)
+    judged = lab.wait(len(names), 60)
     print(lab.show(judged))
     for name, seconds in times.items():
         print(f"{name:24} {seconds:6.0f} s")
     print(
-        f"before: {len(NAMES) - len(OUTSIDE)} of {len(NAMES)} nodes; the report of the repair: "
+        f"before: {len(names) - len(disconnected)} of {len(names)} nodes; the report of the repair: "
         f"{os.path.relpath(reports)}/latest/report.md"
     )
     print(f"\n{WHAT_NEXT}")

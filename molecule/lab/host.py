@@ -1,9 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Makes the machine ready for the lab: Docker and mmdebstrap from its own packages, a running daemon.
+"""Makes the machine ready for the lab.
 
-Debian, as root.
+As root on Debian, it installs what is missing and starts Docker. Anybody else needs a Docker daemon that they may use,
+and an SSH client.
 """
 
 from __future__ import annotations
@@ -33,8 +34,6 @@ LOG = "/var/log/ringrift-lab-dockerd.log"
 
 
 def _install(packages, say):
-    if os.geteuid() != 0 or not shutil.which("apt-get"):
-        raise LabError(f"missing packages: {' '.join(packages)}; install them, or run this as root on Debian")
     say(f"installing {' '.join(packages)}")
     environment = {**os.environ, "DEBIAN_FRONTEND": "noninteractive"}
     for command in (
@@ -47,8 +46,6 @@ def _install(packages, say):
 
 
 def _start_daemon(say):
-    if os.geteuid() != 0:
-        raise LabError("the Docker daemon does not answer; start it, or let this user use it (group docker)")
     say("starting the Docker daemon")
     with open(LOG, "ab") as log:
         # A session of its own: the daemon outlives this command.
@@ -60,23 +57,35 @@ def _start_daemon(say):
     raise LabError(f"the Docker daemon did not come up within a minute; its log is {LOG}")
 
 
+def has_room_for_all_nodes():
+    """Return whether the kernel allows enough inotify instances for systemd on all nodes."""
+    return _inotify_instances() >= INOTIFY_INSTANCES
+
+
+def _inotify_instances():
+    try:
+        with open(INOTIFY, encoding="ascii") as stream:
+            return int(stream.read())
+    except FileNotFoundError:
+        # This is not Linux, so Docker runs in a virtual machine that is set up for containers.
+        return INOTIFY_INSTANCES
+
+
 def _raise_inotify(say):
-    with open(INOTIFY, encoding="ascii") as stream:
-        known = int(stream.read())
-    if known >= INOTIFY_INSTANCES:
-        return
+    before = _inotify_instances()
     try:
         with open(INOTIFY, "w", encoding="ascii") as stream:
             stream.write(str(INOTIFY_INSTANCES))
-    except OSError as error:
-        raise LabError(
-            f"fs.inotify.max_user_instances is {known}; systemd on 22 nodes needs {INOTIFY_INSTANCES}: {error}"
-        ) from error
-    say(f"raised fs.inotify.max_user_instances from {known} to {INOTIFY_INSTANCES}")
+        say(f"raised fs.inotify.max_user_instances from {before} to {INOTIFY_INSTANCES}")
+    except OSError:
+        say(
+            f"fs.inotify.max_user_instances is {before}, which is only enough for about a dozen nodes. "
+            f"To run all of them: sudo sysctl fs.inotify.max_user_instances={INOTIFY_INSTANCES}"
+        )
 
 
-def prepare(say):
-    """Installs what is missing, starts the daemon where it does not answer, and says what it did."""
+def _set_up_debian(say):
+    """Install what is missing, and start the daemon if it does not respond."""
     answers = daemon_answers()
     missing = {package for command, package in NEEDED if not shutil.which(command)}
     if answers:
@@ -88,4 +97,25 @@ def prepare(say):
         _install(sorted(missing), say)
     if not answers and not daemon_answers():
         _start_daemon(say)
-    _raise_inotify(say)
+
+
+def _check_requirements():
+    """Raise LabError with everything that the user has to provide."""
+    problems = []
+    if not shutil.which("docker"):
+        problems.append("Docker is not installed. Install Docker Engine or Docker Desktop.")
+    elif not daemon_answers():
+        problems.append("`docker info` fails. Start Docker. On Linux, also join the group docker and log in again.")
+    if not (shutil.which("ssh") and shutil.which("ssh-keygen")):
+        problems.append("There is no SSH client. Install OpenSSH.")
+    if problems:
+        raise LabError("\n".join(problems))
+
+
+def prepare(say):
+    """Make the machine ready, and report what was done. Raises LabError if the user has to do something."""
+    if os.geteuid() == 0 and shutil.which("apt-get"):
+        _set_up_debian(say)
+    _check_requirements()
+    if not has_room_for_all_nodes():
+        _raise_inotify(say)

@@ -90,10 +90,6 @@ def _read(name):
 
 
 def _from_debian(tag, say):
-    if not shutil.which("mmdebstrap"):
-        raise LabError(
-            f"mmdebstrap is missing; `lab.py host` installs it, or {BASE_VARIABLE} names a Debian image to start from"
-        )
     mirror = _machine_mirror()
     say(f"building {tag} with mmdebstrap")
     setup = os.path.join(HERE, "image", "setup.sh")
@@ -136,6 +132,19 @@ def _from_image(tag, base, say):
         docker("rm", "-f", name, check=False)
 
 
+def _from_debian_or_its_image(tag, say):
+    """Build with mmdebstrap, which needs no registry. Where that is missing or needs root, use Debian's image."""
+    if shutil.which("mmdebstrap"):
+        try:
+            _from_debian(tag, say)
+            return
+        except LabError as error:
+            if os.geteuid() == 0:
+                raise
+            say(str(error))
+    _from_image(tag, f"debian:{SUITE}", say)
+
+
 @contextlib.contextmanager
 def _alone():
     """One builder at a time: a lab that starts beside another one waits for the image, and finds it."""
@@ -154,7 +163,7 @@ def base(say):
         if not image_exists(tag) and start:
             _from_image(tag, start, say)
         elif not image_exists(tag):
-            _from_debian(tag, say)
+            _from_debian_or_its_image(tag, say)
     return tag
 
 

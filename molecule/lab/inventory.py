@@ -12,8 +12,8 @@ import shutil
 import subprocess
 
 import yaml
-from containers import INSTANCE, LabError
-from topology import FIELD_SCALE, NAMES, PINNED, PORT, ROOT, hosts_text
+from containers import INSTANCE, PREFIX, LabError, are_reachable
+from topology import FIELD_SCALE, NAMES, PINNED, PORT, PUBLIC, ROOT, hosts_text
 
 WORK = os.path.join(ROOT, ".work", f"lab{INSTANCE}")
 FOLDER = os.path.join(WORK, "inventory")
@@ -21,6 +21,9 @@ KEY = os.path.join(WORK, "id_ed25519")
 HOST_KEY = os.path.join(WORK, "ssh_host_ed25519_key")
 OTHER_HOST_KEY = os.path.join(WORK, "other_ssh_host_ed25519_key")
 KNOWN_HOSTS = os.path.join(WORK, "known_hosts")
+# A script on each node that connects its standard input and output to the node's SSH server.
+SSH_RELAY = "/usr/local/sbin/lab-ssh-relay"
+SSH_RELAY_SCRIPT = "#!/bin/bash\nexec 3<>/dev/tcp/127.0.0.1/22 || exit\ncat <&0 >&3 2>/dev/null &\nexec cat <&3\n"
 # The embedded orchestrator beats every second.
 EMBEDDED_SETTINGS = {"orchestrator_source": "embedded", "p2p_window": 10, "p2p_timeout": 180, "p2p_join_timeout": 60}
 # The stand-in's heartbeats may lie 110 of the field's seconds apart.
@@ -140,7 +143,9 @@ def write(known, chosen, only, field=False):
             explicit_start=True,
         ),
     )
+    direct = are_reachable(PUBLIC)
     for node in known.values():
+        proxy = "" if direct else f" -o 'ProxyCommand=docker exec -i {PREFIX}{node.name} {SSH_RELAY}'"
         _write(
             os.path.join(FOLDER, "host_vars", f"{node.name}.yml"),
             yaml.safe_dump(
@@ -151,7 +156,7 @@ def write(known, chosen, only, field=False):
                     "ansible_ssh_private_key_file": KEY,
                     # As ansible.cfg has it, with the lab's own file.
                     "ansible_ssh_common_args": (
-                        f"-o UserKnownHostsFile={KNOWN_HOSTS} -o StrictHostKeyChecking=accept-new"
+                        f"-o UserKnownHostsFile={KNOWN_HOSTS} -o StrictHostKeyChecking=accept-new{proxy}"
                     ),
                 },
                 explicit_start=True,

@@ -66,6 +66,7 @@ def _plain_files(node, host_key=inventory.HOST_KEY):
     result = [
         archive.File("/etc/ssh/ssh_host_ed25519_key", inventory.read(host_key), mode=0o600),
         archive.File("/etc/ssh/ssh_host_ed25519_key.pub", inventory.read(host_key + ".pub")),
+        archive.File(inventory.SSH_RELAY, inventory.SSH_RELAY_SCRIPT, mode=0o755),
         *(
             archive.File(f"{home}/.ssh/authorized_keys", public, mode=0o600, owner=user)
             for home, user in {"/root": "root", node.home: node.user}.items()
@@ -97,17 +98,22 @@ def _plain_folders(node):
     return [(f"{home}/.ssh", user, 0o700) for home, user in {"/root": "root", node.home: node.user}.items()]
 
 
+def _ssh_responds(node):
+    """Return whether the node's SSH server sends its greeting."""
+    if not containers.are_reachable(topology.PUBLIC):
+        return containers.execute(node.name, "bash", "-c", "head -c 4 </dev/tcp/127.0.0.1/22", check=False) == "SSH-"
+    try:
+        with socket.create_connection((node.public, 22), 2) as connection:
+            connection.settimeout(5)
+            return connection.recv(4) == b"SSH-"
+    except OSError:
+        return False
+
+
 def _await_ssh(nodes, limit=90):
     deadline = time.monotonic() + limit
     for node in nodes:
-        while True:
-            try:
-                with socket.create_connection((node.public, 22), 2) as connection:
-                    connection.settimeout(5)
-                    if connection.recv(4) == b"SSH-":
-                        break
-            except OSError:
-                pass
+        while not _ssh_responds(node):
             if time.monotonic() > deadline:
                 raise LabError(
                     f"{node.name} does not answer at {node.public}:22 after {limit} s; see: docker "

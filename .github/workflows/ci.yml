@@ -1,0 +1,75 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+name: CI
+
+"on":
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  linux:
+    name: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'make test-all' || 'make test' }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    env:
+      TARGET: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'test-all' || 'test' }}
+      # Ubuntu does not have the keys with which mmdebstrap verifies Debian's packages.
+      RINGRIFT_LAB_BASE_IMAGE: debian:12
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The compatibility tests run the code of earlier releases.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - name: Run the tests as root, which the lab needs
+        run: sudo env "PATH=$PATH" "RINGRIFT_LAB_BASE_IMAGE=$RINGRIFT_LAB_BASE_IMAGE" make "$TARGET"
+      - name: Keep the logs
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          path: .work/gate/
+          include-hidden-files: true
+
+  macos:
+    name: macOS as controller
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.12"
+      - run: make unit-controller
+      - run: make check-run
+
+  docsite:
+    name: Reference site
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - run: make docsite
