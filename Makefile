@@ -109,9 +109,10 @@ test-all: setup ## everything but attack, chaos, bench and the full matrix: befo
 docs: setup ## the pages and schemas of docs/ that are made from code and measurements
 	$(BIN)/python tests/pages/make.py
 
+# Lenient, because links into the documentation of Ansible and Python only resolve with access to the internet.
 docsite: setup ## the reference of all plugins and roles as a web site, in .cache/docsite/build/html
 	rm -rf .cache/docsite/rst && mkdir -p -m 0755 .cache/docsite
-	$(BIN)/antsibull-docs sphinx-init --use-current --squash-hierarchy --fail-on-error --project ringrift.p2p --title ringrift.p2p --dest-dir .cache/docsite ringrift.p2p
+	$(BIN)/antsibull-docs sphinx-init --use-current --squash-hierarchy --fail-on-error --lenient --project ringrift.p2p --title ringrift.p2p --dest-dir .cache/docsite ringrift.p2p
 	test -x .cache/docsite-venv/bin/python || $(BIN)/python -m venv .cache/docsite-venv
 	.cache/docsite-venv/bin/python -m pip install --quiet --disable-pip-version-check --requirement .cache/docsite/requirements.txt --constraint requirements.txt
 	PATH="$(CURDIR)/.cache/docsite-venv/bin:$$PATH" .cache/docsite/build.sh

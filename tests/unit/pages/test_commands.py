@@ -42,7 +42,7 @@ PLAYBOOK_FILE = re.compile(rf"\b({'|'.join(path.stem for path in (ROOT / 'playbo
 
 def commands(text: str) -> list[str]:
     """Whole commands of a page, from its blocks and its running text."""
-    blocks = re.findall(rf"^\$ ({COMMAND}.*?)(?:\s+#.*)?$", text, re.MULTILINE)
+    blocks = re.findall(rf"^ *(?:\$ )?({COMMAND}.*?)(?:\s+#.*)?$", text, re.MULTILINE)
     return list(dict.fromkeys(blocks + re.findall(rf"`({COMMAND}[^`]+)`", text)))
 
 
@@ -143,6 +143,7 @@ def given(tmp_path_factory):
             "<node>": "NODE",
             "<survivors>": "A,B",
             "<lost-voters>": "C,D,E",
+            "<folder>": str(folder / "software" / "ai-service"),
             "FOLDER": str(folder / "software" / "ai-service"),
             "VAULT": str(folder / "vault.yml"),
             "ID": "latest",
