@@ -128,3 +128,29 @@ def _header(path: str, state: State) -> str:
     if state["kind"] == "file":
         return f"{path} (mode {state['mode']}, owner {state['uid']}:{state['gid']})"
     return f"{path} ({state['kind']})"
+
+
+# Each of these files runs or reads those before it. Other files in their folder come first, files elsewhere last.
+_OWN_FOLDER = "/etc/ringrift/"
+_CALL_ORDER = ("keeper", "start", "on-start")
+_UNDO_PROGRAM = "undo.pyz"
+
+
+def in_safe_order(group: States) -> list[tuple[str, State]]:
+    """Return changes in an order that leaves a node able to start after any of them, as after a power cut.
+
+    A file is written before the files that refer to it, and removed after them. The undo program is removed last.
+    """
+
+    def position(change: tuple[str, State]) -> tuple[int, int]:
+        path, state = change
+        _above, is_own, name = path.rpartition(_OWN_FOLDER)
+        if state["kind"] == "checkout":
+            # It is the most likely to fail.
+            return 0, 0
+        if not is_own:
+            return (3, 0) if state["kind"] == "absent" else (2, 0)
+        depth = -1 if name == _UNDO_PROGRAM else _CALL_ORDER.index(name) + 1 if name in _CALL_ORDER else 0
+        return (4, -depth) if state["kind"] == "absent" else (1, depth)
+
+    return sorted(group.items(), key=position)

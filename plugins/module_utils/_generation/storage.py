@@ -130,7 +130,7 @@ class Storage:
                 files.create(own, os.path.basename(spare), _json(later), 0o600)
                 for path, state in after.items():
                     self._stage(path, staged[path], state)
-                for path, state in after.items():
+                for path, state in states.in_safe_order(after):
                     self._put_in_place(path, staged[path], state)
                 if self.finish is not None:
                     self.finish(list(after))
@@ -191,7 +191,7 @@ class Storage:
                 files.remove(path)
         before = pending["before"]
         faults: list[str] = []
-        for path, state in before.items():
+        for path, state in states.in_safe_order(before):
             try:
                 if not states.same(path, self.state_of(path, state["kind"] == "checkout"), state):
                     staged = _beside(path)

@@ -16,7 +16,7 @@ from .._node.rights import Actor, acting_as
 from .installed import manifest
 from .requirements import Checked, check_interpreter
 from .rules import SCRIPT, ReleaseError, launcher_action, removable
-from .unpack import as_root, remove_tree, unpack
+from .unpack import as_root, is_complete, remove_tree, unpack
 
 
 class _Required(t.TypedDict):
@@ -65,6 +65,9 @@ def install(wanted: Options, owner: Actor, check_mode: bool) -> Result:
             "use orchestrator_source: present to run what is installed"
         )
     installed = manifest(files.Files(), path).get("release") == release
+    if installed and wanted["archive"]:
+        # Earlier releases did not sync what they unpacked.
+        installed = is_complete(wanted["archive"], path)
     if not installed:
         done.append(f"unpacked release {release}")
         if not check_mode:

@@ -11,6 +11,7 @@ import os
 import pathlib
 import posixpath
 import shutil
+import stat
 import tarfile
 import time
 import typing as t
@@ -45,6 +46,7 @@ def unpack(archive: str, sha256: str, root: str, release: str, owner: Actor, sha
             with _place(root, owner) as place, _staging(place, release, owner) as (temporary, folder):
                 _extract(tar, members, folder, shared)
                 _check_name(folder, release)
+                _flush(folder)
                 _put_in_place(place, temporary, release)
     except (tarfile.TarError, EOFError) as exc:
         raise ReleaseError(
@@ -120,6 +122,37 @@ def _extract(
         files.create_link(folder, path, "../" * (2 + path.count("/")) + path)
 
 
+def _flush(folder: Folder) -> None:
+    """Write a release to the disk. Otherwise a power cut could leave its final name on a folder of empty files.
+
+    Each file is synced after all have been written, which is faster than in between. A sync of the whole file system
+    would wait for the checkpoints of running jobs.
+    """
+    with acting_as(folder.actor):
+        for _path, _folders, names, descriptor in os.fwalk(".", dir_fd=folder.descriptor):
+            for name in names:
+                if stat.S_ISREG(os.stat(name, dir_fd=descriptor, follow_symlinks=False).st_mode):
+                    opened = os.open(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=descriptor)
+                    try:
+                        os.fsync(opened)
+                    finally:
+                        os.close(opened)
+            os.fsync(descriptor)
+
+
+def is_complete(archive: str, path: str) -> bool:
+    """Return whether no file of the archive is missing or empty in an unpacked release. Raises ReleaseError."""
+    try:
+        with tarfile.open(archive, "r:*") as tar:
+            names = [member.name for member in tar if member.isreg() and member.size]
+    except (tarfile.TarError, EOFError, OSError) as exc:
+        raise ReleaseError(f"the archive can't be read: {exc}; repeat the run") from exc
+    try:
+        return all(files.status(os.path.join(path, name)).st_size for name in names)
+    except OSError:
+        return False
+
+
 def _check_name(folder: Folder, release: str) -> None:
     named = manifest(files.Files(), folder.path).get("release")
     if named != release:
@@ -135,6 +168,7 @@ def _put_in_place(place: Folder, temporary: str, release: str) -> None:
         with contextlib.suppress(FileNotFoundError):
             _rename(place, release, f"{release}.incomplete-{int(time.time())}")
         _rename(place, temporary, release)
+        os.fsync(place.descriptor)
 
 
 def _rename(place: Folder, name: str, to: str) -> None:

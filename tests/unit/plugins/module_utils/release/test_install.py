@@ -280,3 +280,24 @@ def test_a_full_disk_leaves_no_incomplete_release(tmp_path, root, monkeypatch):
     with pytest.raises(ReleaseError, match="can't be written: No space left on device"):
         install(root, archive, R1)
     assert os.listdir(str(root / "releases")) == []
+
+
+def test_every_file_is_on_the_disk_before_the_release_gets_its_name(tmp_path, root, monkeypatch):
+    synced, fsync = [], os.fsync
+
+    def observed(descriptor):
+        fsync(descriptor)
+        if not (root / "releases" / R1).exists():
+            synced.append(os.path.basename(os.readlink(f"/proc/self/fd/{descriptor}")))
+
+    monkeypatch.setattr(os, "fsync", observed)
+    install(root, bundle(tmp_path, R1), R1)
+    assert {"RELEASE.json", "p2p_orchestrator.py", "y.py", "scripts", "lib", "x"} <= set(synced)
+
+
+@pytest.mark.parametrize("damage", ["empty", "missing"])
+def test_a_release_that_a_power_cut_has_damaged_is_unpacked_again(tmp_path, root, damage):
+    archive, module = bundle(tmp_path, R1), root / "releases" / R1 / "lib" / "x" / "y.py"
+    install(root, archive, R1)
+    module.write_text("") if damage == "empty" else module.unlink()
+    assert install(root, archive, R1)["done"] == [f"unpacked release {R1}"] and module.read_text() == "1\n"
