@@ -25,6 +25,8 @@ import time
 SIGNALS = (signal.SIGHUP, signal.SIGTERM, signal.SIGCHLD)
 # Seconds before an orchestrator that has ended by itself is started again.
 PAUSE = 10
+# The exit status of a second keeper. It ends the loop of the on-start script that has started it.
+ALREADY_RUNNING = 75
 # Of prctl(2).
 SET_PARENT_DEATH_SIGNAL = 1
 SET_NAME = 15
@@ -127,9 +129,7 @@ def enter_container(user: str) -> None:
         LOCKED.append(os.open(os.path.dirname(__file__), os.O_RDONLY))
         fcntl.flock(LOCKED[0], fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
-        # Another on-start script was faster. The loop of this one is its parent.
-        os.kill(os.getppid(), signal.SIGTERM)
-        sys.exit()
+        sys.exit(ALREADY_RUNNING)
     account = pwd.getpwnam(user)
     with contextlib.suppress(OSError), open("/proc/1/environ", "rb") as stream:
         # What the provider has set, such as the GPUs to use. A connection of SSH lacks it.

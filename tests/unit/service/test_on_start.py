@@ -38,6 +38,11 @@ jobs = [goes_on()]
 subprocess.run([program], check=True)
 service.start()
 until(lambda: len(on_start.running(program).loops) == 1)
+# A second keeper whose loop has exited is a child of PID 1.
+signals = []
+signal.signal(signal.SIGTERM, lambda number, _frame: signals.append(number))
+second = subprocess.run([sys.executable, "-I", "ringrift/keeper", "ringrift/start", "root"])
+results["second keeper"] = [second.returncode, list(signals)]
 service.reload()
 until(lambda: len(starts()) == 2)
 jobs.append(goes_on())
@@ -104,6 +109,10 @@ def test_a_training_survives_a_restart_in_a_container(results):
 
 def test_whoever_starts_it_the_orchestrator_gets_the_containers_variables(results):
     assert results["settings"] == ["container"] * 3 and results["name"] == "a\n"
+
+
+def test_a_second_keeper_exits_without_a_signal_to_its_parent(results):
+    assert results["second keeper"] == [75, []]
 
 
 def test_a_killed_keeper_comes_back_and_a_stopped_one_does_not(results):
