@@ -28,6 +28,7 @@ if t.TYPE_CHECKING:
 _USUAL_LOGS = ("logs/p2p_orchestrator.log", "logs/p2p.log")
 # After this many restarts, the log is read even if the node answers.
 LOOP_RESTARTS = 3
+SYSTEMD_LIMIT = services.SHOW_TIMEOUT + 1
 
 
 def read_starts(node: Node) -> None:
@@ -35,7 +36,7 @@ def read_starts(node: Node) -> None:
     units: dict[str, dict[str, str]] = {}
     if node.systemd:
         names = reader.unit_names(node.files, node.service)
-        units = node.bounded("service", lambda: services.systemd_units(names), {})
+        units = node.bounded("service", lambda: services.systemd_units(names), {}, SYSTEMD_LIMIT)
     hint = _running_folder(node)
     wanted = node.parameters.get("path")
     found = reader.read(node.files, node.service, node.cron_runs, units if node.systemd else None, node.supervisords)

@@ -62,6 +62,8 @@ _WITH = {
 # `gpus`, `view` and `candidates` are asked while the other probes run. `imports` is part of `orchestrator`, but has its
 # own name because it needs the service's log.
 _OTHERS = {"gpus", "view", "candidates", "imports"}
+# If one of these fails, it is unknown how the orchestrator runs or which files the node has.
+STARTUP_PROBES = ("daemons", "processes", "starts", "service", "running", "files", "written")
 NAMES = tuple(sorted({_WITH.get(probe.name, probe.name) for probe in PROBES + LAST_PROBES} | _OTHERS))
 
 
@@ -77,7 +79,7 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
     node.bounded("processes", lambda: process.read_processes(node), None)
     # The address of the orchestrator depends on its command line.
     network.begin(node)
-    node.bounded("starts", lambda: starting.read_starts(node), None)
+    node.bounded("starts", lambda: starting.read_starts(node), None, starting.SYSTEMD_LIMIT + LOCAL_LIMIT)
     _take(PROBES, node)
     node.bounded("answers", lambda: network.receive(node), None, 3600.0 + LOCAL_LIMIT)
     _take(LAST_PROBES, node)

@@ -31,6 +31,8 @@ _SUPERVISORD_OPTIONS = (
     "loglevel= pidfile= identifier= childlogdir= "
     "minfds= minprocs= nocleanup strip_ansi profile_options= silent".split(),
 )
+# Seconds for `systemctl show`, which is slow on an overloaded machine.
+SHOW_TIMEOUT = 30.0
 _RUNNING = ("active", "activating", "reloading")
 
 
@@ -122,7 +124,7 @@ def _number(text: str | None) -> int | None:
 
 def systemd_units(names: t.Sequence[str]) -> dict[str, dict[str, str]]:
     """The properties of these units, read in one call. Raises OSError or TimeoutError."""
-    done = command.run(["systemctl", "show", "--no-pager", f"--property={PROPERTIES}", "--", *names], 5.0)
+    done = command.run(["systemctl", "show", "--no-pager", f"--property={PROPERTIES}", "--", *names], SHOW_TIMEOUT)
     if done.status and not done.output.strip():
         messages = done.errors.strip().splitlines() or [f"exit status {done.status}"]
         raise OSError(done.status, f"systemctl: {messages[-1]}")

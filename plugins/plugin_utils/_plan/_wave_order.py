@@ -26,14 +26,17 @@ def _relay_partners(plan: Known) -> dict[str, set[str]]:
 def waves(names: t.Iterable[str], cluster: Known, plan: Known, state: Known, options: Known) -> list[list[str]]:
     """The nodes of `names` in waves. A wave starts when the one before it is back.
 
-    1. Nodes that are down, all at once.
+    1. Nodes that are down, all at once. Workers that don't respond and are disconnected count as down. Voters only do
+       if they are proven to run no orchestrator, because a late response proves nothing.
     2. Idle workers in batches, those that are cut off first. A batch never has both relays of a node, or all seeds of a
        class.
-    3. Voters one by one, idle ones first. While the list of voters changes, new voters go first, and former ones last.
+    3. Voters one by one, unresponsive ones first and busy ones last. While the list of voters changes, new voters go
+       first, and former ones last.
     4. Workers with jobs, in batches. The run waits for the jobs, so other nodes should not wait with them.
     5. The present leader.
 
-    `options`: `batch_percent` (of the workers), `busy` (nodes with jobs), and `former` (the former list of voters).
+    `options`: `batch_percent` (of the workers), `busy` (nodes with jobs), `former` (the former list of voters), and
+    `unresponsive` (nodes that did not respond, but may run an orchestrator).
     """
     hosts, leader = cluster["hosts"], state["leader"]
     if not state.get("leader_agreed", True):
@@ -44,8 +47,10 @@ def waves(names: t.Iterable[str], cluster: Known, plan: Known, state: Known, opt
     # Nodes that were asked and did not answer. If others see such a node, it is only slow.
     silent = {name for name, node in state["nodes"].items() if node.get("answers") is False and name != leader}
     connected = {name: node.get("connected") for name, node in state["nodes"].items()}
-    down = [name for name in wanted if name in silent and not connected[name] and name not in busy]
-    up, voters = sorted(set(wanted).difference(down)), listed | former
+    voters = listed | former
+    not_at_once = busy | (voters & set(options.get("unresponsive") or ()))
+    down = [name for name in wanted if name in silent and not connected[name] and name not in not_at_once]
+    up = sorted(set(wanted).difference(down))
     workers = [name for name in up if name not in voters and name != leader]
     workers.sort(key=lambda name: connected.get(name) is not False)
     percent = options.get("batch_percent") or DEFAULT_BATCH_PERCENT
@@ -56,7 +61,7 @@ def waves(names: t.Iterable[str], cluster: Known, plan: Known, state: Known, opt
     idle = _batches([name for name in workers if name not in busy], size, partners, seeds)
     waiting = _batches([name for name in workers if name in busy], size, partners, seeds)
     voting = [[name] for name in up if name in voters and name != leader]
-    voting.sort(key=lambda wave: (wave[0] in former, wave[0] not in listed, wave[0] in busy))
+    voting.sort(key=lambda wave: (wave[0] in former, wave[0] not in listed, wave[0] in busy, wave[0] not in silent))
     last = [[leader]] if leader and leader in up else []
     return ([down] if down else []) + idle + voting + waiting + last
 

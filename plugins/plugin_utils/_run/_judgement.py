@@ -457,6 +457,7 @@ class _Judgement:
         order = {
             "batch_percent": self.settings["p2p_batch"],
             "busy": list(jobs),
+            "unresponsive": [name for name in work.restart if not _proof.is_down(self.observations[name])],
             "former": self.change.former if self.change else (),
         }
         saves_evidence = self.settings.get("p2p_evidence") and not self.inputs.check_mode

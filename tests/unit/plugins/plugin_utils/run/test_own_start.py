@@ -202,3 +202,39 @@ def test_a_run_with_a_limit_takes_the_token_from_no_node_that_is_down(observed):
     assert judge(limited, outside=voters, cluster_token="y" * 20)["configure"] == [WORKER]
     judgement = judge(limited, outside=voters)
     assert judgement["configure"] == [] and list(judgement["refused"]) == [WORKER]
+
+
+@pytest.mark.parametrize("late", [2, 3, 5])
+def test_voters_that_only_responded_late_restart_one_at_a_time(late):
+    observed = untouched(TEXT)
+    voters = list(observed)[:5]
+    for name in voters[-late:]:
+        observed[name]["observation"]["view"].update(answers=False, failures=3, error="timed out", peers={})
+        observed[name]["observation"].update(health=None, health_error="timed out")
+        for item in observed.values():
+            if name in item["observation"]["view"]["peers"]:
+                item["observation"]["view"]["peers"][name] = {"moved": False, "silent": False, "quiet_for": None}
+    waves = judge(observed, environment={"RINGRIFT_LOG_LEVEL": "debug"})["waves"]
+    assert [len(wave) for wave in waves if set(wave) & set(voters)] == [1] * 5
+
+
+@pytest.mark.parametrize("probe", ["daemons", "processes", "starts", "service", "running", "files", "written"])
+def test_a_node_is_skipped_if_it_is_unknown_how_it_runs(probe):
+    observed = untouched(TEXT)
+    observed[WORKER]["observation"]["errors"] = {probe: "no result within 31 s"}
+    judgement = judge(observed, environment={"RINGRIFT_LOG_LEVEL": "debug"})
+    assert WORKER not in judgement["touched"] and f"{probe}: no result" in judgement["refused"][WORKER][0]
+    assert VOTER in judgement["touched"]
+
+
+def test_a_unit_file_that_systemd_has_not_loaded_is_not_overwritten():
+    observed, unit = untouched(TEXT), "/etc/systemd/system/ringrift-p2p.service"
+    observed[WORKER]["observation"]["service"].update(installed=False, unit_path=None)
+
+    def written():
+        return [item["path"] for item in judge(observed, environment={"A": "b"})["nodes"][WORKER]["files"]]
+
+    observed[WORKER]["observation"]["files"][unit] = {"exists": False, "size": None}
+    assert unit in written()
+    observed[WORKER]["observation"]["files"][unit] = {"exists": True, "size": 300, "sha256": "1"}
+    assert unit not in written()
