@@ -23,6 +23,10 @@ description:
   - With O(reset_leader), a node that was forced to be the leader becomes a normal node again. This needs the guard, but
     no restart.
   - A node that is down or not a voter needs no guard.
+  - If no service manager runs the orchestrator, the module first records how it was started. It refuses to stop an
+    orchestrator that it could not start in the same way again.
+  - A supervisor that runs the orchestrator, such as C(p2p_supervisor.py) or a shell loop, is the node's startup method.
+    It is disabled after the orchestrator has stopped, and it returns with the node's original files.
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
@@ -225,6 +229,50 @@ options:
     description: The file of the lease.
     type: path
     default: /run/ringrift-p2p/restart.lease
+  watchdogs:
+    description:
+      - What to do with watchdog processes and units once the guard and the job check have allowed the restart.
+      - V(pause) suspends them. Resume them with M(ringrift.p2p.rival_managers).
+      - V(disable) also disables all watchdogs permanently once the node has rejoined, unless a job depends on them.
+    type: str
+    choices: [leave, pause, disable]
+    default: leave
+    version_added: 1.4.0
+  end_duplicates:
+    description: Whether to stop the orchestrators on this node that don't belong to the service, on any port. This
+      needs the guard and the job check, even if the service itself is not restarted.
+    type: bool
+    default: false
+    version_added: 1.4.0
+  unless_responding:
+    description: Whether to skip the node if its orchestrator responds. This is checked again just before the stop. Use
+      it for a node that was unresponsive or down when the restart was planned.
+    type: bool
+    default: false
+    version_added: 1.4.0
+  restore:
+    description:
+      - Roll back the node's files between the stop and the start, as M(ringrift.p2p.node_config) does with
+        O(ringrift.p2p.node_config#module:state=rolled_back). Requires O(state=restarted).
+      - If that restores the original files, the orchestrator is started as it was before the first repair.
+    type: dict
+    version_added: 1.4.0
+    suboptions:
+      generation:
+        description: The generation to roll back. Nothing is restored if another one is current.
+        type: str
+      run:
+        description: The oldest run to undo.
+        type: str
+  on_failure:
+    description:
+      - What to do if the orchestrator does not start or does not rejoin the cluster. The task fails in any case.
+      - V(revert) restores the files from before O(expected_generation), and starts what ran with them.
+      - V(reapply) undoes the last rollback of the files, and starts the service again.
+    type: str
+    choices: [fail, revert, reapply]
+    default: fail
+    version_added: 1.4.0
 seealso:
   - module: ringrift.p2p.cluster_health
   - module: ringrift.p2p.restart_lease
@@ -290,11 +338,11 @@ waited:
   returned: always
   type: float
 left:
-  description: Whether the node was skipped because of its jobs.
+  description: Whether the node was skipped, because of its jobs or because of O(unless_responding).
   returned: always
   type: bool
 left_reason:
-  description: These jobs; V(none) if the node was not skipped.
+  description: Why the node was skipped; V(none) if it was not.
   returned: always
   type: str
 ended_beside:
@@ -333,9 +381,38 @@ after:
   description: The orchestrator afterwards, with the same keys.
   returned: always
   type: dict
+touched:
+  description: Whether the module began to stop or start an orchestrator.
+  returned: always
+  type: bool
+  version_added: 1.4.0
+recovered:
+  description: Whether the node was skipped because of O(unless_responding).
+  returned: always
+  type: bool
+  version_added: 1.4.0
+watchdogs:
+  description: The watchdogs that were changed. Each has C(kind), C(name), C(location), C(line) and C(action), which is
+    V(paused), V(disabled), V(replaced) or V(restored).
+  returned: always
+  type: list
+  elements: dict
+  version_added: 1.4.0
+restored:
+  description: With O(restore), whether files C(changed), the restored C(generation) and the C(previous) one; otherwise
+    V(none).
+  returned: always
+  type: dict
+  version_added: 1.4.0
+fallback:
+  description: What O(on_failure) did. It has the restored C(files), whether the earlier orchestrator runs again
+    (C(succeeded)), and the C(reason) if it doesn't. V(none) if there was no such attempt.
+  returned: always
+  type: dict
+  version_added: 1.4.0
 failed_at:
-  description: "The step that failed. Nothing was changed if it is V(parameters), V(lease), V(guard), V(jobs) or
-    V(leader). The others are V(stop), V(start), V(generation) and V(join)."
+  description: "The step that failed. Nothing was changed if it is V(parameters), V(lease), V(guard), V(jobs), V(leader)
+    or V(startup). The others are V(stop), V(start), V(generation) and V(join)."
   returned: failure
   type: str
 log:
@@ -345,111 +422,23 @@ log:
   elements: str
 """
 
-import os
-import typing as t
+import signal
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.act import (
-    Failure,
     Parameters,
     Running,
     empty_result,
-    last_log_lines,
     parameter_faults,
 )
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceError
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.on_start import OnStart
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart import Restart
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.supervisord import Supervisord
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.systemd import Systemd
-
-ARGUMENTS = {
-    "name": {"type": "str", "default": "ringrift-p2p"},
-    "manager": {"type": "str", "choices": ["systemd", "on_start", "supervisord"], "required": True},
-    "supervisor_command": {"type": "list", "elements": "str", "default": []},
-    "supervisor_start_command": {"type": "list", "elements": "str", "default": []},
-    "state": {"type": "str", "choices": ["started", "stopped", "restarted"], "default": "started"},
-    "reset_leader": {"type": "bool", "default": False},
-    "enabled": {"type": "bool", "default": False},
-    "node_id": {"type": "str", "required": True},
-    "port": {"type": "int", "default": 8770},
-    "voters": {"type": "list", "elements": "str", "required": True},
-    "former_voters": {"type": "list", "elements": "str", "default": []},
-    "voters_needed": {"type": "int"},
-    "foreseen": {"type": "list", "elements": "str", "default": []},
-    "newly_listed": {"type": "list", "elements": "str", "default": []},
-    "endpoints": {"type": "dict", "default": {}},
-    "guard": {"type": "str", "choices": ["auto", "always"], "default": "auto"},
-    "leader_required": {"type": "bool", "default": True},
-    "window": {"type": "float", "default": 6},
-    "interval": {"type": "float", "default": 1},
-    "guard_timeout": {"type": "float"},
-    "guard_age": {"type": "float", "default": 2},
-    "busy": {"type": "str", "choices": ["wait", "leave", "restart"], "default": "wait"},
-    "busy_wait": {"type": "float", "default": 600},
-    "spares_jobs": {"type": "bool", "default": False},
-    "start_follows": {"type": "bool", "default": False},
-    "handover_timeout": {"type": "float", "default": 20},
-    "stop_timeout": {"type": "float", "default": 100},
-    "start_timeout": {"type": "float", "default": 180},
-    "join_timeout": {"type": "float", "default": 180},
-    "request_timeout": {"type": "float", "default": 3},
-    "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
-    "expected_generation": {"type": "str"},
-    "state_dir": {"type": "path", "default": "/var/lib/ringrift-p2p/generations"},
-    "lease": {"type": "str"},
-    "lease_path": {"type": "path", "default": "/run/ringrift-p2p/restart.lease"},
-}
-UNTOUCHED = ("parameters", "lease", "guard", "jobs", "leader")
-
-
-class Problem(t.TypedDict, total=False):
-    """What the result has besides after a failure."""
-
-    msg: str
-    failed_at: str
-    log: list[str]
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import local_node
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.options import ARGUMENTS
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.turn import Turn
 
 
 def shown(seen: Running | None) -> str:
     """An orchestrator for the diff."""
     return f"state: {seen['state']}\ngeneration: {seen['generation']}\n" if seen else ""
-
-
-def note_as_proved(folder: str, generation: str) -> list[str]:
-    """Marks the generation as proved, so that rollbacks may lead to it. Returns a message if that fails."""
-    try:
-        # Without this folder, node_config wrote no files on this node.
-        if os.path.isdir(folder):
-            Store(folder).proved(generation)
-    except (GenerationError, OSError) as problem:
-        return [f"could not mark generation {generation} as proved: {problem}"]
-    return []
-
-
-def manager_of(parameters: Parameters) -> Systemd | OnStart | Supervisord:
-    """What controls the service."""
-    if parameters["manager"] == "systemd":
-        return Systemd(parameters["name"])
-    if parameters["manager"] == "on_start":
-        return OnStart()
-    return Supervisord(parameters["name"], parameters["supervisor_command"], parameters["supervisor_start_command"])
-
-
-def run(act: Restart) -> Problem:
-    """Runs the whole act. Returns why it failed; empty if it did not."""
-    node = act.parameters["node_id"]
-    try:
-        act.run()
-    except Failure as problem:
-        return {"msg": str(problem), "failed_at": problem.step}
-    except ServiceError as problem:
-        return {"msg": f"The service manager of {node} failed: {problem}.", "failed_at": "stop"}
-    except OSError as problem:
-        return {"msg": f"{node} can't be checked: {problem}.", "failed_at": "stop"}
-    return {}
 
 
 def main() -> None:
@@ -460,27 +449,16 @@ def main() -> None:
         message = f"Parameters can't be used: {'; '.join(faults)}."
         module.fail_json(msg=message, failed_at="parameters", **empty_result())
 
-    act = Restart(parameters, manager_of(parameters), module.check_mode)
-    failure, result = run(act), act.result
-    if failure.get("failed_at") in UNTOUCHED:
-        result["changed"] = False
-    elif failure.get("failed_at") in ("start", "generation", "join"):
-        failure["log"] = act.manager.log()
-        words = last_log_lines(failure["log"])
-        failure["msg"] += f" Its last words: {words}" if words else ""
-    if failure and result["jobs_ended"]:
-        failure["msg"] += f" That ended {result['jobs_ended']} of its jobs."
-    if not failure and result["joined_after"] is not None and parameters["expected_generation"]:
-        result["done"] += note_as_proved(parameters["state_dir"], parameters["expected_generation"])
-    if failure and result["changed"] and not module.check_mode:
-        try:
-            result["after"] = act.look()[2]
-        except (ServiceError, OSError):
-            result["after"] = None
-    diff = {"before": shown(result["before"]), "after": shown(result["after"])}
+    # A lost SSH connection must not end the module between the stop and the start. Unlike SIG_IGN, a handler is not
+    # inherited by the programs that the module starts.
+    signal.signal(signal.SIGHUP, lambda _number, _frame: None)
+    turn = Turn(parameters, local_node(parameters), module.check_mode)
+    problem, result = turn.run(), turn.result
+    process_diff = {"before": shown(result["before"]), "after": shown(result["after"])}
+    diff = [*turn.file_diffs, process_diff] if turn.file_diffs else process_diff
     answer = {**result, "diff": diff} if result["changed"] else result
-    if failure:
-        module.fail_json(**answer, **failure)
+    if problem:
+        module.fail_json(**answer, **problem)
     module.exit_json(**answer)
 
 

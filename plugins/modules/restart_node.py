@@ -23,8 +23,8 @@ attributes:
     platforms: linux
 notes:
   - When to use it. Never directly; the playbooks call it.
-  - What it may destroy. The same as M(ringrift.p2p.orchestrator_service), M(ringrift.p2p.orchestrator_processes),
-    M(ringrift.p2p.node_config) and M(ringrift.p2p.rival_managers), which it runs.
+  - What it may destroy. The same as M(ringrift.p2p.orchestrator_service) and M(ringrift.p2p.node_config), which it
+    runs.
 options: {}
 """
 

@@ -13,9 +13,11 @@ description:
   - Two managers on one node compete for the orchestrator's locks. This module finds the others, called I(rivals), and
     disables them. It can restore them later.
   - A cron job becomes a marked comment, and a command in a script is replaced by one that does nothing. A unit is
-    stopped and masked, and a process is ended.
+    masked. A process is paused with SIGSTOP and disabled with SIGKILL, so it can't pass a signal on.
+  - This module never stops an orchestrator or a job. It skips a rival that runs one as its descendant or in its unit,
+    and lists it in RV(deferred). M(ringrift.p2p.orchestrator_service) replaces such a rival during the next restart.
   - Before anything changes, a record of each rival is written to O(records). Files are restored byte by byte. Units
-    that ran are started again, and so are processes, with their old arguments, environment and user.
+    that ran are started again, and so are processes, with their interpreter, arguments, environment and user.
   - The record also says whether a rival is disabled permanently or only paused for a run. So a later run can resume
     what a killed run has paused.
   - The node's own on-start script and units that the collection's unit replaces don't count as rivals. Neither do the
@@ -39,7 +41,8 @@ options:
       - V(disabled) disables all rivals permanently, including those that are paused.
       - V(paused) disables all active rivals until they are V(resumed).
       - V(resumed) restores all paused rivals, but not those that are disabled permanently.
-      - V(restored) restores all rivals that this module paused or disabled.
+      - V(restored) restores all rivals that were paused or disabled. One that used to run the orchestrator stays
+        disabled while the node has the collection's start script.
       - V(held) and V(released) are deprecated names of V(paused) and V(resumed).
     type: str
     choices: [disabled, paused, resumed, restored, held, released]
@@ -69,7 +72,7 @@ options:
     type: path
     default: /var/lib/ringrift-p2p/rivals
   stop_timeout:
-    description: Seconds to wait for a process to end before it is killed.
+    description: Seconds to wait for a killed process to exit.
     type: float
     default: 10
 seealso:
@@ -102,6 +105,13 @@ rivals:
   returned: always
   type: list
   elements: dict
+deferred:
+  description: The rivals that were skipped because an orchestrator or a job depends on them. Each has C(kind), C(name),
+    C(location), C(line) and C(reason).
+  returned: always
+  type: list
+  elements: dict
+  version_added: 1.4.0
 done:
   description: What was done, or would be done in check mode.
   returned: always
@@ -110,19 +120,23 @@ done:
   sample: ['paused cron p2p_keepalive.sh (/etc/cron.d/ringrift:1)']
 """
 
+import os
 import re
 import typing as t
 from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import watchdogs
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.dependents import ProcessTable
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, rivals
 
 KINDS = ["cron", "file", "unit", "process"]
+START_SCRIPT = "/etc/ringrift/start"
 FORMER = {"held": "paused", "released": "resumed"}
 Manager = t.Union[rivals.Rival, rivals.Record]
 # The manager, the call that changes it, and its state before.
-Change = t.Tuple[Manager, t.Callable[[], None], str]
+Change = t.Tuple[Manager, t.Callable[[], object], str]
 
 
 def faults(params: dict[str, t.Any]) -> list[str]:
@@ -139,25 +153,21 @@ def faults(params: dict[str, t.Any]) -> list[str]:
     return found
 
 
-def shown(rival: Manager) -> str:
-    """A rival and the place that defines it, in words."""
-    line = f":{rival['line']}" if rival.get("line") else ""
-    return f"{rival['kind']} {rival['name']} ({rival['location']}{line})"
-
-
-def changes(managers: pausing.Rivals, params: dict[str, t.Any]) -> list[Change]:
+def changes(managers: pausing.Rivals, params: dict[str, t.Any], table: ProcessTable) -> list[Change]:
     """The changes that lead to the wanted state. Raises RivalError."""
     state, run = params["state"], params["run"]
     records = managers.recorded() if state != "paused" else []
     paused = [record for record in records if record.get("paused")]
     if state == "restored":
+        if os.path.exists(START_SCRIPT):
+            records = [record for record in records if not record.get("original_startup")]
         states = ["paused" if record in paused else "disabled" for record in records]
         return [(record, partial(managers.restore, record), was) for record, was in zip(records, states)]
     if state == "resumed":
         own = [record for record in paused if run in (None, record.get("run"))]
         return [(record, partial(managers.restore, record), "paused") for record in own]
     leave = set(params["leave"]) if state == "paused" else ()
-    active = rivals.to_pause(rivals.detect(Files("/", "/root"), params["service"]), leave)
+    active = rivals.to_pause(watchdogs.detect(Files("/", "/root"), params["service"], table), leave)
     pausing_run = run if state == "paused" else None
     return [
         *((record, partial(managers.keep_disabled, record), "paused") for record in paused),
@@ -190,27 +200,33 @@ def main() -> None:
     if wrong:
         module.fail_json(msg="; ".join(wrong))
     managers = pausing.Rivals(module.params["records"], stop_timeout=module.params["stop_timeout"])
+    table = ProcessTable()
     try:
-        wanted = changes(managers, module.params)
+        wanted = changes(managers, module.params, table)
     except pausing.RivalError as exc:
         module.fail_json(msg=str(exc))
-    changed = []
+    changed, deferred = [], []
     errors, done, before, after = [], [], "", ""
     for rival, change, was in wanted:
         if rival["kind"] not in module.params["kinds"]:
+            continue
+        dependents = watchdogs.dependents_of(rival, table) if module.params["state"] in ("paused", "disabled") else None
+        if dependents:
+            deferred.append({**{key: rival.get(key) for key in rivals.SHOWN}, "reason": f"it runs {dependents}"})
             continue
         action = state
         try:
             if not module.check_mode:
                 change()
-            done.append(f"{state} {shown(rival)}")
-            before += f"{shown(rival)}: {was}\n"
-            after += f"{shown(rival)}: {state}\n"
+            done.append(f"{state} {rivals.describe(rival)}")
+            before += f"{rivals.describe(rival)}: {was}\n"
+            after += f"{rivals.describe(rival)}: {state}\n"
         except pausing.RivalError as exc:
             errors.append(str(exc))
             action = "failed"
         changed.append({**{key: rival.get(key) for key in rivals.SHOWN}, "action": action})
-    result = {"changed": bool(done), "rivals": changed, "done": done, "diff": {"before": before, "after": after}}
+    diff = {"before": before, "after": after}
+    result = {"changed": bool(done), "rivals": changed, "deferred": deferred, "done": done, "diff": diff}
     if errors:
         module.fail_json(msg="; ".join(errors), **result)
     module.exit_json(**result)

@@ -28,6 +28,7 @@ class Situation(t.TypedDict, total=False):
 
     # Whether a process of this generation was connected to the cluster.
     connected: bool
+    answered: bool
     generation: str | None
 
 

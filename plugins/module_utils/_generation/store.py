@@ -89,7 +89,11 @@ class Store:
                 later = history.written(past, generation, old, new, situation, self.clock(), keep, run)
                 self.storage.change(old, new, past, later)
             current = generation if changed or previous is None else previous
-            return self._result(before, after, current, previous, f"wrote generation {current}")
+            result = self._result(before, after, current, previous, f"wrote generation {current}")
+            sources = [path for path in changed if after[path].get("seeds")]
+            # These files are usually tracked, so the edit shows up in `git status` and can block a `git pull`.
+            result["done"] += [f"edited source code: the seed lists in {', '.join(sources)}"] if sources else []
+            return result
 
     def rolled_back(self, generation: str | None = None, check: bool = False, run: str | None = None) -> Result:
         """Goes back to the proved generation before the current one, or before `run`, or to the original files."""
@@ -114,6 +118,16 @@ class Store:
             if noted is not None and not check:
                 self.storage.save(noted)
             return self._unchanged(noted or past)
+
+    def has_proved_generation(self) -> bool:
+        """Return whether an orchestrator has joined the cluster with any generation that is still applied."""
+        with self.storage.opened(True) as past:
+            return any(record["proved"] for record in history.applied(past))
+
+    def recover(self) -> None:
+        """Undo the unfinished change of a run that was killed or lost power, if there is one."""
+        with self.storage.opened(False):
+            pass
 
     # --- steps back and forward --------------------------------------------------------------------------------------
 

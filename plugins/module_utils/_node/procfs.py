@@ -273,6 +273,11 @@ def open_files(pid: int, procfs: str = "/proc") -> list[str]:
     return [target for target in (_link(f"{folder}/{number}") for number in numbers) if target]
 
 
+def descriptor_target(pid: int, descriptor: int, procfs: str = "/proc") -> str | None:
+    """Return what a file descriptor of a process refers to, or None if it is closed or hidden."""
+    return _link(f"{procfs}/{pid}/fd/{descriptor}")
+
+
 def process(pid: int, procfs: str = "/proc") -> Process | None:
     """One process, read again if it changes meanwhile.
 

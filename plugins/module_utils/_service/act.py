@@ -12,6 +12,13 @@ from .._node.records import unknown
 from .manager import reasons
 
 
+class RestoreOptions(t.TypedDict):
+    """Which files a rollback restores, as the options of the same names of `node_config`."""
+
+    generation: str | None
+    run: str | None
+
+
 class Parameters(t.TypedDict):
     """The options of the module `orchestrator_service`, which documents them."""
 
@@ -50,6 +57,11 @@ class Parameters(t.TypedDict):
     state_dir: str
     lease: str | None
     lease_path: str
+    watchdogs: str
+    end_duplicates: bool
+    unless_responding: bool
+    restore: RestoreOptions | None
+    on_failure: str
 
 
 class Guard(t.TypedDict):
@@ -91,6 +103,34 @@ class Running(t.TypedDict):
     generation: str | None
 
 
+class WatchdogChange(t.TypedDict):
+    """A watchdog that was paused, disabled, replaced or restored."""
+
+    kind: str
+    name: str
+    location: str
+    line: int | None
+    action: str
+
+
+class RestoredFiles(t.TypedDict):
+    """A step back or forward in the node's generations."""
+
+    changed: bool
+    # None stands for the original files.
+    generation: str | None
+    previous: str | None
+
+
+class Fallback(t.TypedDict):
+    """The attempt to bring back what ran before a failed start."""
+
+    # None if the files could not be restored.
+    files: RestoredFiles | None
+    succeeded: bool
+    reason: str | None
+
+
 class Result(t.TypedDict):
     """The result of the module `orchestrator_service`, which documents it."""
 
@@ -112,6 +152,17 @@ class Result(t.TypedDict):
     leader: str | None
     before: Running | None
     after: Running | None
+    touched: bool
+    recovered: bool
+    watchdogs: list[WatchdogChange]
+    restored: RestoredFiles | None
+    fallback: Fallback | None
+
+
+# After a failure at one of these steps, the node is as it was.
+UNTOUCHED = ("parameters", "lease", "guard", "jobs", "leader", "startup")
+# After a failure at one of these, the node runs nothing, or something that has not joined the cluster.
+NOT_REJOINED = ("start", "generation", "join")
 
 
 class Failure(Exception):
@@ -140,6 +191,8 @@ def parameter_faults(parameters: Parameters) -> list[str]:
         faults.append("guard_timeout must be at least window")
     if parameters["manager"] == "supervisord" and not parameters["supervisor_command"]:
         faults.append("supervisor_command is required with manager 'supervisord'")
+    if parameters["restore"] is not None and parameters["state"] != "restarted":
+        faults.append("restore requires state 'restarted'")
     return faults
 
 

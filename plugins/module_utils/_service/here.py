@@ -16,6 +16,7 @@ from .act import EndedStray
 
 # Seconds for a stray orchestrator to stop. It has only just started, so it has nothing to lose, and it blocks the port.
 STRAY_TIMEOUT = 20.0
+GENERATION = "RINGRIFT_P2P_GENERATION"
 
 
 class Orchestrator(t.NamedTuple):
@@ -74,6 +75,22 @@ def end(stray: Orchestrator) -> EndedStray | None:
     return {"pid": stray.pid, "started_by": started_by, "ended": result["error"] is None, "error": result["error"]}
 
 
+def duplicates(service: str) -> list[Orchestrator]:
+    """Return the orchestrators that run beside the one that counts, on any port."""
+    choice = processes.choose(processes.scan(service=service), procfs.pid_namespace())
+    return [
+        Orchestrator(process["pid"], process["start_ticks"], process["ppid"], process["service"])
+        for family in choice["end"]
+        for process in family
+    ]
+
+
+def generation_of(pid: int) -> str | None:
+    """Return the generation in the environment of a process."""
+    return procfs.environment(pid).get(GENERATION)
+
+
+start_ticks = procfs.start_ticks
 move_jobs_out_of_units = jobs.move_out_of_units
 running_jobs = job_processes.running
 count_running = job_processes.count_running

@@ -39,6 +39,8 @@ class Job(t.NamedTuple):
     pid: int
     start_ticks: int
     kind: str
+    # Whether PID 1 has adopted it. Then any start of the orchestrator kills it, even a start by the keeper.
+    adopted_by_init: bool = False
 
 
 def kind_of(argv: t.Sequence[str], executable: str | None = None) -> str | None:
@@ -65,22 +67,23 @@ def running(orchestrators: t.Collection[int], procfs_at: str = "/proc") -> list[
         kind = kind_of(process.argv or [], process.executable) if process and not process.ended else None
         if process and kind:
             found[pid] = process, kind
-    return [
-        Job(pid, process.start_ticks, kind)
-        for pid, (process, kind) in found.items()
-        if process.ppid not in found
-        and (_is_orphan(process, procfs_at) or _is_descendant(process.ppid, orchestrators, procfs_at))
-    ]
+    jobs = []
+    for pid, (process, kind) in found.items():
+        adopter = _adopter(process, procfs_at)
+        if process.ppid not in found and (adopter or _is_descendant(process.ppid, orchestrators, procfs_at)):
+            jobs.append(Job(pid, process.start_ticks, kind, adopter == 1))
+    return jobs
 
 
-def _is_orphan(process: procfs.Process | None, procfs_at: str) -> bool:
+def _adopter(process: procfs.Process | None, procfs_at: str) -> int | None:
+    """Return the PID of init or the keeper if it has adopted the process or the shells around it."""
     while process and process.ppid > 1:
         process = procfs.process(process.ppid, procfs_at)
         if process and command.is_keeper(process):
-            return True
+            return process.pid
         if process and not command.is_shell(process.executable or ""):
-            return False
-    return bool(process and process.ppid == 1)
+            return None
+    return 1 if process and process.ppid == 1 else None
 
 
 def _is_descendant(pid: int, ancestors: t.Collection[int], procfs_at: str) -> bool:

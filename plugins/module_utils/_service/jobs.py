@@ -13,7 +13,7 @@ import os
 import typing as t
 
 from .._node import procfs
-from .manager import ServiceError, command_error, run
+from .manager import ServiceError, command_error, output_of, run
 from .reported import properties
 
 # With these values of KillMode, a stop ends everything in the unit's cgroup.
@@ -73,15 +73,20 @@ def move_out_of_units(orchestrators: t.Collection[int]) -> set[str]:
         if process.pid in orchestrators and process.unit and process.unit.endswith(".service")
     }
     for unit in units:
-        shown = properties(run(["systemctl", "show", unit, "--property=MainPID,KillMode"], 30.0).output)
+        shown = properties(output_of(run, ["systemctl", "show", unit, "--property=MainPID,KillMode"], 30.0))
         if shown.get("KillMode") not in MODES_THAT_END_ALL:
             continue
-        pids = processes_at_risk(orchestrators, int(shown.get("MainPID") or 0), unit, processes)
-        if pids:
-            argv = ["systemd-run", "--scope", "--quiet", "--description=Jobs of the RingRift orchestrator"]
-            done = run([*argv, "sh", "-c", _MOVE_SCRIPT, "sh", *map(str, pids)], 30.0)
-            if done.status:
-                raise command_error(argv, done)
-            if any(process.pid in pids and process.unit == unit for process in members()):
-                raise ServiceError(f"they are still in {unit}")
+        move_out_of(unit, processes_at_risk(orchestrators, int(shown.get("MainPID") or 0), unit, processes))
     return units
+
+
+def move_out_of(unit: str, pids: t.Collection[int]) -> None:
+    """Move processes from a unit into a scope of their own. Raises ServiceError."""
+    if not pids:
+        return
+    argv = ["systemd-run", "--scope", "--quiet", "--description=Jobs of the RingRift orchestrator"]
+    done = run([*argv, "sh", "-c", _MOVE_SCRIPT, "sh", *map(str, pids)], 30.0)
+    if done.status:
+        raise command_error(argv, done)
+    if any(process.pid in pids and process.unit == unit for process in members()):
+        raise ServiceError(f"they are still in {unit}")

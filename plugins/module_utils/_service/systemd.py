@@ -26,10 +26,9 @@ def successor(
     files: Files | None = None,
     show: t.Callable[[list[str]], dict[str, dict[str, str]]] = reported.systemd_units,
 ) -> str | None:
-    """The unit that would start an orchestrator at boot. None if there is none."""
-    files, units = files or Files(), {}
-    with contextlib.suppress(OSError, TimeoutError):
-        units = show(reader.unit_names(files, service))
+    """The unit that would start an orchestrator at boot. None if there is none. Raises OSError."""
+    files = files or Files()
+    units = show(reader.unit_names(files, service))
     found = reader.read(files, service, False, units, {})
     chosen = in_charge(found.mechanisms, service)
     return chosen.name if chosen and chosen.kind == "unit" and chosen.active else None

@@ -1,10 +1,13 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Disables rivals, pauses them for a run, and restores them.
+"""Disables watchdogs, pauses them for a run, and restores them.
 
-Lines of files are commented out, units are masked, and processes are ended. Each change is recorded first, with the run
-that it belongs to. So the next run can restore what a killed run has paused.
+Lines of files are commented out and units are masked. A process is paused with SIGSTOP and disabled with SIGKILL. It
+never gets SIGTERM, because a supervisor passes that signal on to its orchestrator.
+
+Each change is recorded first, with the run that it belongs to, so the next run can restore what a killed run has
+paused. This module does not check whether an orchestrator or a job depends on a watchdog; `_service/watchdogs` does.
 """
 
 from __future__ import annotations
@@ -15,17 +18,21 @@ import hashlib
 import json
 import os
 import re
+import signal
 import stat
-import subprocess
 import time
 import typing as t
 
-from .._node import command, files, formats, procfs
+from .._node import command, files, formats, launch, procfs
 from .._node.rights import Actor
-from .rivals import FORMAT, RECORDS, Record, Rival, manager_name, read_record, read_text, record_paths
+from .rivals import FORMAT, FORMAT_WITHOUT_SUSPENSION, RECORDS, Record, Rival, read_record, read_text, record_paths
 
 _MASK_FOLDER = "/etc/systemd/system"
-_KILL_TIMEOUT = 5.0
+_POLL_INTERVAL = 0.01
+# Seconds for SIGSTOP to take effect. A terminal multiplexer continues its children at once, so it may never be seen.
+_SUSPEND_TIMEOUT = 1.0
+# The exit status for a command that timed out.
+_TIMED_OUT = 124
 
 # A unit that never reports that it is ready stays `activating`, but runs.
 _IS_RUNNING = "systemctl is-active \"$0\" | grep -qxE 'active|activating|reloading'"
@@ -48,8 +55,8 @@ class Rivals:
         self.records, self.tree = records, tree or files.Files()
         self._run, self._stop_timeout = run or _exit_status, stop_timeout
 
-    def disable(self, rival: Rival, run: str | None = None) -> None:
-        """Disables a rival, or pauses it if `run` names a run. Raises RivalError."""
+    def disable(self, rival: Rival, run: str | None = None) -> Record | None:
+        """Disable a watchdog, or pause it for `run`. Return its record, or None if it is gone. Raises RivalError."""
         record: Record = {
             "kind": rival["kind"],
             "name": rival["name"],
@@ -65,6 +72,7 @@ class Rivals:
         disable = {"unit": self._disable_unit, "process": self._disable_process}.get(rival["kind"], self._disable_lines)
         with self._errors_of(rival):
             disable(rival, record)
+        return record if "key" in record else None
 
     def recorded(self) -> list[Record]:
         """The records, oldest first. Raises RivalError if one can't be read."""
@@ -79,9 +87,16 @@ class Rivals:
         return sorted(found, key=lambda record: (record.get("time", 0), record["key"]))
 
     def keep_disabled(self, record: Record) -> None:
-        """Disables a paused rival for good. Raises RivalError."""
+        """Disable a paused watchdog permanently. Raises RivalError."""
+        disabled: Record = {**record, "paused": False, "run": None}
         with self._errors_of(record):
-            self._write_record(record["key"], {**record, "paused": False, "run": None})
+            self._write_record(record["key"], disabled)
+            if "suspended" in disabled:
+                self._kill(record, _suspended_processes(record))
+                del disabled["suspended"]
+                self._write_record(record["key"], disabled)
+            if record["kind"] == "unit" and record["running"]:
+                self._systemctl(record, "stop", record["name"])
 
     def restore(self, record: Record) -> None:
         """Restores a rival and removes its record. Raises RivalError."""
@@ -101,16 +116,19 @@ class Rivals:
             yield
         except OSError as exc:
             place = exc.filename or rival["location"]
-            raise RivalError(f"{rival['kind']} {rival['name']}: {place}: {exc.strerror}") from exc
+            raise RivalError(f"{rival['kind']} {rival['name']}: {place}: {exc.strerror or exc}") from exc
 
     def _write_new_record(self, rival: Rival, record: Record) -> None:
         files.make_folders(self.records, 0o700)
-        details = rival.get("before") or " ".join(rival.get("argv") or [])
+        details = rival.get("before") or str(rival.get("pid", ""))
         parts = "\0".join((rival["kind"], rival["location"], rival["name"], details))
-        self._write_record(hashlib.sha256(parts.encode("utf-8", "surrogateescape")).hexdigest()[:16], record)
+        key = hashlib.sha256(parts.encode("utf-8", "surrogateescape")).hexdigest()[:16]
+        self._write_record(key, record)
+        record["key"] = key
 
     def _write_record(self, key: str, record: Record) -> None:
-        stored = {**{name: value for name, value in record.items() if name != "key"}, formats.KEY: FORMAT}
+        number = FORMAT if "suspended" in record else FORMAT_WITHOUT_SUSPENSION
+        stored = {**{name: value for name, value in record.items() if name != "key"}, formats.KEY: number}
         content = json.dumps(stored, indent=2, sort_keys=True).encode("ascii")
         files.write(f"{self.records}/{key}.json", content, 0o600)
 
@@ -147,24 +165,33 @@ class Rivals:
     # Units.
 
     def _disable_unit(self, rival: Rival, record: Record) -> None:
-        name = rival["name"]
+        name, processes = rival["name"], rival.get("processes", [])
         mask = self.tree.real(f"{_MASK_FOLDER}/{name}")
-        record["running"] = self._run(["sh", "-c", _IS_RUNNING, name]) == 0
+        record["running"] = self._is_running(name)
+        # A timer fails when it triggers a masked service, so it has to be started again later.
+        record["timer"] = name.endswith(".service") and self._is_running(_timer_of(name))
         record["link"] = os.readlink(mask) if os.path.islink(mask) else None
         if os.path.lexists(mask) and record["link"] is None:
-            found = os.stat(mask)
+            status = os.stat(mask)
             record["content_base64"] = base64.b64encode(files.read(mask)).decode("ascii")
-            record.update({"mode": stat.S_IMODE(found.st_mode), "uid": found.st_uid, "gid": found.st_gid})
+            record.update({"mode": stat.S_IMODE(status.st_mode), "uid": status.st_uid, "gid": status.st_gid})
+        if record["paused"] and processes:
+            record.update({"suspended": processes, "boot_id": procfs.boot_id()})
         self._write_new_record(rival, record)
         files.make_folders(os.path.dirname(mask))
         files.link(mask, "/dev/null")
-        self._run(["systemctl", "daemon-reload"])
-        if record["running"] and self._run(["systemctl", "stop", name]) != 0:
-            raise RivalError(f"unit {name}: the unit is masked, but 'systemctl stop {name}' failed; stop it by hand")
+        # After this, systemd no longer knows the unit's stop commands, which may kill orchestrators.
+        self._systemctl(record, "daemon-reload")
+        if record["paused"] and name.endswith(".service"):
+            _suspend(processes)
+        elif record["running"]:
+            self._kill(record, processes)
+            self._systemctl(record, "stop", name)
 
     def _restore_unit(self, record: Record) -> None:
         name = record["name"]
         mask = self.tree.real(f"{_MASK_FOLDER}/{name}")
+        _resume(record)
         if os.path.islink(mask) and os.readlink(mask) == "/dev/null":
             if record["link"] is not None:
                 files.link(mask, record["link"])
@@ -173,56 +200,83 @@ class Rivals:
                 files.write(mask, content, record["mode"], Actor(record["uid"], record["gid"]))
             else:
                 files.remove(mask)
-            self._run(["systemctl", "daemon-reload"])
+        self._systemctl(record, "daemon-reload")
         # Don't wait, as some units never report that they are ready.
-        if record["running"] and self._run(["systemctl", "start", "--no-block", name]) != 0:
-            raise RivalError(
-                f"unit {name}: the unit is restored, but 'systemctl start {name}' failed; start it by hand"
-            )
+        if record["running"]:
+            self._systemctl(record, "start", "--no-block", name)
+        if record.get("timer"):
+            self._systemctl(record, "start", "--no-block", _timer_of(name))
+
+    def _is_running(self, unit: str) -> bool:
+        status = self._run(["sh", "-c", _IS_RUNNING, unit])
+        if status == _TIMED_OUT:
+            raise RivalError(f"unit {unit}: systemctl did not report its state in time; run again")
+        return status == 0
+
+    def _systemctl(self, record: Record, *arguments: str) -> None:
+        if self._run(["systemctl", *arguments]) != 0:
+            raise RivalError(f"unit {record['name']}: 'systemctl {' '.join(arguments)}' failed; run it by hand")
 
     # Processes.
 
     def _disable_process(self, rival: Rival, record: Record) -> None:
-        folder = f"/proc/{rival['pid']}"
-        record["cmdline_base64"] = _read_encoded(f"{folder}/cmdline")
-        record["environ_base64"] = _read_encoded(f"{folder}/environ")
-        process = procfs.process(rival["pid"])
-        record.update({"executable": process and process.executable, "cwd": process and process.cwd})
-        record.update(_user_ids(folder))
+        processes = [[rival["pid"], rival["start_ticks"]]]
+        captured = launch.capture(rival["pid"])
+        if procfs.start_ticks(rival["pid"]) != rival["start_ticks"]:
+            return
+        obstacle = launch.obstacle(captured) if captured else "its command line or environment can't be read"
+        if obstacle and not record["paused"]:
+            raise RivalError(f"process {rival['name']}: it could not be restored later: {obstacle}; stop it by hand")
+        record.update(t.cast(Record, captured or {}))
+        if record["paused"]:
+            record.update({"suspended": processes, "boot_id": procfs.boot_id()})
         self._write_new_record(rival, record)
-
-        def is_it() -> bool:
-            now = procfs.process(rival["pid"])
-            return now is None or manager_name(now) == rival["name"]
-
-        error = procfs.end(rival["pid"], rival["start_ticks"], is_it, self._stop_timeout, _KILL_TIMEOUT)[1]
-        if error:
-            raise RivalError(f"process {rival['name']}: PID {rival['pid']}: {error}; end it by hand, as its owner")
+        if record["paused"]:
+            _suspend(processes)
+        else:
+            self._kill(record, processes)
 
     def _restore_process(self, record: Record) -> None:
-        argv = procfs.parse_arguments(base64.b64decode(record["cmdline_base64"]))
-        if not argv or any(procfs.arguments(pid) == argv for pid in procfs.pids()):
+        if _resume(record):
             return
+        recorded = t.cast(launch.Launch, record)
+        argv = launch.arguments(recorded)
+        if argv and not any(procfs.arguments(pid) == argv for pid in procfs.pids()):
+            launch.start(recorded)
 
-        def change_user() -> None:
-            if os.geteuid() == 0:
-                os.setgroups(record["groups"])
-                os.setgid(record["gid"])
-                os.setuid(record["uid"])
+    def _kill(self, record: Record, processes: t.Sequence[t.Sequence[int]]) -> None:
+        for pid, ticks in processes:
+            procfs.signal_process(pid, ticks, signal.SIGKILL)
+        deadline = time.monotonic() + self._stop_timeout
+        for pid, ticks in processes:
+            while procfs.start_ticks(pid) == ticks:
+                if time.monotonic() > deadline:
+                    raise RivalError(f"{record['kind']} {record['name']}: PID {pid} still runs after SIGKILL")
+                time.sleep(_POLL_INTERVAL)
 
-        # The shell ends at once, so the process is not our child.
-        shell = ["/bin/sh", "-c", 'program=$1; shift; exec "$program" "$@" &', "sh"]
-        subprocess.run(
-            [*shell, record["executable"] or argv[0], *argv[1:]],
-            cwd=record["cwd"] or "/",
-            env=procfs.parse_environment(base64.b64decode(record["environ_base64"])),
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL,
-            start_new_session=True,
-            preexec_fn=change_user,
-            check=True,
-        )
+
+def _timer_of(service: str) -> str:
+    return f"{service.rpartition('.')[0]}.timer"
+
+
+def _suspend(processes: t.Sequence[t.Sequence[int]]) -> None:
+    for pid, ticks in processes:
+        procfs.signal_process(pid, ticks, signal.SIGSTOP)
+    deadline = time.monotonic() + _SUSPEND_TIMEOUT
+    for pid, _ticks in processes:
+        while (status := procfs.stat(pid)) and status.state not in "TZ" and time.monotonic() < deadline:
+            time.sleep(_POLL_INTERVAL)
+
+
+def _suspended_processes(record: Record) -> list[list[int]]:
+    """Return the processes that a record has suspended. After a reboot, their numbers belong to other processes."""
+    return record.get("suspended", []) if record.get("boot_id") == procfs.boot_id() else []
+
+
+def _resume(record: Record) -> bool:
+    """Continue the suspended processes of a record. Return whether any of them still existed."""
+    continued = [procfs.signal_process(pid, ticks, signal.SIGCONT) for pid, ticks in _suspended_processes(record)]
+    return any(continued)
 
 
 def _write_table(path: str, content: bytes) -> None:
@@ -256,19 +310,6 @@ def _decoded(text: str) -> str:
     return base64.b64decode(text).decode("utf-8", "surrogateescape")
 
 
-def _read_encoded(path: str) -> str:
-    with open(path, "rb") as stream:
-        return base64.b64encode(stream.read()).decode("ascii")
-
-
-def _user_ids(folder: str) -> Record:
-    """The user, the group and the other groups of a process."""
-    with open(f"{folder}/status", encoding="ascii", errors="replace") as stream:
-        found = re.findall(r"^(Uid|Gid|Groups):([\s0-9]*)$", stream.read(), re.MULTILINE)
-    numbers = {name: [int(word) for word in values.split()] for name, values in found}
-    return {"uid": numbers["Uid"][0], "gid": numbers["Gid"][0], "groups": numbers.get("Groups") or []}
-
-
 def _exit_status(argv: list[str]) -> int:
     try:
         return command.run(argv, 60.0).status
@@ -276,4 +317,4 @@ def _exit_status(argv: list[str]) -> int:
         # Without systemd there is only the unit's file to change.
         return 127 if argv[1] == "start" else 0
     except TimeoutError:
-        return 124
+        return _TIMED_OUT

@@ -44,8 +44,9 @@ _FORK_SECONDS = 0.05
 
 # Where `pausing` keeps its records.
 RECORDS = "/var/lib/ringrift-p2p/rivals"
-# The first release and those after it wrote no number.
-FORMAT = 2
+# Records without a number have format 1 or 2. Only a record with suspended processes gets format 3: an earlier release
+# would remove it and leave the processes suspended.
+FORMAT, FORMAT_WITHOUT_SUSPENSION = 3, 2
 # The keys of a rival that modules report.
 SHOWN = ("kind", "name", "location", "line")
 
@@ -62,6 +63,8 @@ class _Details(t.TypedDict, total=False):
     argv: list[str] | None
     start_ticks: int
     unit: str | None
+    # The processes of a unit, without orchestrators and jobs, as [PID, start ticks].
+    processes: list[list[int]]
 
 
 class Rival(_Details):
@@ -105,6 +108,16 @@ class Record(t.TypedDict, total=False):
     environ_base64: str
     executable: str | None
     cwd: str | None
+    outputs: list[str | None]
+    umask: int
+    open_files: list[int] | None
+    # The processes that got SIGSTOP, as [PID, start ticks], and the boot in which these numbers are valid.
+    suspended: list[list[int]]
+    boot_id: str | None
+    # Whether the timer of a service was active.
+    timer: bool
+    # Whether it ran the orchestrator before the first repair. Then it only returns together with the original files.
+    original_startup: bool
 
 
 def detect(files: Files, service: str = command.SERVICE, procfs_at: str = "/proc") -> list[Rival]:
@@ -288,14 +301,13 @@ def _processes(service: str, procfs_at: str) -> list[Rival]:
             continue
         unit = procfs.unit_of(process.cgroup)
         name = manager_name(process)
-        if name is None or unit == f"{service}.service":
+        # A suspended process can't act.
+        if name is None or unit == f"{service}.service" or process.state == "T":
             continue
         if re.fullmatch(command.PIPELINE_SCRIPTS, name):
             found.append({**_rival(PIPELINE, name, script_location(process), None, False), "unit": unit})
         elif unit is None or not re.fullmatch(command.PIPELINE_SCRIPTS, unit.rpartition(".")[0]):
-            rival = _rival("process", name, script_location(process))
-            ticks = process.start_ticks
-            found.append({**rival, "pid": pid, "argv": process.argv, "start_ticks": ticks, "unit": unit})
+            found.append(of_process(process))
             parents.add(process.ppid)
     if parents.isdisjoint(rival.get("pid") for rival in found):
         return found
@@ -308,6 +320,24 @@ def _processes(service: str, procfs_at: str) -> list[Rival]:
         or (procfs.start_ticks(rival["pid"], procfs_at), procfs.arguments(rival["pid"], procfs_at))
         == (rival["start_ticks"], rival["argv"])
     ]
+
+
+def of_process(process: procfs.Process) -> Rival:
+    """Describe a running process as a watchdog."""
+    name = manager_name(process) or command.program_name(process.argv, process.executable)
+    return {
+        **_rival("process", name, script_location(process)),
+        "pid": process.pid,
+        "argv": process.argv,
+        "start_ticks": process.start_ticks,
+        "unit": procfs.unit_of(process.cgroup),
+    }
+
+
+def describe(rival: Rival | Record) -> str:
+    """Return a watchdog and the place that defines it, for a message."""
+    line = f":{rival['line']}" if rival.get("line") else ""
+    return f"{rival['kind']} {rival['name']} ({rival['location']}{line})"
 
 
 def manager_name(process: procfs.Process) -> str | None:

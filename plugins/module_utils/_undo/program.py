@@ -3,45 +3,42 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The program `/etc/ringrift/undo.pyz`: restores what was on the node before the collection, without a controller.
 
-It exits with 0 if all is as it was, with 1 if something is left to do by hand, and with 2 if it has changed nothing.
+It exits with 0 if the node is restored, 1 if something is left to do by hand, and 2 if it has changed nothing.
 """
 
 from __future__ import annotations
 
 import argparse
+import contextlib
 import os
-import subprocess
+import signal
 import sys
-import time
 import typing as t
 
 from .._generation.entries import GenerationError
-from .._generation.reload import reload
-from .._generation.store import Store
 from .._generation.written import STATE_FOLDER
-from .._node import command, files, procfs
+from .._node import files
 from .._observation import table
-from .._service import job_processes
-from .._service.manager import Run, ServiceError, output_of, run
-from .._service.on_start import OnStart
-from .._service.supervisord import Supervisord
-from .._service.systemd import Systemd
-from .._starts.pausing import RivalError, Rivals
+from .._service import job_processes, on_start, options
+from .._service.act import Parameters
+from .._service.local_node import LocalNode, local_node
+from .._service.restart import NODE_ERRORS
+from .._service.turn import Turn
+from .._starts import invocation, rivals
+from .._starts.pausing import RivalError
 
 if t.TYPE_CHECKING:
     from .._observation.shapes import Observation
 
 # The program is among the files that go, so a copy of it runs.
 COPY = "/run/ringrift-p2p/undo.pyz"
-OUR_SUPERVISORD = "/etc/ringrift/supervisord.conf"
-# RingRift's software may take 100 seconds to stop.
-STOP_SECONDS = 120.0
 
 
 def _print(message: object) -> None:
-    """Write a line at once. This is a program of its own, so standard output is not reserved for Ansible."""
-    sys.stdout.write(f"{message}\n")
-    sys.stdout.flush()
+    """Write a line at once, if the terminal still exists. Standard output is not reserved for Ansible here."""
+    with contextlib.suppress(OSError):
+        sys.stdout.write(f"{message}\n")
+        sys.stdout.flush()
 
 
 def main(arguments: t.Sequence[str] | None = None) -> int:
@@ -50,7 +47,7 @@ def main(arguments: t.Sequence[str] | None = None) -> int:
     parser.add_argument("--now", action="store_true", help="do it; without this option, it is only shown")
     now = parser.parse_args(arguments).now
     if os.geteuid() != 0:
-        _print("This needs root's rights")
+        _print("Run this program as root")
         return 2
     program = os.path.abspath(sys.argv[0])
     if now and program != COPY:
@@ -58,100 +55,105 @@ def main(arguments: t.Sequence[str] | None = None) -> int:
         files.write(COPY, files.read(program, files.DIGEST_LIMIT), 0o700)
         _print(f"If this is interrupted, continue with: {sys.executable} -I {COPY} --now")
         os.execv(sys.executable, [sys.executable, "-I", COPY, "--now"])
-    undo = Undo(Store(STATE_FOLDER, finish=reload), Rivals())
+    observation = table.observe({"node_id": "", "probes": ["service", "start_mechanisms", "processes"]})
+    unknown = {name: error for name, error in observation["errors"].items() if name in table.STARTUP_PROBES}
+    if unknown:
+        _print(f"Nothing was changed, because it is unknown how the orchestrator runs: {unknown}. Try again")
+        return 2
+    parameters = parameters_for(observation)
+    undo = Undo(parameters, local_node(parameters))
+    # A lost SSH connection must not end the program between the stop and the start.
+    signal.signal(signal.SIGHUP, lambda _number, _frame: None)
     return undo.do() if now else undo.show()
 
 
-def look() -> Observation:
-    """What runs the node's orchestrator, and what would start it next."""
-    return table.observe({"node_id": "", "probes": ["service", "start_mechanisms", "processes"]})
+def parameters_for(observation: Observation) -> Parameters:
+    """Return the parameters of the restart. The operator is the guard, and has been shown the jobs."""
+    service = observation["service"]
+    manager = "systemd" if service["manager"] == "systemd" else "on_start"
+    if service["control"] and service["unit_path"] != on_start.SUPERVISORD:
+        manager = "supervisord"
+    return options.with_defaults(
+        name=service["name"],
+        manager=manager,
+        supervisor_command=service["control"],
+        state="restarted",
+        node_id=observation["hostname"],
+        port=invocation.options(observation["running"]["argv"])["port"] or invocation.DEFAULT_PORT,
+        voters=[],
+        busy="restart",
+        watchdogs="pause",
+        state_dir=STATE_FOLDER,
+    )
 
 
 class Undo:
-    """The way back to the original files."""
+    """Restores the original files and the original startup method."""
 
-    def __init__(
-        self, store: Store, rivals: Rivals, observe: t.Callable[[], Observation] = look, runner: Run = run
-    ) -> None:
-        """`runner` runs the commands of service managers."""
-        self.store, self.rivals, self.observe, self.runner = store, rivals, observe, runner
+    def __init__(self, parameters: Parameters, local: LocalNode) -> None:
+        self._parameters, self._local = parameters, local
 
     def show(self) -> int:
-        """Prints what would be done. Returns the exit status."""
+        """Print what would be done. Return the exit status."""
+        store, local = self._local.store, self._local
         try:
-            changes = self.store.absent(check=True)["files"]
+            changes = store.absent(check=True)["files"] if store else []
             lines = [f"{item['path']}: {item['action']}" for item in changes if item["action"] != "unchanged"]
-            lines += [f"{record['kind']} {record['name']}: works again" for record in self.rivals.recorded()]
+            lines += [f"{rivals.describe(record)}: restored" for record in local.watchdogs.recorded()]
         except (GenerationError, RivalError) as exc:
             _print(exc)
             return 2
         if not lines:
             _print("There is nothing of ringrift.p2p to undo here")
             return 0
-        orchestrators = [item["pid"] for item in self.observe()["processes"] if item["kind"] == command.ORCHESTRATOR]
-        jobs = job_processes.count_jobs(job_processes.running(orchestrators))
-        lines += [
-            f"{count} {kind}: may end with the orchestrator, which is stopped meanwhile" for kind, count in jobs.items()
-        ]
+        orchestrators = local.processes.orchestrators(self._parameters["port"], self._parameters["name"])
+        jobs = job_processes.count_jobs(local.processes.running_jobs([process.pid for process in orchestrators]))
+        lines += [f"{count} {kind}: may be killed when the orchestrator restarts" for kind, count in jobs.items()]
         _print("\n".join(["This is what would change:", *lines]))
-        _print("Of the voters, undo one at a time. To do it, add --now")
+        _print("Undo one voter at a time. To do it, add --now")
         return 0
 
     def do(self) -> int:
-        """Stops the orchestrator, restores everything, and starts what was there. Returns the exit status."""
+        """Restore everything, and start what ran before. Return the exit status."""
+        store, watchdogs = self._local.store, self._local.watchdogs
         try:
-            self.stop()
-        except ServiceError as exc:
-            _print(f"{exc}. Nothing was changed, because the orchestrator has to be stopped first")
-            return 2
-        faults: list[str] = []
+            if store:
+                store.recover()
+            preview = store.absent(check=True) if store else None
+            watchdogs.recorded()
+        except NODE_ERRORS as exc:
+            return _report([f"{exc}. Nothing was changed"], 2)
+        lines, remaining = [], []
+        if store and preview and preview["previous"] is not None:
+            # Earlier releases did not note whether an orchestrator ran before them. Then the original files stay.
+            ran_before = (preview.get("situation") or {}).get("answered")
+            turn = Turn(
+                {**self._parameters, "on_failure": "reapply" if ran_before else "fail"}, self._local, step=store.absent
+            )
+            problem, result = turn.run(), turn.result
+            lines, fallback = result["done"], result["fallback"]
+            if problem and not result["touched"]:
+                return _report([f"{problem['msg']} Nothing was changed"], 2)
+            if problem and (fallback or result["restored"] is None):
+                with contextlib.suppress(*NODE_ERRORS):
+                    watchdogs.resume()
+                runs = fallback["succeeded"] if fallback else problem["failed_at"] == "stop"
+                state = (
+                    "The orchestrator runs with the files of ringrift.p2p" if runs else "Start the orchestrator by hand"
+                )
+                return _report([*lines, problem["msg"], f"The node was not restored. {state}"], 1)
+            remaining += [f"start the orchestrator: {problem['msg']}"] if problem else []
         try:
-            _print("\n".join(self.store.absent()["done"]))
-            for record in self.rivals.recorded():
-                try:
-                    self.rivals.restore(record)
-                except RivalError as exc:
-                    faults.append(str(exc))
-        except (GenerationError, RivalError) as exc:
-            faults.append(str(exc))
-        try:
-            _print(self.start())
-        except (OSError, ServiceError) as exc:
-            faults.append(f"start the orchestrator: {exc}")
-        _print("\n".join(["Left to do by hand:", *faults] if faults else ["All is as it was"]))
-        return int(bool(faults))
+            changes, errors = watchdogs.restore(only_supervisors=False)
+        except NODE_ERRORS as exc:
+            changes, errors = [], [str(exc)]
+        lines += [f"restored {rivals.describe(change.watchdog)}" for change in changes]
+        remaining += errors
+        ending = ["Left to do by hand:", *remaining] if remaining else ["The node is as it was before ringrift.p2p"]
+        return _report([*lines, *ending], int(bool(remaining)))
 
-    def stop(self) -> None:
-        """Stops the service, and waits for the end of its processes. Raises ServiceError."""
-        seen = self.observe()
-        service = seen["service"]
-        if service["manager"] == "systemd" and service["installed"]:
-            Systemd(service["name"], self.runner).stop(STOP_SECONDS)
-        elif service["manager"] == "on_start":
-            OnStart(runner=self.runner).stop(STOP_SECONDS)
-        elif service["control"] and service["unit_path"] == OUR_SUPERVISORD:
-            output_of(self.runner, [*service["control"], "shutdown"], STOP_SECONDS)
-        elif service["control"]:
-            Supervisord(service["name"], service["control"], runner=self.runner).stop(STOP_SECONDS)
-        left = [item for item in seen["processes"] if item["service"] and item["kind"] == command.ORCHESTRATOR]
-        end = time.monotonic() + STOP_SECONDS
-        while any(procfs.start_ticks(item["pid"]) == item["start_ticks"] for item in left):
-            if time.monotonic() > end:
-                raise ServiceError(f"the orchestrator still runs after {STOP_SECONDS:g} s (pid {left[0]['pid']})")
-            time.sleep(0.3)
 
-    def start(self) -> str:
-        """Starts what is there now, and says what that is. Raises OSError, ServiceError."""
-        seen = self.observe()
-        kind, name, location = (seen["next_start"][key] for key in ("kind", "name", "location"))
-        if kind == "unit" and name:
-            Systemd(name, self.runner).start()
-        elif kind == "supervisord" and name and seen["service"]["control"]:
-            Supervisord(name, seen["service"]["control"], runner=self.runner).start()
-        elif kind == "on_start" and location:
-            # In a session of its own, so that it outlives this one.
-            quiet = subprocess.DEVNULL
-            subprocess.Popen([location], stdin=quiet, stdout=quiet, stderr=quiet, start_new_session=True)
-        elif kind != "cron":
-            raise ServiceError("nothing here does that by itself, so start it as before")
-        return f"{location} starts the orchestrator"
+def _report(lines: t.Sequence[str], status: int) -> int:
+    """Print lines, and return the exit status."""
+    _print("\n".join(lines))
+    return status

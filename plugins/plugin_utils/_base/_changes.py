@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a run did: in words for the report, as events for the audit log. Pure.
 
-Modules that change something return ``done``: what they did, or would do in check mode. Every result that a task
-registers with this key is found here, so no list of variables is needed.
+Modules that change something return ``done``: what they did, or would do in check mode. The repair and the restart of
+a node are in its `NodeOutcome`. Of other tasks, every registered result with that key is found here.
 """
 
 from __future__ import annotations
@@ -12,27 +12,13 @@ from __future__ import annotations
 import typing as t
 
 from . import _causes
+from ._outcome import NodeOutcome, Step
 
 # What tasks register may hold anything.
 Data = t.Mapping[str, t.Any]
 
 
-class Act(t.TypedDict):
-    """What one task did on one node."""
-
-    node: str
-    act: str
-    # In plain words.
-    done: list[str]
-    # Why it failed.
-    failed: str | None
-    changed: bool
-    # The guard's answer, if the task asked it.
-    guard: dict[str, t.Any] | None
-    before: object
-    after: object
-
-
+Act = Step
 CONTROLLER = "controller"
 # Leases and pauses keep runs apart. They don't change the cluster. The last two only preview a rollback.
 IGNORED = ("ansible_", "p2p_lease", "p2p_pause", "p2p_rollback_foreseen", "p2p_back_to")
@@ -81,37 +67,51 @@ def _results(value: t.Any) -> t.Iterator[Data]:
         yield from _results(value.get("result"))
 
 
+def step(node: str, variable: str, result: Data) -> Step:
+    """Describe what a module did, from the result that is registered as `variable`."""
+    done = [str(item) for item in result.get("done") or []]
+    if variable in COMMANDS and result.get("changed") and not result.get("failed"):
+        done = [COMMANDS[variable]]
+    return {
+        "node": str(result.get("done_on") or node),
+        "act": variable.partition("_")[2],
+        "done": done,
+        "failed": reason(result) if result.get("failed") else None,
+        "changed": bool(result.get("changed")),
+        "guard": dict(result["guard"]) if isinstance(result.get("guard"), t.Mapping) else None,
+        "before": result.get("before", result.get("previous")),
+        "after": result.get("after", result.get("generation")),
+    }
+
+
+def _is_notable(act: Act) -> bool:
+    changes_node = act["changed"] and act["act"] in (*LASTING, *UNDOING)
+    return bool(act["done"] or act["failed"] or changes_node or (act["guard"] or {}).get("required"))
+
+
 def acts(variables: t.Mapping[str, Data]) -> list[Act]:
-    """What all tasks did, in the order in which each host registered it.
+    """What all tasks did on each host, in order.
 
     ``variables``: the variables of each host, as in ``hostvars``. A result that several hosts registered alike
     (``run_once``) counts once.
     """
-    found: dict[tuple[str, str], Act] = {}
+    result: list[Act] = []
+    seen: set[str] = set()
     for host, own in variables.items():
+        outcome = NodeOutcome.of_host(own)
+        steps = outcome.steps if outcome else ()
+        result += [act for act in steps if _is_notable(act)]
+        in_outcome = {*(act["act"] for act in steps), *(["failed", "not_taken_back"] if outcome else ())}
         for name, value in own.items():
-            if name.startswith(IGNORED):
+            if name.startswith(IGNORED) or name.partition("_")[2] in in_outcome:
                 continue
-            if name in COMMANDS:
-                value = {**value, "done": [COMMANDS[name]] if value.get("changed") and not value.get("failed") else []}
-            for result in _results(value):
-                done = [str(item) for item in result.get("done") or []]
-                failed = reason(result) if result.get("failed") else None
-                if result.get("skipped") or not (done or failed or (result.get("guard") or {}).get("required")):
-                    continue
-                node = str(result.get("done_on") or host)
-                act: Act = {
-                    "node": node,
-                    "act": name.partition("_")[2],
-                    "done": done,
-                    "failed": failed,
-                    "changed": bool(result.get("changed")),
-                    "guard": dict(result["guard"]) if isinstance(result.get("guard"), t.Mapping) else None,
-                    "before": result.get("before", result.get("previous")),
-                    "after": result.get("after", result.get("generation")),
-                }
-                found.setdefault((node, repr((done, failed, result.get("before"), result.get("after")))), act)
-    return list(found.values())
+            for item in [value] if name in COMMANDS else _results(value):
+                act = step(host, name, item)
+                identity = repr((act["node"], act["done"], act["failed"], item.get("before"), item.get("after")))
+                if not item.get("skipped") and _is_notable(act) and identity not in seen:
+                    seen.add(identity)
+                    result.append(act)
+    return result
 
 
 def lasting(done: t.Iterable[Act]) -> list[str]:

@@ -72,15 +72,24 @@ def rivals_to_restore(
         rolls_back = name in judgement["nodes"] and judgement["nodes"][name]["back"]
         if "previous" in preview and (not rolls_back or _waves.stayed_rolled_back(own)):
             found[name] = "restored"
-        elif name in judgement["left_paused"] or (own.get("p2p_rivals_paused") or {}).get("rivals"):
+        elif name in judgement["left_paused"] or _may_have_paused_watchdogs(own):
             found[name] = "resumed"
     return found
+
+
+def _may_have_paused_watchdogs(own: Variables) -> bool:
+    """Return whether this run has paused a watchdog on the node, or may have because a step there failed."""
+    paused, restarted = own.get("p2p_rivals_paused") or {}, own.get("p2p_restarted") or {}
+    if paused.get("rivals") or restarted.get("watchdogs"):
+        return True
+    return bool(paused and own.get("p2p_failed"))
 
 
 def files_to_roll_back(judgement: Judgement, variables: t.Mapping[str, Variables]) -> list[str]:
     """The nodes that got new files and were not started with them. These files are rolled back at the end.
 
     If a node was skipped because of its jobs, its files stay where that is safe, and take effect at its next start.
+    They also stay if the connection was lost during the restart, which may still be in progress.
     """
     to_restart = {name for wave in judgement["waves"] for name in wave}
     found = []
@@ -90,8 +99,9 @@ def files_to_roll_back(judgement: Judgement, variables: t.Mapping[str, Variables
         written = configured.get("changed") and not configured.get("failed")
         restarted = own.get("p2p_restarted") or {}
         stay = restarted.get("left") and judgement["nodes"][name]["keeps_files"]
-        started = restarted and not (restarted.get("failed") or restarted.get("left") or restarted.get("unreachable"))
-        if name in to_restart and written and not (started or stay or own.get("p2p_rolled_back")):
+        not_started = restarted.get("left") or (restarted.get("failed") and restarted.get("failed_at"))
+        may_have_started = restarted and not not_started
+        if name in to_restart and written and not (may_have_started or stay or own.get("p2p_rolled_back")):
             found.append(name)
     return found
 

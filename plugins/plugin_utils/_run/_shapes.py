@@ -129,7 +129,10 @@ class _NodeWork(t.TypedDict):
     reset_leader: bool
     # There are orchestrators beside the service's.
     duplicates: bool
-    hooks: list[str]
+    # The node has a turn in the rolling restart.
+    has_turn: bool
+    # The only reason for the restart is that the orchestrator did not respond.
+    only_unresponsive: bool
     # An orchestrator ran before, so it has to run again after a rollback.
     ran: bool
     back: WayBack | None

@@ -13,11 +13,12 @@ import typing as t
 
 from ...module_utils._cluster import guard
 from .._base import _changes
+from .._base._outcome import NodeOutcome, Status
 from .._plan import _wave_order
 from ._shapes import Judgement, Restarted, Settings, Variables, Wave, WavesSoFar
 
 # If a restart fails at one of these steps, the node was not stopped.
-BEFORE_STOP = ("parameters", "guard", "jobs", "leader")
+BEFORE_STOP = ("parameters", "guard", "jobs", "leader", "startup")
 
 
 def next_wave(
@@ -174,8 +175,11 @@ def ends_run(judgement: Judgement, last: Variables, name: str, own: Variables) -
     if not any(name in nodes for nodes in last.get("rolled") or ()):
         return False
     # If the lease is lost, another run is at work.
-    if step == "lease" or _votes(judgement, name):
+    if step == "lease":
         return True
+    if _votes(judgement, name):
+        # A voter whose startup method is in the way still runs, and says nothing about the others.
+        return step != "startup"
     return step not in BEFORE_STOP and not _was_out(judgement, name)
 
 
@@ -204,7 +208,7 @@ def skipped_for_jobs(judgement: Judgement, variables: t.Mapping[str, Variables])
     return {
         name: str(result.get("left_reason")).partition(";")[0]
         for name, result in results.items()
-        if result.get("left") and not judgement["nodes"][name]["back"]
+        if result.get("left") and not result.get("recovered") and not judgement["nodes"][name]["back"]
     }
 
 
@@ -227,13 +231,14 @@ def restarts(variables: t.Mapping[str, Variables]) -> list[Restarted]:
             own = variables.get(name) or {}
             failed = (own.get("p2p_failed") or {}).get("result")
             result = failed or own.get("p2p_restarted") or {}
+            outcome = NodeOutcome.of_host(own)
             found.append(
                 {
                     "node": name,
                     "wave": number,
                     "result": result,
                     "began": began + (result.get("waited") or 0.0),
-                    "rolled_back": bool(failed and stayed_rolled_back(own)),
+                    "rolled_back": outcome is not None and outcome.status is Status.REVERTED,
                 }
             )
     return found

@@ -10,6 +10,7 @@
     p2p_end: {}
     p2p_evidence_kept: {}
     p2p_firewall_kept: {}
+    p2p_gone_forward: {}
     p2p_hosts_edited: {}
     p2p_judged_again: {}
     p2p_lease: {}
@@ -17,13 +18,12 @@
     p2p_lease_taken: {}
     p2p_leases_released: {}
     p2p_observed_again: {}
-    p2p_processes_ended: {}
+    p2p_outcome: {}
     p2p_report_written: {}
     p2p_restarted: {}
     p2p_rivals_disabled: {}
     p2p_rivals_paused: {}
     p2p_rivals_put_back: {}
-    p2p_rivals_restored: {}
     p2p_rolled_back: {}
     p2p_waited: {}
     p2p_wave: {}

@@ -83,6 +83,7 @@ class Nodes:
             "back": None,
             "rivals": None,
             "duplicates": False,
+            "only_unresponsive": False,
             "reset_leader": False,
             "spares_jobs": False,
             "service": {

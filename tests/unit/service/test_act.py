@@ -10,9 +10,11 @@ import os
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http, lease
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import act, here
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import act, here, options
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import LocalNode
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceError, State
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart import Restart
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Watchdogs
 from ansible_collections.ringrift.p2p.plugins.modules import orchestrator_service
 
 VOTERS = ["a", "b", "c", "d", "e"]
@@ -88,8 +90,11 @@ class World:
     def orchestrators(self, port, service):
         return []
 
-    def strays(self, found, main_pid):
-        return []
+    def generation_of(self, pid):
+        return None
+
+    def capture(self, pid):
+        return None
 
     def move_jobs_out_of_units(self, pids):
         return set()
@@ -125,42 +130,23 @@ class World:
 
 
 def restart(world, **arguments):
-    parameters = {
+    given = {
         "manager": "systemd",
-        "name": "ringrift-p2p",
         "state": "stopped",
-        "enabled": False,
-        "reset_leader": False,
         "node_id": "a",
-        "port": 8770,
         "voters": VOTERS,
-        "former_voters": [],
-        "newly_listed": [],
-        "voters_needed": None,
         "endpoints": {name: [f"203.0.113.{index}:8770"] for index, name in enumerate(VOTERS)},
-        "guard": "auto",
-        "leader_required": True,
-        "window": 6.0,
-        "interval": 1.0,
-        "guard_timeout": None,
-        "guard_age": 2.0,
-        "busy": "wait",
         "busy_wait": 0.0,
-        "spares_jobs": False,
-        "start_follows": False,
-        "handover_timeout": 20.0,
         "stop_timeout": 60.0,
         "start_timeout": 60.0,
         "join_timeout": 60.0,
-        "request_timeout": 3.0,
         "token_file": "/nonexistent",
-        "expected_generation": None,
-        "lease": None,
         "lease_path": "/nonexistent",
         **arguments,
     }
+    parameters = options.with_defaults(**given)
     assert act.parameter_faults(parameters) == []
-    return Restart(parameters, world, web=world, clock=world, node=world)
+    return Restart(parameters, LocalNode(world, Watchdogs("ringrift-p2p", None), world, None, world, world, world))
 
 
 def refused(attempt, alive):

@@ -29,13 +29,13 @@ def ask(work: Path, **arguments: t.Any) -> t.Any:
 
 
 def running(script: Path, started: bool) -> bool:
-    """Whether a shell runs the script; one that was just `started` is waited for."""
+    """Whether a shell runs the script and is not suspended; one that was just `started` is waited for."""
     limit = time.monotonic() + (180 if started else 0)
     while True:
         for folder in Path("/proc").glob("[0-9]*"):
             words = (folder / "cmdline").read_bytes().split(b"\0")
             state = (folder / "stat").read_bytes().rpartition(b")")[2].split()[0]
-            if words[1:2] == [bytes(script)] and state != b"Z":
+            if words[1:2] == [bytes(script)] and state not in (b"Z", b"T"):
                 return True
         if time.monotonic() >= limit:
             return False

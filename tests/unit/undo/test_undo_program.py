@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`/etc/ringrift/undo.pyz` restores what was on a node, without the collection."""
+"""`/etc/ringrift/undo.pyz` restores a node without the collection, and never leaves it down."""
 
 from __future__ import annotations
 
@@ -10,108 +10,106 @@ import sys
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.command import Done
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, rivals
-from ansible_collections.ringrift.p2p.plugins.module_utils._undo.program import OUR_SUPERVISORD, Undo
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import on_start
+from ansible_collections.ringrift.p2p.plugins.module_utils._undo import program
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
-
-CRON = "* * * * * root /opt/p2p_keepalive.sh\n"
-UNIT = {"manager": "systemd", "name": "ringrift-p2p", "installed": True, "control": [], "unit_path": None}
-CONTROL = ["supervisorctl", "-c", OUR_SUPERVISORD]
-NO_START = {"kind": None, "name": None, "location": None}
+from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
+from ansible_collections.ringrift.p2p.tests.safety.fault_matrix import KEEPS_FAILING, STARTUP_METHODS, Fault, Run
 
 
-class Node:
-    """A node with a repaired file and a disabled cron job."""
-
-    def __init__(self, place):
-        self.place, self.asked = place, []
-        self.file, self.table = place / "node.conf", place / "etc/cron.d/ringrift"
-        self.table.parent.mkdir(parents=True)
-        self.file.write_text("own\n")
-        self.table.write_text(CRON)
-        (place / "opt").mkdir()
-        (place / "opt/p2p_keepalive.sh").write_text("while sleep 1; do :; done\n")
-        self.store = Store(str(place / "generations"))
-        self.store.present([{"path": str(self.file), "content": "ours\n"}], (), "g1")
-        tree = Files(str(place))
-        self.rivals = pausing.Rivals(str(place / "rivals"), tree, run=lambda _argv: 0)
-        for found in rivals._jobs(tree, "ringrift-p2p"):
-            self.rivals.disable(found)
-        assert self.table.read_text() != CRON
-        self.service, self.next_start, self.status = UNIT, {**NO_START, "kind": "unit", "name": "own.service"}, 0
-
-    def undo(self):
-        def run(argv, _timeout):
-            self.asked.append((" ".join(argv), self.file.read_text()))
-            state = "LoadState=loaded\nActiveState=active\n" if "show" in argv else ""
-            return Done(self.status, state, "no such unit" if self.status else "")
-
-        def observe():
-            return {"service": self.service, "next_start": self.next_start, "processes": []}
-
-        return Undo(self.store, self.rivals, observe, run)
+def repaired(method, disable=False):
+    node = simulated.SimulatedNode(**STARTUP_METHODS[method])
+    Run(node).stabilize("first", disable)
+    node.stops = 0
+    return node
 
 
-@pytest.fixture
-def node(tmp_path):
-    return Node(tmp_path)
+def undo_of(node, **parts):
+    run = Run(node)
+    parameters = run.parameters(state="restarted", voters=[], endpoints={}, busy="restart")
+    return program.Undo(parameters, run.local_node()._replace(**parts))
 
 
-def test_without_an_option_it_only_shows_what_it_would_do(node, capsys):
-    assert node.undo().show() == 0
-    told = capsys.readouterr().out
-    assert str(node.file) in told and "cron" in told and "--now" in told
-    assert node.file.read_text() == "ours\n" and node.table.read_text() != CRON and not node.asked
+def test_without_an_option_it_only_shows_files_watchdogs_and_jobs(capsys):
+    node = repaired("supervisor")
+    node.add_job()
+    assert undo_of(node).show() == 0
+    output = capsys.readouterr().out
+    assert all(text in output for text in ("/etc/ringrift/start", "p2p_supervisor.py", "1 training", "--now"))
+    assert node.generation == "first" and node.stops == 0
+
+
+@pytest.mark.parametrize("method", STARTUP_METHODS)
+def test_it_restores_files_and_watchdogs_and_then_has_nothing_to_do(method, capsys):
+    node = repaired(method, disable=True)
+    run = Run(node).undo()
+    assert run.status == 0 and run.lines[-1] == "The node is as it was before ringrift.p2p"
+    assert node.generation is None and node.serving.generation is None
+    assert all(watchdog.state == "active" and watchdog.name in str(run.lines) for watchdog in node.watchdogs)
+    assert undo_of(node).show() == 0 and "nothing" in capsys.readouterr().out
+    assert Run(node).undo().status == 0 and node.stops == 1
+
+
+def test_it_does_not_stop_a_node_whose_files_cannot_be_restored(tmp_path, capsys):
+    path, store = tmp_path / "node.conf", Store(str(tmp_path / "generations"))
+    path.write_text("own\n")
+    store.present([{"path": str(path), "content": "ours\n"}], (), "first")
+    path.unlink()
+    path.mkdir()
+    node = repaired("own unit")
+    assert undo_of(node, store=store).show() == 2 and undo_of(node, store=store).do() == 2
+    assert node.stops == 0 and "Nothing was changed" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("call", ["Manager.state", "Watchdogs.recorded", "Store.recover"])
+def test_nothing_was_changed_is_true(call):
+    node = repaired("own unit and keepalive")
+    run = Run(node, Fault(call, 1, KEEPS_FAILING)).undo()
+    assert run.status == 2 and "Nothing was changed" in run.lines[-1]
+    assert node.stops == 0 and node.generation == "first" and node.watchdogs[0].state == "active"
+
+
+@pytest.mark.parametrize("fault", [Fault("Manager.stop", 1, KEEPS_FAILING), Fault("Original.launch", 1, KEEPS_FAILING)])
+def test_a_node_that_cannot_be_restored_keeps_running_with_the_collections_files(fault):
+    node = repaired("keepalive")
+    run = Run(node, fault).undo()
+    assert run.status == 1 and "runs with the files of ringrift.p2p" in run.lines[-1]
+    assert node.serving.generation == node.generation == "first" and node.watchdogs[0].state == "active"
+
+
+def test_it_lists_what_is_left_to_do_by_hand():
+    node = repaired("own unit and keepalive", disable=True)
+    run = Run(node, Fault("Watchdogs.restore", 1, KEEPS_FAILING)).undo()
+    assert run.status == 1 and run.lines[-2:] == ["Left to do by hand:", "injected failure"] and node.serving
+
+
+def test_the_original_files_stay_if_it_is_unknown_whether_anything_ran_with_them(monkeypatch):
+    node, step = repaired("by hand"), simulated.Store._step
+    monkeypatch.setattr(simulated.Store, "_step", lambda *given: {**step(*given), "situation": None})
+    run = Run(node, Fault("Original.launch", 1, KEEPS_FAILING)).undo()
+    assert run.status == 1 and run.lines[-1].startswith("start the orchestrator") and node.generation is None
 
 
 @pytest.mark.parametrize(
-    ("service", "next_start", "stops", "starts"),
+    ("service", "manager"),
     [
-        (UNIT, {"kind": "unit", "name": "own.service"}, "systemctl stop ringrift-p2p", "start --no-block own.service"),
-        (
-            {"manager": "supervisord", "name": "p2p", "control": CONTROL, "unit_path": OUR_SUPERVISORD},
-            {"kind": "cron", "location": "/etc/cron.d/ringrift"},
-            "shutdown",
-            None,
-        ),
-        (
-            {"manager": "supervisord", "name": "p2p", "control": CONTROL, "unit_path": "/etc/supervisor/p2p.conf"},
-            {"kind": "supervisord", "name": "p2p"},
-            "stop p2p",
-            "start p2p",
-        ),
+        ({"manager": "systemd", "control": [], "unit_path": None}, "systemd"),
+        ({"manager": "on_start", "control": [], "unit_path": None}, "on_start"),
+        ({"manager": "supervisord", "control": ["ctl"], "unit_path": on_start.SUPERVISORD}, "on_start"),
+        ({"manager": "supervisord", "control": ["ctl"], "unit_path": "/etc/supervisor/p2p.conf"}, "supervisord"),
     ],
 )
-def test_it_restores_files_and_managers_while_the_orchestrator_is_stopped(
-    node, capsys, service, next_start, stops, starts
-):
-    node.service, node.next_start = service, {**NO_START, **next_start}
-    assert node.undo().do() == 0, capsys.readouterr().out
-    assert node.file.read_text() == "own\n" and node.table.read_text() == CRON
-    stopped = next(text for command, text in node.asked if stops in command)
-    assert stopped == "ours\n"
-    assert starts is None or next(text for command, text in node.asked if starts in command) == "own\n"
-    capsys.readouterr()
-    assert node.undo().show() == 0 and "nothing" in capsys.readouterr().out
-
-
-def test_nothing_changes_if_the_orchestrator_can_not_be_stopped(node, capsys):
-    node.status = 1
-    assert node.undo().do() == 2 and "no such unit" in capsys.readouterr().out
-    assert node.file.read_text() == "ours\n" and node.table.read_text() != CRON
-
-
-def test_it_says_what_is_left_to_do_by_hand(node, capsys):
-    node.next_start = NO_START
-    assert node.undo().do() == 1
-    assert "by hand" in capsys.readouterr().out and node.file.read_text() == "own\n"
+@pytest.mark.parametrize(("arguments", "port"), [([], 8770), (["--port", "9000"], 9000)])
+def test_it_uses_the_manager_and_the_port_of_the_running_orchestrator(service, manager, arguments, port):
+    observation = {"service": {**service, "name": "p2p"}, "hostname": "a", "running": {"argv": arguments}}
+    parameters = program.parameters_for(observation)
+    expected = {"manager": manager, "port": port, "name": "p2p", "supervisor_command": service["control"]}
+    assert {**expected, "state": "restarted", "busy": "restart", "watchdogs": "pause"}.items() <= parameters.items()
 
 
 def test_it_runs_from_its_archive_alone(tmp_path):
     """On a machine that the collection has not changed."""
-    program = tmp_path / "undo.pyz"
-    program.write_bytes(_node_code.undo())
-    done = subprocess.run([sys.executable, "-I", str(program)], capture_output=True, text=True, check=False)
+    archive = tmp_path / "undo.pyz"
+    archive.write_bytes(_node_code.undo())
+    done = subprocess.run([sys.executable, "-I", str(archive)], capture_output=True, text=True, check=False)
     assert done.returncode in (0, 2) and "Traceback" not in done.stderr, done.stderr

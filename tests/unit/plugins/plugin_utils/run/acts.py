@@ -14,10 +14,6 @@ SERVICE = {
     "supervisor_start_command": [],
     "port": 8770,
 }
-# Containers: with our on-start script, and with a supervisord of the image.
-CONTAINER = {**SERVICE, "manager": "on_start"}
-OF_IMAGE = {**SERVICE, "manager": "supervisord", "supervisor_command": ["ctl"]}
-RUNS = {"observation": {"next_start": {"kind": "on_start"}, "view": {"answers": True}}}
 GONE = {"unreachable": True, "msg": "timed out"}
 
 
@@ -26,7 +22,7 @@ class Node:
 
     def __init__(self, answers=None, check=False):
         """`answers`: {call: result, or a list of one for each time}."""
-        self.answers, self.check = {"node_info": RUNS, **(answers or {})}, check
+        self.answers, self.check = dict(answers or {}), check
         self.calls, self.given = [], []
 
     def __call__(self, module, arguments, check_mode):
@@ -42,11 +38,12 @@ class Node:
         """Restarts the node, or rolls it back. Returns what its acts returned."""
         told = {
             **{"service": SERVICE, "state": "started", "generation": "new", "duplicates": False, "ran": True},
-            **{"hooks": ["/root/onstart.sh"], "back": None},
+            "back": None,
             **work,
         }
-        acts = _restart_node.NodeRestart(told, self, self.check, {"node_id": "a"}, sleep=lambda _seconds: None)
+        acts = _restart_node.NodeRestart(told, self, self.check, {"node_id": "a"})
         acts.run()
+        self.outcome = acts.outcome
         return acts.returned
 
     def repair(self, secrets=(), **work):
@@ -55,6 +52,7 @@ class Node:
             **{
                 "ran": True,
                 "rivals": None,
+                "has_turn": True,
                 "leave": [],
                 "overlay": None,
                 "installs": [],

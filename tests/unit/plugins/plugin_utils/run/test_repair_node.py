@@ -38,8 +38,15 @@ def test_everything_that_is_needed_happens_in_its_order():
 
 def test_a_node_without_new_files_only_gets_what_else_it_needs():
     node = acts.Node()
-    node.repair(None, rivals="disable")
+    node.repair(None, rivals="disable", has_turn=False)
     assert node.calls == ["rival_managers disabled"]
+
+
+@pytest.mark.parametrize("watchdogs", ["pause", "disable"])
+def test_watchdog_processes_and_units_wait_for_the_turn_of_the_node(watchdogs):
+    node = acts.Node()
+    node.repair(None, rivals=watchdogs)
+    assert node.calls == ["rival_managers paused"] and node.given[0]["kinds"] == ["cron", "file"]
 
 
 def test_the_files_are_written_although_the_overlay_network_does_not_start():

@@ -1,0 +1,168 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A restart that restores earlier files between the stop and the start, and then starts what ran with them."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from .._generation import store
+from .._node import launch
+from . import here
+from .act import Failure, Parameters, RestoredFiles
+from .local_node import LocalNode
+from .manager import State
+from .restart import NODE_ERRORS, POLL, Restart
+
+# Takes a step in the history of generations. With True, it only returns what it would do.
+Step = t.Callable[[bool], store.Result]
+# Seconds in which a restored supervisor or script should start an orchestrator before the recorded command is used.
+SUPERVISOR_TIMEOUT = 30.0
+# Some cron jobs only run every five minutes.
+CRON_TIMEOUT = 340.0
+
+
+def restored_files(result: store.Result) -> RestoredFiles:
+    """Return the part of a step's result that the module reports."""
+    return {"changed": result["changed"], "generation": result["generation"], "previous": result["previous"]}
+
+
+def responded_before(preview: store.Result) -> bool:
+    """Return whether an orchestrator responded with the files that a step restores. If that is unknown, it did."""
+    return (preview.get("situation") or {}).get("answered") is not False
+
+
+class Restore(Restart):
+    """Stops the service, restores earlier files, and starts what ran with them. The service may be among what goes."""
+
+    may_reload = False
+
+    def __init__(self, parameters: Parameters, local: LocalNode, step: Step, check_mode: bool = False) -> None:
+        super().__init__({**parameters, "enabled": False, "expected_generation": None}, local, check_mode)
+        self._step = step
+        # The result of the step, once it has been taken.
+        self.files: store.Result | None = None
+        self._must_respond = True
+        self._outside_service = False
+
+    def run(self) -> None:
+        """Check that the files can be restored, then pass the gate."""
+        try:
+            self._must_respond = responded_before(self.retrying(lambda: self._step(True)))
+        except NODE_ERRORS as error:
+            raise Failure("startup", f"{self.name} is not stopped: its files can't be restored: {error}.") from error
+        super().run()
+
+    def predict(self, stop: bool, start: bool, reset: bool) -> None:
+        """Fill the result in check mode."""
+        self._note_files(self._step(True))
+        super().predict(stop, start, reset)
+
+    def record_original_startup(self) -> bool:
+        """Keep the recorded startup as it is."""
+        return False
+
+    def _note_files(self, files: store.Result) -> None:
+        self.files, self.result["restored"] = files, restored_files(files)
+        self.result["done"] += files["done"]
+
+    def start(self) -> None:
+        """Restore the files and start the orchestrator. Raises Failure."""
+        try:
+            files = self.retrying(lambda: self._step(False))
+        except NODE_ERRORS as error:
+            raise Failure("start", f"The files of {self.name} could not be restored: {error}.") from error
+        self._note_files(files)
+        try:
+            if files["generation"] is None:
+                self._start_original()
+            else:
+                self._start_service()
+        except NODE_ERRORS as error:
+            raise Failure("start", f"{self.name} could not be started as before: {error}.") from error
+
+    def _start_service(self) -> None:
+        if self._must_respond:
+            super().start()
+        else:
+            self.start_service()
+
+    def _start_original(self) -> None:
+        """Start the recorded command, or else whatever the node's own files start."""
+        original, began = self.local.original, self.clock.now()
+        recorded = self.retrying(original.recorded)
+        configured = None if recorded else self.retrying(original.configured)
+        kind = configured.kind if configured else None
+        if not recorded and (kind == "unit" or self.parameters["manager"] == "supervisord"):
+            self._start_service()
+            return
+        self._outside_service = True
+        # Without a record, any watchdog that an earlier release has disabled may be what started the orchestrator.
+        starter_runs = self._restore_watchdogs(only_supervisors=recorded is not None)
+        if not recorded:
+            configured = self.retrying(original.configured)
+            kind = configured.kind if configured else None
+        if configured and kind == "on_start":
+            script = configured.location
+            self.retrying(lambda: original.run_script(script))
+        if not (recorded or self._must_respond):
+            return
+        if kind in ("cron", "on_start"):
+            self._wait_for_process(CRON_TIMEOUT)
+        elif starter_runs:
+            self._wait_for_process(SUPERVISOR_TIMEOUT)
+        if not self.look()[1]:
+            # The command that ran until now is the last resort.
+            self._launch(recorded or (self.previous and launch.without_variable(self.previous, here.GENERATION)))
+        if self._must_respond:
+            self._wait_for_response(began)
+
+    def _restore_watchdogs(self, only_supervisors: bool) -> bool:
+        """Restore watchdogs, and return whether there were any. One that fails keeps its record for a later run."""
+        with contextlib.suppress(*NODE_ERRORS):
+            changes, errors = self.retrying(lambda: self.local.watchdogs.restore(only_supervisors))
+            self.note_watchdogs(changes)
+            self.result["done"] += [f"could not restore {error}" for error in errors]
+            return bool(changes)
+        return False
+
+    def _launch(self, orchestrator: launch.Launch | None) -> None:
+        if orchestrator is None:
+            raise Failure("start", f"{self.name} has nothing that starts its orchestrator.")
+        self.retrying(lambda: self.local.original.launch(orchestrator))
+        self.result["done"].append("started the orchestrator with its recorded command")
+
+    def _wait_for_process(self, seconds: float) -> None:
+        deadline = self.clock.now() + seconds
+        while not self.look()[1] and self.clock.now() < deadline:
+            self.clock.sleep(self.parameters["interval"])
+
+    def _wait_for_response(self, began: float) -> None:
+        timeout = self.parameters["start_timeout"]
+        deadline = self.clock.now() + timeout
+        while (error := self.voters.health()[1]) is not None:
+            if self.clock.now() > deadline:
+                raise Failure("start", f"{self.name} did not respond within {timeout:g} s: {error}.")
+            self.clock.sleep(POLL)
+        self.result["started_after"] = round(self.clock.now() - began, 3)
+        self.result["after"] = self.look()[2]
+
+    def silence(self, pid: int | None) -> str | None:
+        """Return why the node does not respond. The earlier files may give it another name."""
+        body, error = self.voters.health()
+        return (error or "no response") if body is None else None
+
+    def end_strays(self, state: State, found: t.Sequence[here.Orchestrator]) -> bool:
+        """Stop orchestrators beside the service's, unless the original startup method runs none in the service."""
+        return not self._outside_service and super().end_strays(state, found)
+
+    def rejoin(self) -> None:
+        """Wait until the node has joined, unless nothing responded with these files."""
+        if self._must_respond:
+            super().rejoin()
+        if self.files and self.files["generation"] is None:
+            # A record that stays is replaced at the next first repair.
+            with contextlib.suppress(OSError):
+                self.local.original.forget()

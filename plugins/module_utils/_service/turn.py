@@ -1,0 +1,219 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One node's turn in a rolling restart: the restart itself, and the fallback if the node does not come back.
+
+Both run in one call on the node, so a lost connection or an interrupted controller can't leave the node down.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import typing as t
+
+from .._generation import store
+from .._generation.states import Diff
+from .act import NOT_REJOINED, UNTOUCHED, Failure, Fallback, Parameters, Result, last_log_lines
+from .local_node import LocalNode
+from .restart import NODE_ERRORS, POLL, Restart
+from .restore import SUPERVISOR_TIMEOUT, Restore, Step, responded_before, restored_files
+from .watchdogs import Action, Change
+
+
+class Problem(t.TypedDict, total=False):
+    """Why a turn failed. Empty if it did not."""
+
+    msg: str
+    failed_at: str
+    log: list[str]
+
+
+class Turn:
+    """Runs a restart, and makes sure that the new or the previous orchestrator runs afterwards."""
+
+    def __init__(
+        self, parameters: Parameters, local: LocalNode, check_mode: bool = False, step: Step | None = None
+    ) -> None:
+        """`step` restores files between the stop and the start, in place of the option `restore`."""
+        self._parameters, self._local, self._check_mode = parameters, local, check_mode
+        generations, options = local.store, parameters["restore"]
+        if generations and options is not None:
+            step = functools.partial(generations.rolled_back, options["generation"], run=options["run"])
+        self._restart = Restore(parameters, local, step, check_mode) if step else Restart(parameters, local, check_mode)
+        self.result: Result = self._restart.result
+        self.file_diffs: list[Diff] = []
+
+    def run(self) -> Problem:
+        """Run the turn and fill `result`."""
+        restart, result = self._restart, self.result
+        problem = self._attempt(restart)
+        if isinstance(restart, Restore) and restart.files:
+            self.file_diffs += restart.files["diff"]
+        if not problem:
+            return self._finish()
+        if problem["failed_at"] in UNTOUCHED or not result["touched"]:
+            result["changed"] = result["touched"]
+            return problem
+        if problem["failed_at"] == "stop" and self._parameters["state"] != "stopped" and not self._keep_running():
+            problem["failed_at"] = "start"
+        if problem["failed_at"] in NOT_REJOINED:
+            self._add_log(problem)
+        if result["jobs_ended"]:
+            problem["msg"] += f" That ended {result['jobs_ended']} of its jobs."
+        if problem["failed_at"] in NOT_REJOINED and self._parameters["on_failure"] != "fail":
+            fallback = result["fallback"] = self._fall_back()
+            if not fallback["succeeded"]:
+                self._rescue()
+        try:
+            result["after"] = restart.look()[2]
+        except NODE_ERRORS:
+            result["after"] = None
+        return problem
+
+    def _attempt(self, restart: Restart) -> Problem:
+        try:
+            restart.run()
+        except Failure as failure:
+            return {"msg": str(failure), "failed_at": failure.step}
+        except NODE_ERRORS as error:
+            message = f"The service manager of {self._parameters['node_id']} failed: {error}."
+            return {"msg": message, "failed_at": "start" if restart.is_stopped else "stop"}
+        return {}
+
+    def _add_log(self, problem: Problem) -> None:
+        with contextlib.suppress(*NODE_ERRORS):
+            problem["log"] = self._local.manager.log()
+            lines = last_log_lines(problem["log"])
+            problem["msg"] += f" Its last words: {lines}" if lines else ""
+
+    # --- after a success ---
+
+    def _finish(self) -> Problem:
+        """Mark the generation as proved and disable watchdogs. The node runs, whatever fails here."""
+        parameters, result, restart, local = self._parameters, self.result, self._restart, self._local
+        generation, generations = parameters["expected_generation"], local.store
+        if generation and generations and result["joined_after"] is not None:
+            try:
+                restart.retrying(lambda: generations.proved(generation))
+            except NODE_ERRORS as error:
+                result["done"].append(f"could not mark generation {generation} as proved: {error}")
+        if parameters["watchdogs"] != "disable" or result["left"]:
+            return {}
+        try:
+            if self._check_mode:
+                restart.note_watchdogs(Change(Action.DISABLED, item) for item in local.watchdogs.disablable())
+            else:
+                restart.note_watchdogs(restart.retrying(local.watchdogs.disable))
+        except NODE_ERRORS as error:
+            # The next diagnosis reports the watchdog again.
+            result["done"].append(f"could not disable a watchdog: {error}")
+        return {}
+
+    # --- after a failure ---
+
+    def _keep_running(self) -> bool:
+        """Undo what a failed stop has begun. Return whether the orchestrator still responds."""
+        restart, local = self._restart, self._local
+        deadline = local.clock.now() + (self._parameters["stop_timeout"] if restart.signalled else 0.0)
+        while self._is_running():
+            if local.clock.now() >= deadline:
+                break
+            local.clock.sleep(POLL)
+        else:
+            return False
+        with contextlib.suppress(*NODE_ERRORS):
+            restart.retrying(local.watchdogs.resume)
+        with contextlib.suppress(*NODE_ERRORS):
+            if restart.was_active:
+                restart.retrying(local.manager.start)
+        return True
+
+    def _fall_back(self) -> Fallback:
+        """Restore the files from before the failed start, and start what ran with them."""
+        step = self._fallback_step()
+        try:
+            preview = self._restart.retrying(lambda: step(True)) if step else None
+        except NODE_ERRORS as error:
+            return {"files": None, "succeeded": False, "reason": f"the files can't be restored: {error}"}
+        parameters = self._fallback_parameters(preview)
+        files: store.Result | None = None
+        # The supervisord of a container's image stays, whatever the files are.
+        service_stays = preview is None or preview["generation"] is not None or parameters["manager"] == "supervisord"
+        if step and preview and not (service_stays and responded_before(preview)):
+            restart: Restart = Restore(parameters, self._local, step)
+        else:
+            # With the files in place first, a reload of the keeper can spare the jobs.
+            restart = Restart(parameters, self._local)
+            try:
+                files = restart.retrying(lambda: step(False)) if step else None
+            except NODE_ERRORS as error:
+                return {"files": None, "succeeded": False, "reason": f"the files can't be restored: {error}"}
+            self.result["done"] += files["done"] if files else []
+        restart.has_consent = parameters["busy"] == "restart" and not self._responds()
+        problem = self._attempt(restart)
+        files = restart.files if isinstance(restart, Restore) else files
+        self.file_diffs += files["diff"] if files else []
+        self.result["done"] += restart.result["done"]
+        self.result["watchdogs"] += restart.result["watchdogs"]
+        self.result["jobs_ended"] = (self.result["jobs_ended"] or 0) + (restart.result["jobs_ended"] or 0)
+        reason = problem.get("msg") or restart.result["left_reason"]
+        return {"files": restored_files(files) if files else None, "succeeded": reason is None, "reason": reason}
+
+    def _rescue(self) -> None:
+        """Start the command of the orchestrator that was stopped. This needs neither a service manager nor files."""
+        restart, local, previous = self._restart, self._local, self._restart.previous
+        if previous is None or not restart.responded or self._responds():
+            return
+        with contextlib.suppress(*NODE_ERRORS):
+            supervisors = restart.retrying(lambda: local.watchdogs.restore(only_supervisors=True))[0]
+            restart.note_watchdogs(supervisors)
+            local.clock.sleep(SUPERVISOR_TIMEOUT if supervisors else 0.0)
+        if self._responds():
+            return
+        with contextlib.suppress(*NODE_ERRORS):
+            restart.retrying(lambda: local.original.launch(previous))
+            self.result["done"].append("started the previous orchestrator's command outside any service manager")
+
+    def _is_running(self) -> bool:
+        """Return whether an orchestrator runs. If that is unknown, it does."""
+        port, service = self._parameters["port"], self._parameters["name"]
+        with contextlib.suppress(*NODE_ERRORS):
+            return self._responds() or bool(
+                self._restart.retrying(lambda: self._local.processes.orchestrators(port, service))
+            )
+        return True
+
+    def _responds(self) -> bool:
+        return self._restart.voters.health()[0] is not None
+
+    def _fallback_step(self) -> Step | None:
+        """Return the step that restores the files from before this turn, or None if they have not changed."""
+        generations, restart = self._local.store, self._restart
+        if generations is None or (isinstance(restart, Restore) and not (restart.files and restart.files["changed"])):
+            return None
+        if self._parameters["on_failure"] == "reapply":
+            return generations.forward
+        return lambda check: generations.withdrawn(self._parameters["expected_generation"], check)
+
+    def _fallback_parameters(self, preview: store.Result | None) -> Parameters:
+        """Return the parameters of the second restart.
+
+        The cluster may lack a leader exactly because this node is not back, so none is required. If nothing responds,
+        the node is already down: starting it can't wait for jobs or voters.
+        """
+        parameters = self._parameters
+        situation = (preview.get("situation") if preview else None) or {}
+        return {
+            **parameters,
+            "state": "restarted",
+            "expected_generation": None,
+            "restore": None,
+            "reset_leader": False,
+            "unless_responding": False,
+            "end_duplicates": False,
+            "leader_required": False,
+            "watchdogs": "leave" if parameters["watchdogs"] == "leave" else "pause",
+            "busy": "leave" if parameters["busy"] != "restart" and self._responds() else "restart",
+            "join_timeout": 0.0 if situation.get("connected") is False else parameters["join_timeout"],
+        }

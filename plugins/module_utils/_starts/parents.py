@@ -1,0 +1,86 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds the supervisors above an orchestrator: ancestors that start it again when it exits. Changes nothing.
+
+They are recognized by their position and their code, because operators give their own loops any name.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+
+from .._node import command, procfs
+from .._node.files import Files
+
+# These programs run one command and exit with it, so the search continues above them.
+_WRAPPERS = re.compile(r"(sudo|su|runuser|setpriv|setsid|nohup|env|nice|ionice|timeout|flock|stdbuf|time|uv|conda)\Z")
+_SHELL_LOOP = re.compile(r"(?m)(^|[\s;&|(])(while|until|for)\s[\s\S]*\bdone\b")
+_MINIMAL_INITS = ("tini", "docker-init", "dumb-init", "catatonit")
+_ORCHESTRATOR = re.compile(r"p2p[_-]orchestrator")
+
+
+def supervisors(orchestrator: int, files: Files, procfs_at: str = "/proc") -> list[procfs.Process]:
+    """Return the ancestors of an orchestrator that would start it again, outermost first.
+
+    The search ends at anything that has other duties, such as a terminal, cron or the training pipeline.
+    """
+    own_ancestors = set(procfs.ancestry(procfs_at)) - {1}
+    result: list[procfs.Process] = []
+    process = procfs.process(orchestrator, procfs_at)
+    while process and process.ppid and process.ppid not in own_ancestors:
+        process = procfs.process(process.ppid, procfs_at)
+        if process is None or _is_pipeline(process):
+            break
+        if process.pid == 1:
+            # It adopts every orphan, so only a known name shows that it supervises this one.
+            if command.kind(process) == command.MANAGER:
+                result.append(process)
+            break
+        if _restarts_children(process, files):
+            result.append(process)
+        elif not _only_waits(process):
+            break
+    return result[::-1]
+
+
+def _is_pipeline(process: procfs.Process) -> bool:
+    return re.fullmatch(command.PIPELINE_SCRIPTS, command.program_name(process.argv, process.executable)) is not None
+
+
+def _restarts_children(process: procfs.Process, files: Files) -> bool:
+    if command.kind(process) == command.MANAGER:
+        return True
+    interpreter, _script = command.script_of(process.argv, process.executable)
+    if interpreter == "shell":
+        return _SHELL_LOOP.search(_source(process, files)) is not None
+    return (
+        interpreter == "python"
+        and not command.is_keeper(process)
+        and bool(_ORCHESTRATOR.search(_source(process, files)))
+    )
+
+
+def _source(process: procfs.Process, files: Files) -> str:
+    """Return the arguments of an interpreter, followed by the text of its script."""
+    _interpreter, script = command.script_of(process.argv, process.executable)
+    text = files.text(os.path.join(process.cwd or "/", script)) if script else None
+    return "\n".join([*(process.argv or [])[1:], text or ""])
+
+
+def _only_waits(process: procfs.Process) -> bool:
+    """Return whether a process is a wrapper or a non-interactive shell."""
+    interpreter, script = command.script_of(process.argv, process.executable)
+    if interpreter == "shell":
+        return script is not None or len(process.argv or []) > 2
+    return _WRAPPERS.match(command.program_name(process.argv, process.executable)) is not None
+
+
+def is_main_process(pid: int, procfs_at: str = "/proc") -> bool:
+    """Return whether a container stops with this process: it is PID 1, or the command of a minimal init."""
+    if pid == 1 or procfs.command_name(1, procfs_at) not in _MINIMAL_INITS:
+        return pid == 1
+    statuses = ((child, procfs.stat(child, procfs_at)) for child in procfs.pids(procfs_at))
+    children = [(status.start_ticks, child) for child, status in statuses if status and status.ppid == 1]
+    return bool(children) and min(children)[1] == pid

@@ -1,0 +1,17 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Failures are only noted in the report. Each node has 20 seconds to send up to 5 MB, so only a few nodes are asked at once.
+- name: Save logs and state before the repair
+  ringrift.p2p.node_evidence:
+    node_id: "{{ inventory_hostname }}"
+    destination: "{{ p2p_begun.settings.p2p_reports_directory }}/{{ p2p_begun.run.id }}/evidence"
+    run: "{{ p2p_begun.run.id }}"
+    path: "{{ p2p_path | default(omit, true) }}"
+    port: "{{ p2p_port | default(omit, true) }}"
+    service: "{{ __p2p_work.service.name }}"
+    lock_paths: "{{ (__p2p_work.stale_locks | default({}, true)).paths | default(omit) }}"
+  become: true
+  throttle: 5
+  register: p2p_evidence_kept

@@ -1,0 +1,83 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Only the gate can stop an orchestrator or a job. These tests read the source and its imports."""
+
+from __future__ import annotations
+
+import ast
+import re
+from pathlib import Path
+
+PLUGINS = Path(__file__).resolve().parents[3] / "plugins"
+SOURCES = {str(path.relative_to(PLUGINS))[:-3]: ast.parse(path.read_text("utf-8")) for path in PLUGINS.rglob("*.py")}
+SERVICE = "module_utils/_service/"
+# Calls that send a signal or stop a service, and the files that may contain them.
+STOPPING_CALLS = re.compile(
+    r"os\.(kill|killpg)|signal\.pidfd_send_signal|(procfs|processes|node)\.(end|send|signal|signal_process)"
+    r"|.*manager\.(stop|reload)|keeper\.restart_orchestrator|.*\.(terminate|send_signal)|self\._?systemctl"
+)
+MAY_STOP = {
+    *(SERVICE + name for name in ("restart", "here", "processes", "keeper", "on_start", "supervisord", "systemd")),
+    "module_utils/_starts/pausing",
+    "module_utils/_node/procfs",
+    SERVICE + "watchdogs",
+    # For the operator's own playbooks. No playbook of the collection runs it.
+    "modules/orchestrator_processes",
+}
+# The code that leads to such calls, and who may import it.
+IMPORTERS = {
+    SERVICE + "restart": {SERVICE + "restore", SERVICE + "turn", "module_utils/_undo/program"},
+    SERVICE + "restore": {SERVICE + "turn"},
+    SERVICE + "turn": {"modules/orchestrator_service", "module_utils/_undo/program"},
+    SERVICE + "systemd": {SERVICE + "local_node"},
+    SERVICE + "supervisord": {SERVICE + "local_node"},
+    "module_utils/_starts/pausing": {
+        *(SERVICE + name for name in ("watchdogs", "local_node", "restart")),
+        "module_utils/_undo/program",
+        # It skips every watchdog on which an orchestrator or a job depends.
+        "modules/rival_managers",
+    },
+}
+
+
+def calls(name):
+    return [node for node in ast.walk(SOURCES[name]) if isinstance(node, ast.Call)]
+
+
+def imports(name):
+    """Return the files of the collection that a file imports."""
+    imported = set()
+    for node in ast.walk(SOURCES[name]):
+        if isinstance(node, ast.ImportFrom):
+            package = name.split("/")[: -node.level] if node.level else []
+            module = (node.module or "").removeprefix("ansible_collections.ringrift.p2p.plugins.")
+            base = "/".join([*package, *filter(None, module.split("."))])
+            imported |= {base, *(f"{base}/{alias.name}" for alias in node.names)}
+    return imported & SOURCES.keys()
+
+
+def test_only_the_gate_sends_signals_or_stops_services():
+    stopping = {
+        name for name in SOURCES if any(STOPPING_CALLS.fullmatch(ast.unparse(call.func)) for call in calls(name))
+    }
+    assert stopping == MAY_STOP
+
+
+def test_nothing_else_imports_the_gate():
+    assert {target: {name for name in SOURCES if target in imports(name)} for target in IMPORTERS} == IMPORTERS
+
+
+def test_the_repair_stage_runs_no_module_that_can_stop_an_orchestrator():
+    """It runs on all nodes at once, before the guard and the job check."""
+    steps = [call for call in calls("plugin_utils/_run/_repair_node") if ast.unparse(call.func) == "self.act"]
+    harmless = {"orchestrator_bundle", "orchestrator_release", "orchestrator_checkout", "node_config", "stale_locks"}
+    assert {call.args[1].value for call in steps} == {*harmless, "rival_managers"}
+
+
+def test_no_task_of_the_collection_stops_anything_by_itself():
+    modules = (
+        r"ringrift\.p2p\.orchestrator_(service|processes)|ansible\.builtin\.(service|systemd\w*|command|shell|reboot)"
+    )
+    files = [*PLUGINS.parent.glob("roles/*/tasks/*.yml"), *PLUGINS.parent.glob("playbooks/*.yml")]
+    assert len(files) > 50 and not [path for path in files if re.search(rf"({modules}):", path.read_text("utf-8"))]
