@@ -32,48 +32,56 @@ def _ssh(pattern: str, meaning: str, remedy: str, passes: bool = False, on_node:
 
 
 _UNKNOWN_KEY = (
-    "the node's host key is not known yet, and SSH is set to accept none",
-    "Compare the key, then run `ssh-keyscan -p PORT HOST >> ~/.ssh/known_hosts`.",
+    "the node's host key is not known yet, and SSH is configured to reject new keys",
+    "Verify the key, then run `ssh-keyscan -p <port> <host> >> ~/.ssh/known_hosts`.",
 )
+# OpenSSH's own warnings link to its website.
+_URL = r"https?://(?!(www\.)?openssh\.(com|org))[^\s'\"]+"
 CAUSES = (
+    _ssh(
+        r"too long for unix domain socket|controlpath .*too long|unix_listener: cannot bind",
+        "SSH cannot create its control socket on this machine",
+        "The socket's path is too long, or its directory is unusable. Run "
+        "`export ANSIBLE_SSH_CONTROL_PATH_DIR=/tmp/ansible-$(id -u)`, and remove any ControlPath from `ssh_args`.",
+    ),
     _ssh(
         r"open failed: ",
         "its jump host can't connect to it",
-        "Check the node's `ssh_host` and `ssh_port` as its `ssh_proxy` sees them, and that this machine forwards "
+        "Check the node's `ssh_host` and `ssh_port` as its `ssh_proxy` sees them, and that the jump host forwards "
         "connections (AllowTcpForwarding).",
     ),
     _ssh(
         r"host key for \S+ has changed|host identification has changed",
-        "another machine answers at the node's address",
-        "If the machine was replaced: `ssh-keygen -R HOST` (`'[HOST]:PORT'` where the port is not 22), then run again.",
+        "a different machine responds at the node's address",
+        "If you replaced the machine, remove its old host key with `ssh-keygen -R <host>`, then run again.",
     ),
     _ssh(r"no \S+ host key is known", *_UNKNOWN_KEY),
     _ssh(r"host key verification failed", *_UNKNOWN_KEY),
     _ssh(
         r"pam_nologin|unprivileged users are not permitted",
-        "the node is starting or shutting down, and lets only root in",
-        "Run again in a minute. If it stays so, remove /run/nologin on it.",
+        "the node is starting or shutting down and accepts only root logins",
+        "Run again in a minute. If that does not help, remove /run/nologin on the node.",
         passes=True,
     ),
     _cause(
         r"read-only file system",
-        "the node's disk can only be read",
-        "`dmesg` on it says why; a machine with a broken disk has to be replaced.",
+        "the node's disk is mounted read-only",
+        "Run `dmesg` on the node to find the reason. Replace a machine with a failed disk.",
     ),
     _cause(
         r"cannot allocate memory|fork: retry|(exec|shell) request failed on channel|(^|: )killed$",
         "the node is out of memory or processes",
-        "End what takes them, or restart the machine: `free -m` and `ps aux` say what it is.",
+        "Find the cause with `free -m` and `ps aux` and stop it, or reboot the machine.",
     ),
     _cause(
         r"no space left on device|no usable temporary directory|disk quota exceeded",
         "the node's disk is full",
-        "Free bytes or inodes on it: `df -h` and `df -i` say where. If it has some, it can only be read: see `dmesg`.",
+        "Free space or inodes; see `df -h` and `df -i`. If both are available, check `dmesg` for a read-only disk.",
     ),
     _cause(
         r"sudoers is (\w+ writable|owned by)|setuid bit|effective uid is not 0|no new privileges",
-        "sudo on the node is broken, or not allowed to work",
-        "Correct what it names, or set `ssh_user: root` in the hosts file.",
+        "sudo on the node is broken or blocked",
+        "Correct the problem in the error message, or set `ssh_user: root` in the hosts file.",
     ),
     _cause(
         r"must have a tty|requires? a (tty|terminal)",
@@ -83,55 +91,55 @@ CAUSES = (
     _cause(
         r"account validation failure|account is (currently )?not available|account has expired|password has expired",
         "the user may not log in on the node",
-        "Name another user as `ssh_user` in the hosts file, or renew this one there: `chage -l USER`.",
+        "Set another `ssh_user` in the hosts file, or renew the account. `chage -l <user>` shows its expiry.",
     ),
     _cause(
         r"incorrect (sudo )?password",
         "sudo on the node rejects the password",
-        "Run with --ask-become-pass, and type the password that the user has on the node.",
+        "Run with --ask-become-pass, and type the password of the user on the node.",
     ),
     _cause(
         r"missing sudo password|sudo: a password is required|interactive authentication is required",
         "sudo on the node requires a password",
-        "Run with --ask-become-pass.",
+        "Run with --ask-become-pass. For scheduled checks, allow sudo without a password (NOPASSWD).",
     ),
     _cause(
         r"waiting for privilege escalation prompt",
-        "sudo on the node does not answer",
-        "Log in and run `sudo true`: it shows what it waits for.",
+        "sudo on the node does not respond",
+        "Log in and run `sudo true` to see what it waits for. If `sudo --version` shows sudo-rs, upgrade ansible-core, "
+        "or set `ansible_become_exe: sudo.ws` to use the original sudo.",
     ),
-    _cause(
-        r"sudo: (command )?not found", "there is no sudo on the node", "Name root as `ssh_user`, or install sudo there."
-    ),
+    _cause(r"sudo: (command )?not found", "there is no sudo on the node", "Set `ssh_user: root`, or install sudo."),
     _cause(
         r"is not in the sudoers file|not allowed to execute",
         "the user may not become root",
         "Allow it in the node's sudoers file, or set `ssh_user` to another user.",
     ),
     _ssh(
-        r"tailscale ssh requires an additional check|to authenticate, visit",
-        "Tailscale wants you to confirm the login",
-        "Open the page that it names, then run again. Or set `action: accept` in the SSH rules of your tailnet.",
+        r"tailscale ssh requires an additional check|https://login\.tailscale\.com/",
+        "Tailscale requires you to confirm the login",
+        "Open the page in the evidence, then run again. Or set `action: accept` in the SSH rules of your tailnet.",
     ),
     _ssh(
         r"permissions \d+ for .* are too open|bad permissions",
-        "SSH does not use a private key that others may read",
+        "SSH ignores a private key that other users can read",
         "Run `chmod 600` on the `ssh_key` of the hosts file.",
     ),
     _ssh(
         r"no such identity|load key .*: (?!bad permissions)",
-        "the private key can't be read",
-        "Correct `ssh_key` in the hosts file.",
+        "the private key cannot be read",
+        "Correct `ssh_key` in the hosts file. On macOS, cron cannot read keys in Desktop, Documents or Downloads.",
     ),
     _ssh(
         r"bad configuration option:|bad owner or permissions",
-        "SSH can't use its configuration on this controller",
-        "Correct the file and line that it names.",
+        "the SSH configuration on this machine has an error",
+        "Correct the file and line shown in the evidence. Only Apple's ssh knows UseKeychain.",
     ),
     _ssh(
-        r"permission denied \(|too many authentication failures",
+        r"permission denied \(|too many authentication failures|agent refused operation",
         "the node rejects the user or the key",
-        "Correct `ssh_user` and `ssh_key` in the hosts file. A key with a passphrase has to be in an agent: `ssh-add`.",
+        "Check `ssh_user` and `ssh_key` in the hosts file. A key with a passphrase must be in an SSH agent "
+        "(`ssh-add`), and cron has no agent.",
     ),
     _cause(
         r"future feature annotations is not defined|minimum of python version|requires python|python 2|"
@@ -147,59 +155,80 @@ CAUSES = (
     ),
     _cause(
         r"before it ran anything",
-        "the user can't run anything on the node",
-        "Look at the user's shell (`getent passwd USER`), and for an `exit` in its ~/.bashrc.",
+        "the user cannot run commands on the node",
+        "Check the user's shell with `getent passwd <user>`, and look for an `exit` in ~/.bashrc.",
     ),
     _cause(
         r"deserialization failed|no start of json|could not be parsed as json",
-        "the node prints text at login, which ends up in the answer",
+        "the node prints text at login, which corrupts the response",
         "Print it only on terminals: put `[ -t 1 ] || return` before it in ~/.bashrc.",
     ),
     _ssh(
         r"could not resolve hostname .*temporary failure",
-        "this controller finds no addresses of names",
+        "DNS is not working on this machine",
         "Check its network and its name server.",
+        on_node=False,
+    ),
+    # macOS uses these words both for an unknown name and when it has no network.
+    _ssh(
+        r"nodename nor servname provided",
+        "the node's host name cannot be resolved",
+        "Check this machine's network and VPN, then `ssh_host` in the hosts file.",
         on_node=False,
     ),
     _ssh(
         r"could not resolve hostname",
-        "the node's name has no address",
+        "the node's host name cannot be resolved",
         "Correct `ssh_host` in the hosts file.",
         on_node=False,
     ),
     _ssh(
         r"connection refused",
-        "no SSH server answers at the node's port",
+        "no SSH server listens on the node's port",
         "Check `ssh_host` and `ssh_port` in the hosts file, and that the machine has started.",
     ),
     _ssh(
-        r"network is unreachable|no route to host|cannot assign requested address",
-        "no way leads to the node's address",
-        "Check this controller's network and VPN, and `ssh_host` in the hosts file.",
+        r"network is (unreachable|down)|no route to host|host is down|can(no|')t assign requested address|"
+        r"port \d+: undefined error: 0",
+        "there is no network path to the node",
+        "Check this machine's network and VPN, and `ssh_host` in the hosts file. On macOS, a private address also "
+        "needs the Local Network permission in System Settings.",
         on_node=False,
     ),
     _ssh(
         r"read from master failed|server \S+ not responding",
-        "the node has stopped answering",
-        "Look at it in its provider's console: it may be frozen, restarting, or cut off from the network.",
+        "the node has stopped responding",
+        "Check the provider's console. The node may be frozen, rebooting or disconnected.",
         on_node=False,
     ),
     _ssh(
         r"broken pipe",
-        "the node's Python ended before it had read the module",
-        "If it is Python 2, name Python 3.8 or later as ansible_python_interpreter.",
+        "the node's Python exited before it had read the module",
+        "If it is Python 2, set ansible_python_interpreter to Python 3.8 or later.",
     ),
     _ssh(
         r"banner exchange",
-        "the node takes connections, but its SSH server does not answer",
-        "It may be overloaded: look at it in its provider's console. Or `ssh_port` belongs to another program.",
+        "the node accepts connections, but its SSH server does not respond",
+        "Check in the provider's console whether it is overloaded, and that `ssh_port` is correct.",
         passes=True,
     ),
     _ssh(
+        _URL,
+        "the SSH server printed a URL instead of completing the login",
+        "Open the page in the evidence and follow its instructions, then run again.",
+    ),
+    _ssh(
         r"connection (closed|reset) by",
-        "the connection ends before the login",
-        "It may be starting, or have too many logins: run again in a minute. Or another program has its `ssh_port`.",
+        "the connection is closed before the login",
+        "The node may be booting or have too many logins, so run again in a minute. Also check its `ssh_port`.",
         passes=True,
+    ),
+    _ssh(
+        r"port \d+: (connection|operation) timed out",
+        "SSH times out",
+        "Check that the machine is running, that its address in the hosts file is correct, and that this machine's "
+        "network and VPN are up. If it is switched off on purpose, set `status: offline`.",
+        on_node=False,
     ),
 )
 # What ssh says if a jump host is in the way, and how `of` names that.
@@ -222,7 +251,7 @@ def of(text: str, of_ssh: bool = True) -> Cause | None:
     if cause is None or not cause.of_ssh or not _OF_JUMP_HOST.search(text) or "the node" not in cause.meaning:
         return cause
     meaning = cause.meaning.replace("the node", "the node's jump host", 1)
-    return cause._replace(meaning=meaning, remedy=f"This is about its `ssh_proxy`. {cause.remedy}")
+    return cause._replace(meaning=meaning, remedy=f"This applies to its `ssh_proxy`. {cause.remedy}")
 
 
 def first_command(output: str) -> str | None:
@@ -250,4 +279,6 @@ def error_line(output: str) -> str:
     lines = [without_preface(line) for line in output.splitlines() if re.search(r"\w", line)]
     cause = of(output)
     known = [line for line in lines if cause and cause.pattern.search(line)]
-    return (known or lines or [""])[-1]
+    line = (known or lines or [""])[-1]
+    url = re.search(_URL, output) if cause and cause.of_ssh and not re.search(_URL, line) else None
+    return f"{line} (the server printed {url[0]})" if url else line

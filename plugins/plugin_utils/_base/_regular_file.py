@@ -23,6 +23,6 @@ def read(path: str) -> bytes:
     if not stat.S_ISREG(mode) and not stat.S_ISDIR(mode):
         raise OSError(errno.EINVAL, "a pipe or a device, not a file", path)
     if status.st_size > MOST_BYTES:
-        raise OSError(errno.EFBIG, f"{status.st_size} bytes; at most {MOST_BYTES} are read", path)
+        raise OSError(errno.EFBIG, f"{status.st_size} bytes, more than the limit of {MOST_BYTES // 2**20} MiB", path)
     with open(path, "rb") as stream:
         return stream.read()

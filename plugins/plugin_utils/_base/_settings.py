@@ -112,6 +112,11 @@ def checked(options: Data, values: Data) -> tuple[dict[str, t.Any], list[str]]:
             # A number of thousands of digits can't be shown.
             shown = value if abs(value) < 1e300 else float("inf")
             faults.append(f"{name} is {shown:g}: give {least} to {most}")
+    if isinstance(given.get("orchestrator_revision"), (bool, float)):
+        faults.append(
+            f"orchestrator_revision is {given['orchestrator_revision']}, because YAML converts an unquoted value such "
+            'as 1.10 or off. Put it in quotes, for example "1.10".'
+        )
     disk_limit = found.get("p2p_disk_limit_percent")
     if disk_limit is not None and 0 < disk_limit < 1:
         faults.append(f"p2p_disk_limit_percent is {disk_limit:g}: give percent, such as {100 * disk_limit:g}")
@@ -351,6 +356,8 @@ def _numbers(options: Data, values: Data) -> list[str]:
         if isinstance(value, (int, float))
         and not isinstance(value, bool)
         and options.get(name, {}).get("type") == "str"
+        # `checked` rejects this.
+        and not (name == "orchestrator_revision" and isinstance(value, float))
     ]
 
 

@@ -208,12 +208,20 @@ class _Diagnosis:
             if item["node"] and (item["code"] not in _work.FILES or item["node"] not in waiting):
                 nodes_by_code.setdefault(item["code"], set()).add(item["node"])
         findings += _leader.disagreement(state, self.views, cluster, plan, observed, nodes_by_code)
+        if self._only_leader_is_unverified():
+            findings = [item for item in findings if item["code"] != "LEADER_DISAGREEMENT"]
         findings = _voters.with_replacements(findings, cluster, state, self.working, bool(observed))
         allowed = {
             "RIVAL_MANAGER": settings.get("disable_rivals"),
             "LEADER_FORCED": settings.get("reset_leader") or not state["leader_agreed"],
         }
         return [item if allowed.get(item["code"], True) else _findings.without_repair(item) for item in findings]
+
+    def _only_leader_is_unverified(self) -> bool:
+        """Return whether all nodes name the same managed leader, and only its own confirmation is missing."""
+        leader = self.state["leader"] or ""
+        unverified = self.statuses.get(leader) == "unknown" and _providers.managed(self.cluster["hosts"].get(leader))
+        return unverified and self.state["leaders_seen"] == [leader]
 
     def _voters_beyond_limit(self) -> list[str]:
         """The voters that may only be down, and that a run without --limit repairs."""

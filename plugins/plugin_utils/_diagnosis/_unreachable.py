@@ -19,8 +19,8 @@ def find(name: str, code: str, why: str, state: State, first: str | None) -> Fin
     remedy, node = getattr(_causes.of(why), "remedy", None), state["nodes"][name]
     if not node["connected"]:
         return _findings.make(code, name, [why], remedy=remedy, first=first)
-    seen = f"it takes part in the cluster: its heartbeat is seen by {_text.names(node['seen_by'], 4)}"
-    usual = "It runs, and only SSH fails: check its address, port, user and key in the hosts file, and firewalls."
+    seen = f"it is connected: its heartbeats reach {_text.names(node['seen_by'], 4)}"
+    usual = "The node is up and only SSH fails. Check its address, port, user and key in the hosts file, and firewalls."
     return _findings.make(code, name, [why, seen], remedy=remedy or usual, first=first, missed=True)
 
 
@@ -34,4 +34,6 @@ def controller_offline(reasons: t.Mapping[str, str], members: t.Iterable[Host]) 
     if not len(managed) == len(causes) > 1 or any(cause and cause.on_node for cause in causes):
         return []
     evidence = [f"{name}: {why}" for name, why in sorted(reasons.items())][:3]
-    return [_findings.make("CONTROLLER_OFFLINE", None, evidence, missed=True)]
+    remedies = {cause.remedy if cause else None for cause in causes}
+    remedy = remedies.pop() if len(remedies) == 1 else None
+    return [_findings.make("CONTROLLER_OFFLINE", None, evidence, remedy=remedy, missed=True)]

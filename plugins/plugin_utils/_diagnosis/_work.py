@@ -188,6 +188,8 @@ def problems(
         found.append(
             f"{problem}: {quorum['alive']} of {quorum['voters']} voters confirmed, {quorum['majority']} needed"
         )
+    elif not state["leader_agreed"] and all_voters and statuses.get(state["leader"] or "") == "unknown":
+        found.append(f"the leader {state['leader']} could not be verified")
     elif not state["leader_agreed"] and all_voters:
         found.append(f"no agreed leader: {', '.join(map(str, state['leaders_seen'])) or 'none named'}")
     of_cluster = [

@@ -37,10 +37,12 @@ def code_update(settings: Known, observation: Known, revisions: t.Mapping[str, O
         back = "`ansible-playbook ringrift.p2p.rollback` goes back"
         refusal = f"it runs the release {software['release']}, not its checkout; {back}"
     due = revision != software.get("revision")
+    # If no node could resolve the revision, nothing shows that this one is up to date.
+    unresolved = revision is None and software.get("kind") == "field"
     return {
         "revision": revision,
         "reference": reference,
         "branch": reference[11:] if reference and reference.startswith("refs/heads/") else None,
         "due": bool(due and revision and not refusal),
-        "refusal": refusal if due else None,
+        "refusal": refusal if due or unresolved else None,
     }

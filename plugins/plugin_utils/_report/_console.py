@@ -189,7 +189,7 @@ def counts(picture: Picture) -> str:
     if picture["leader_agreed"]:
         leader = f"leader {_text.one_line(picture['leader'])}"
     else:
-        leader = "leader unknown" if status == "unknown" else "no agreed leader"
+        leader = "leader unknown" if _picture.leader_is_unknown(picture) else "no agreed leader"
     return f"{nodes}, {quorum['alive']} of {quorum['voters']} voters up ({margin}), {leader}"
 
 

@@ -13,7 +13,7 @@ from .._diagnosis import _first_findings
 from .._findings import _findings
 from .._findings._findings import Finding
 from .._observation._facts import Known
-from . import _finding_lines, _history, _layout, _report
+from . import _finding_lines, _layout, _mutes, _report
 from ._shapes import Picture
 
 # A check that finishes sooner than this after its last response prints all its findings together, under the headline.
@@ -41,9 +41,7 @@ class FirstLines:
         if self._closed or node in self._ignored_nodes or result.get("skipped"):
             return
         findings = [
-            item
-            for item in self._findings(node, result)
-            if not any(_history.covers(mute, item) for mute in self._mutes)
+            item for item in self._findings(node, result) if not any(_mutes.covers(mute, item) for mute in self._mutes)
         ]
         with self._lock:
             self._pending += [item for item in findings if _finding_lines.identity(item) not in self.printed]

@@ -97,6 +97,8 @@ def _quorum_facts(picture: Picture) -> t.Iterator[Fact]:
         yield Fact(Rank.SPLIT_BRAIN, f"Split brain: {leaders[0]} and {leaders[1]} both act as leader.")
     elif len(leaders) > 2:
         yield Fact(Rank.SPLIT_BRAIN, f"Split brain: {_text.names(leaders, 4)} all act as leader.")
+    elif status == "ok" and _picture.leader_is_unknown(picture):
+        yield Fact(Rank.NO_LEADER, f"Cannot verify that {picture['leader']} is still the leader.")
     elif status == "ok":
         yield Fact(Rank.NO_LEADER, "The voters have not agreed on a leader.")
 

@@ -8,11 +8,10 @@ Each `report.json` holds the whole history, so a run only reads the newest earli
 
 from __future__ import annotations
 
-import contextlib
-import datetime
 import typing as t
 
 from .._findings import _findings
+from ._mutes import MuteSetting, covers, end_date
 from ._shapes import History, MutedAt, Picture, Record, ReportedFinding
 
 # The longest trend, and the most findings that are remembered. Findings that are gone are forgotten first.
@@ -22,11 +21,6 @@ RECORDS = 2000
 POINT = {"id": str, "started": str, **dict.fromkeys(("connected", "expected", "findings", "changed"), int)}
 RECORD = {"first_seen": str, "last_seen": str, "count": int, "present": bool}
 UNMUTED: MutedAt = {"until": "", "severity": ""}
-_DATES = ("%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d %B %Y", "%d %b %Y", "%B %d, %Y", "%b %d, %Y")
-
-
-# An entry of the setting `p2p_muted_findings`.
-MuteSetting = t.Mapping[str, object]
 
 
 def key(finding: _findings.BasicFinding) -> str:
@@ -34,49 +28,14 @@ def key(finding: _findings.BasicFinding) -> str:
     return f"{finding['code']} {finding['node'] or ''}".rstrip()
 
 
-def faults(mutes: object) -> list[str]:
-    """Everything that is wrong with the setting `p2p_muted_findings`."""
-    if not isinstance(mutes, (list, tuple)):
-        return ["p2p_muted_findings: a list of {code, node, until, reason} is needed"]
-    found = []
-    for number, mute in enumerate(mutes):
-        where = f"p2p_muted_findings[{number}]"
-        if not isinstance(mute, t.Mapping):
-            found.append(f"{where}: {{code, node, until, reason}} is needed")
-            continue
-        found += [f"{where}: unknown key {name}" for name in mute if name not in ("code", "node", "until", "reason")]
-        if mute.get("code") not in _findings.CATALOGUE:
-            found.append(f"{where}.code: {mute.get('code')} is no finding; docs/findings.md lists them")
-        if _date(mute.get("until")) is None:
-            found.append(f"{where}.until: {mute.get('until')!r} is no date such as 2026-03-31; a mute has to end")
-        if not str(mute.get("reason") or "").strip():
-            found.append(f"{where}.reason: say why, for whoever reads the report next")
-    return found
-
-
-def _date(value: object) -> str | None:
-    """`2026-03-31` of a date in YAML or in text; None where it could be two, as 01/02/2026."""
-    text = str(value.date() if isinstance(value, datetime.datetime) else value).strip()
-    found = set()
-    for form in _DATES:
-        with contextlib.suppress(ValueError):
-            found.add(datetime.datetime.strptime(text, form).date().isoformat())
-    return found.pop() if len(found) == 1 else None
-
-
 def _worse(severity: str, than: str) -> bool:
     return than in _findings.SEVERITIES[_findings.SEVERITIES.index(severity) + 1 :]
-
-
-def covers(mute: MuteSetting, finding: _findings.BasicFinding) -> bool:
-    """Return whether a mute is about this finding, regardless of its end date."""
-    return mute.get("code") == finding["code"] and mute.get("node") in (None, "", finding["node"])
 
 
 def _mute(finding: ReportedFinding, mutes: t.Sequence[MuteSetting], record: Record, today: str) -> None:
     """Marks a finding that is muted. A mute ends on its date, or when the finding gets worse."""
     for mute in mutes:
-        until = _date(mute.get("until"))
+        until = end_date(mute.get("until"))
         if not covers(mute, finding) or until is None:
             continue
         if not record.get("muted") or record["muted"]["until"] != until:

@@ -92,6 +92,7 @@ def _rendered(name: str, report: Report) -> str:
         headline=_headline.lines(report),
         healthy=report["reached"] and not _headline.cluster_lines(after),
         disconnected=_picture.disconnected,
+        leader_is_unknown=_picture.leader_is_unknown,
         node_status=_picture.node_status,
         quorum_status=_picture.quorum_status,
         next_step=_next_step.next_step(report),

@@ -24,6 +24,12 @@ def disconnected(picture: Picture) -> int:
     return picture["expected"] - picture["connected"] - len(picture.get("unknown", ()))
 
 
+def leader_is_unknown(picture: Picture) -> bool:
+    """Return whether failed probes, and not a disagreement, are the reason that no leader is confirmed."""
+    unverified = quorum_status(picture) == "unknown" or picture["leader"] in picture.get("unknown", ())
+    return unverified and not picture["leader_agreed"]
+
+
 def checked_none(picture: Picture) -> bool:
     """Return whether nothing is known about the cluster, because every attempt to check a node failed."""
     codes = {finding["code"] for finding in picture["findings"]}

@@ -374,6 +374,8 @@ class _Judgement:
         }
         refused = {**refused, **{name: why for name, why in cut_off.items() if name in self._to_change()}}
         work_well = {name for name in connected if name in self.nodes and not self.nodes[name].embedded}
+        # The operator asked for an update, so its refusal must be reported even if the node needs nothing else.
+        work_well -= {name for name, node in self.nodes.items() if node.code_update.get("refusal")}
         refused = {name: why for name, why in refused.items() if name in self._to_change() or name not in work_well}
         held = _cluster_secrets.held_by_first_release(
             connected, self.diagnosis["state"]["quorum"]["ok"], self.touchable

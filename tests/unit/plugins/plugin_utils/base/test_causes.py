@@ -43,6 +43,15 @@ CHECK = "# Tailscale SSH requires an additional check.\r\n# To authenticate, vis
             "reset",
             "again",
         ),
+        ("ssh: Could not resolve hostname h: nodename nor servname provided, or not known", "nodename", "VPN"),
+        ("ssh: connect to host 192.0.2.1 port 22: Operation timed out", "timed out", "machine is running"),
+        ("ssh: connect to host 192.0.2.1 port 22: Can't assign requested address", "assign", "VPN"),
+        ("ssh: connect to host 192.0.2.1 port 22: Host is down", "is down", "Local Network"),
+        ('unix_listener: path "/a/b.XyZ" too long for Unix domain socket', "too long", "CONTROL_PATH_DIR"),
+        ("ControlPath too long ('/a/b' >= 104 bytes)", "too long", "CONTROL_PATH_DIR"),
+        ("Sign in:\n  https://sso.example/d?c=1\nConnection closed by h port 22", "https://sso.example/d?c=1", "Open"),
+        ("Top up at https://pay.example/x\nroot@h: Permission denied (publickey).", "https://pay.example/x", "ssh_key"),
+        ("** See https://openssh.com/pq.html\nConnection closed by h port 22", "closed", "in a minute"),
         ("exec request failed on channel 0", "channel", "ps aux"),
         ("Your account has expired; please contact your system administrator.\nConnection closed", "expired", "chage"),
         (
@@ -91,6 +100,9 @@ CHECK = "# Tailscale SSH requires an additional check.\r\n# To authenticate, vis
 def test_the_cause_is_found_anywhere_in_the_output(output, line, way_out):
     assert line in _causes.error_line(output) and way_out in _causes.of(output).remedy
     assert line in _changes.reason({"msg": "Failed to connect to the host via ssh:", "module_stderr": output})
+    # The finding is made from the reason.
+    reason = _changes.reason({"unreachable": True, "msg": f"Failed to connect to the host via ssh: {output}"})
+    assert line in reason and way_out in _causes.of(reason).remedy
 
 
 @pytest.mark.parametrize(
@@ -99,7 +111,7 @@ def test_the_cause_is_found_anywhere_in_the_output(output, line, way_out):
         ("Host key verification failed.", "jump host's host key is not known"),
         (CHANGED, "at the node's jump host's address"),
         ("u@192.0.2.2: Permission denied (publickey).", "jump host rejects the user or the key"),
-        ("ssh: connect to host 192.0.2.2 port 22: Connection refused", "answers at the node's jump host's port"),
+        ("ssh: connect to host 192.0.2.2 port 22: Connection refused", "listens on the node's jump host's port"),
         ("channel 0: open failed: connect failed: Connection refused\nstdio forwarding failed", "can't connect to it"),
     ],
 )

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import pytest
+import yaml
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options, _paths, _update
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
@@ -93,3 +94,19 @@ def test_a_process_that_is_older_than_its_checkout_restarts(observed):
     assert judgement["waves"] == [[pulled]] and judgement["configure"] == []
     assert judgement["nodes"][pulled]["state"] == "restarted"
     assert judgement["before"]["nodes"][pulled]["findings"] == ["RESTART_PENDING"]
+
+
+@pytest.mark.parametrize("revision", [None, OLD], ids=["no checkout", "remote unreachable"])
+def test_an_update_that_no_node_can_do_is_refused_and_not_ignored(observed, revision):
+    updates = offered(observed, **{name.replace("-", "_"): None for name in observed})
+    for item in observed.values():
+        item["observation"]["orchestrator"].update(revision=revision, running_revision=revision)
+    judgement = judge(observed, updates, orchestrator_update=True)
+    assert sorted(judgement["refused"]) == sorted(observed) and judgement["touched"] == []
+    assert "Permission denied" in judgement["refused"][COORDINATOR][0]
+
+
+@pytest.mark.parametrize(("written", "accepted"), [("1.10", False), ("off", False), ('"1.10"', True), ("v1.10", True)])
+def test_a_revision_that_yaml_has_converted_is_rejected(written, accepted):
+    _found, faults = given(orchestrator_revision=yaml.safe_load(written))()
+    assert (faults == []) if accepted else ("Put it in quotes" in faults[0])

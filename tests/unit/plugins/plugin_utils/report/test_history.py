@@ -9,7 +9,7 @@ import datetime
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _history, _report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _history, _mutes, _report
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
 MUTE = {"code": "CLOCK_SKEW", "node": "hetzner-node-0", "until": "2026-02-01", "reason": "the rack moves on Friday"}
@@ -105,7 +105,7 @@ def test_a_mute_without_a_node_applies_to_all_nodes():
 
 
 def test_all_faults_of_mutes_are_reported_together():
-    told = _history.faults([{"code": "NO_SUCH", "until": "soon", "reason": " ", "nodes": "a"}, "CLOCK_SKEW", MUTE])
+    told = _mutes.faults([{"code": "NO_SUCH", "until": "soon", "reason": " ", "nodes": "a"}, "CLOCK_SKEW", MUTE])
     assert [line.partition(":")[0] for line in told] == [
         "p2p_muted_findings[0]",
         "p2p_muted_findings[0].code",
@@ -113,13 +113,13 @@ def test_all_faults_of_mutes_are_reported_together():
         "p2p_muted_findings[0].reason",
         "p2p_muted_findings[1]",
     ]
-    assert _history.faults({"code": "x"}) and not _history.faults([MUTE])
+    assert _mutes.faults({"code": "x"}) and not _mutes.faults([MUTE])
 
 
 def test_a_date_is_read_as_people_write_it_unless_it_could_be_two():
     for written in ("2026-12-31", "31.12.2026", "2026/12/31", "12/31/2026", "31/12/2026", "31 Dec 2026"):
-        assert _history.faults([{**MUTE, "until": written}]) == [], written
-    (fault,) = _history.faults([{**MUTE, "until": "01/02/2026"}])
+        assert _mutes.faults([{**MUTE, "until": written}]) == [], written
+    (fault,) = _mutes.faults([{**MUTE, "until": "01/02/2026"}])
     assert "01/02/2026" in fault
 
 

@@ -1,0 +1,118 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Validate the setting `p2p_muted_findings`, and expand it to one code and one node per entry. Pure."""
+
+from __future__ import annotations
+
+import contextlib
+import datetime
+import fnmatch
+import re
+import typing as t
+
+from .._base._names import MACHINES, Names
+from .._findings import _findings
+
+KEYS = ("code", "node", "until", "reason")
+_DATES = ("%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d %B %Y", "%d %b %Y", "%B %d, %Y", "%b %d, %Y")
+
+# An entry of the setting.
+MuteSetting = t.Mapping[str, object]
+
+
+class Expanded(t.NamedTuple):
+    """Mutes with one code and at most one node each, and a warning for each name that selects no node."""
+
+    mutes: list[dict[str, object]]
+    warnings: list[str]
+
+
+def faults(mutes: object) -> list[str]:
+    """Return all validation errors of the setting."""
+    if not isinstance(mutes, (list, tuple)):
+        return ["p2p_muted_findings must be a list of {code, node, until, reason}"]
+    errors = []
+    for number, mute in enumerate(mutes):
+        where = f"p2p_muted_findings[{number}]"
+        if isinstance(mute, t.Mapping):
+            errors += [f"{where}{error}" for error in _entry_errors(mute)]
+        else:
+            errors.append(f"{where}: expected a mapping of {{code, node, until, reason}}")
+    return errors
+
+
+def _entry_errors(mute: MuteSetting) -> t.Iterator[str]:
+    for key in mute:
+        if key not in KEYS:
+            yield f": unknown key {key}.{_suggestion(Names(KEYS), str(key))}"
+    known = Names(_findings.CATALOGUE)
+    codes = _words(mute.get("code"))
+    if not codes:
+        yield f".code: {mute.get('code')!r} is not a finding code or a list of them. docs/findings.md lists the codes."
+    for code in codes or ():
+        if not known.meant(code).name:
+            yield f".code: {code} is not a finding code.{_suggestion(known, code) or ' docs/findings.md lists them.'}"
+    # An empty list must not silently mute every node.
+    if mute.get("node") not in (None, "") and not _words(mute.get("node")):
+        yield f".node: {mute.get('node')!r} is not a node, a group or a list of them. Omit the key to mute all nodes."
+    if end_date(mute.get("until")) is None:
+        yield f".until: {mute.get('until')!r} is not a date such as 2026-03-31. Every mute needs an end."
+    if not str(mute.get("reason") or "").strip():
+        yield ".reason: a reason is required. It is shown next to the muted finding."
+
+
+def _suggestion(known: Names, word: str) -> str:
+    close = known.missing(word, ())
+    return f" Did you mean {' or '.join(close)}?" if close else ""
+
+
+def _words(value: object) -> list[str] | None:
+    """Return the items of a list, or of a text such as `a, b`. None for any other value."""
+    items = value if isinstance(value, (list, tuple)) else [value]
+    if not all(isinstance(item, (str, int)) and not isinstance(item, bool) for item in items):
+        return None
+    return [word for item in items for word in re.split(r"[\s,;]+", str(item)) if word]
+
+
+def expand(mutes: t.Sequence[MuteSetting], groups: t.Mapping[str, t.Sequence[str]]) -> Expanded:
+    """Expand valid mutes. A node may be a host, a pattern such as `vast-*`, or one of the inventory's `groups`."""
+    hosts, codes = Names(groups.get("all", ()), kind=MACHINES), Names(_findings.CATALOGUE)
+    expanded = Expanded([], [])
+    for number, mute in enumerate(mutes):
+        selectors = _words(mute.get("node") or []) or []
+        nodes: list[str | None] = [] if selectors else [None]
+        for selector in selectors:
+            selected = _select(selector, hosts, groups)
+            if not selected:
+                # This is no error, because a mute may outlive its host, and scheduled checks must keep running.
+                problem = f"p2p_muted_findings[{number}].node: {selector} matches no host or group of the inventory."
+                expanded.warnings.append(problem + _suggestion(hosts, selector))
+            # Findings can be about a name that the hosts file only mentions, such as a missing voter.
+            nodes += selected or [selector]
+        for code in _words(mute.get("code")) or ():
+            expanded.mutes.extend({**mute, "code": codes.meant(code).name, "node": node} for node in nodes)
+    return expanded
+
+
+def _select(selector: str, hosts: Names, groups: t.Mapping[str, t.Sequence[str]]) -> list[str]:
+    host = hosts.meant(selector).name
+    if host:
+        return [host]
+    group = Names(groups).meant(selector).name
+    return list(groups[group]) if group else fnmatch.filter(sorted(hosts.known), selector)
+
+
+def covers(mute: MuteSetting, finding: _findings.BasicFinding) -> bool:
+    """Return whether an expanded mute is about this finding, regardless of its end date."""
+    return mute.get("code") == finding["code"] and mute.get("node") in (None, "", finding["node"])
+
+
+def end_date(value: object) -> str | None:
+    """`2026-03-31` of a date in YAML or in text; None where it could be two, as 01/02/2026."""
+    text = str(value.date() if isinstance(value, datetime.datetime) else value).strip()
+    found = set()
+    for form in _DATES:
+        with contextlib.suppress(ValueError):
+            found.add(datetime.datetime.strptime(text, form).date().isoformat())
+    return found.pop() if len(found) == 1 else None

@@ -1,0 +1,265 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Properties of what a check reports, from observations through the real evaluation to the headline and the alerts."""
+
+from __future__ import annotations
+
+import copy
+import json
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import unknown
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Observation, Running
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue, _findings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
+    _console,
+    _headline,
+    _message,
+    _next_step,
+    _page,
+    _report,
+)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _judgement
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+TEXT = healthy.hosts_file(5, voters=3)
+HEALTHY = healthy.cluster(TEXT)
+NODES = list(HEALTHY)
+VOTERS, WORKER = NODES[:3], NODES[3]
+GPU = {"index": 0, "name": "NVIDIA GeForce RTX 4090", "used_mib": 1, "needs": None}
+SSH_ERRORS = {
+    "no network": "ssh: connect to host 192.0.2.1 port 22: Network is unreachable",
+    "no agent": "root@192.0.2.1: Permission denied (publickey).",
+    "ssh timeout": "ssh: connect to host 192.0.2.1 port 22: Operation timed out",
+}
+FAILED_PROBES = (*SSH_ERRORS, "sudo", "invalid", "status too large", "overloaded", "processes", "gpus", "disk")
+
+
+def cluster():
+    observed = copy.deepcopy(HEALTHY)
+    observed[WORKER]["observation"]["gpus"] = {"present": True, "found": [dict(GPU)], "error": None}
+    return observed
+
+
+def fail_probe(observed, name, probe):
+    """Make a probe fail, without changing anything about the node itself."""
+    observation = observed[name]["observation"]
+    if probe in SSH_ERRORS:
+        observed[name] = {"unreachable": True, "msg": SSH_ERRORS[probe]}
+    elif probe == "sudo":
+        observed[name] = {"failed": True, "msg": "Missing sudo password"}
+    elif probe == "invalid":
+        observed[name] = {"observation_invalid": "observation: a record is needed"}
+    elif probe == "status too large" and observation["view"]["answers"]:
+        observation["view"]["peers"] = {}
+        observation["status_error"] = "the response is larger than the limit of 4 MiB"
+    elif probe in ("overloaded", "processes"):
+        observation["view"].update(answers=False, samples=11, failures=11, window=60.0, error="timed out", peers={})
+        observation["resources"]["load_per_core"] = 9.0
+        observation.update(health=None, health_error="timed out")
+        if probe == "processes":
+            observation.update(processes=[], running=unknown(Running), errors={"processes": "no result within 10 s"})
+    elif probe == "gpus" and observation["gpus"]:
+        observation["gpus"].update(found=[], error="no answer within 10 s")
+    elif probe == "disk":
+        observation.update(disk=unknown(Observation)["disk"], errors={"disk": "no result within 10 s"})
+
+
+def check(observed, scope=tuple(NODES), verified=False):
+    """Return the report of a check of the nodes in `scope`."""
+    inside = {name: observed[name] for name in scope}
+    outside = {name: observed[name].get("observation", {}).get("view") for name in VOTERS if name not in scope}
+    judged = healthy.judge(TEXT, list(scope), inside, outside=outside)
+    run = {**cases.RUN, "diagnose_only": True, "limit": "" if len(scope) == len(NODES) else ",".join(scope)}
+    before, observations = judged["before"], _inputs.observations(inside)
+    return _report.build(
+        before, before if verified else None, {}, run, cluster=judged["cluster"], observations=observations
+    )
+
+
+class Channel:
+    """Sends each report to a channel, and returns the message."""
+
+    def __init__(self):
+        self.memory, self.now = _message.readable(None), 1e9
+
+    def __call__(self, report):
+        look = _message.look_at(report, _message.known_problems(self.memory), self.memory.get("witnesses"))
+        decision = _message.decide(look, self.memory, self.now)
+        self.memory, self.now = _message.readable(json.loads(json.dumps(decision.arrived))), self.now + 1800
+        return decision.text or ""
+
+    @property
+    def open(self):
+        return set(self.memory["told"])
+
+
+failed_probes = st.dictionaries(st.sampled_from(NODES), st.sampled_from(FAILED_PROBES))
+scopes = st.one_of(st.just(NODES), st.lists(st.sampled_from(NODES), min_size=1, unique=True))
+
+
+# --- unknown is neither down nor fine ---
+
+
+@settings(max_examples=150, deadline=None)
+@given(failed_probes, scopes)
+def test_failed_probes_on_a_healthy_cluster_report_nothing_as_down(failures, scope):
+    observed = cluster()
+    for name, probe in failures.items():
+        fail_probe(observed, name, probe)
+    report = check(observed, scope)
+    after = report["after"]
+    assert after["quorum"]["status"] != "failed" and "failed" not in {
+        node["status"] for node in after["nodes"].values()
+    }
+    proven = {"SERVICE_DOWN", "SERVICE_HUNG", "NOT_CONNECTED", "QUORUM_AT_RISK", "GPU_UNUSABLE", "LEADER_DISAGREEMENT"}
+    assert not proven & {item["code"] for item in after["findings"]}
+    text = "\n".join([*_console.report_lines(report), _page.as_markdown(report), Channel()(report)]).lower()
+    for claim in ("disconnected", "is not connected", "quorum lost", "quorum is lost", "no_majority", "manually", "agreed"):
+        assert claim not in text
+    assert "p2p_gone" not in _next_step.next_step(report).command
+    if after["unknown"] or not after["quorum"]["ok"]:
+        assert "healthy" not in _headline.lines(report)[0]
+
+
+@pytest.mark.parametrize(
+    ("probe", "cause"),
+    [("no agent", "rejects the user or the key"), ("no network", "no network path"), ("sudo", "requires a password")],
+)
+def test_a_check_that_reaches_no_node_says_so_with_the_cause(probe, cause):
+    observed = cluster()
+    for name in NODES:
+        fail_probe(observed, name, probe)
+    report = check(observed)
+    lines = _console.report_lines(report)
+    assert lines[0].startswith("Cannot reach any of the 5 nodes: ") and cause in lines[0]
+    assert " quorum_status=unknown unknown_nodes=5 " in lines[-1]
+    assert Channel()(report).startswith(f"{lines[0]}\nnew: NO_NODE: ")
+
+
+def test_a_report_without_an_evaluation_resolves_nothing_and_claims_nothing():
+    observed, channel = healthy.down(cluster(), WORKER), Channel()
+    first = check(observed)
+    channel(first)
+    failed = _judgement.without_judgement(NODES, VOTERS, observed)
+    report = _report.with_history(_report.build(failed["before"], None, {}, cases.RUN, ["an error"]), first)
+    assert _headline.lines(report)[0].startswith("An error stopped the run")
+    assert all("resolved" not in channel(report) for _check in range(3))
+    assert report["history"]["findings"][f"SERVICE_DOWN {WORKER}"]["present"]
+
+
+# --- the headline states the most severe fact ---
+
+
+@settings(max_examples=150, deadline=None)
+@given(
+    st.lists(st.sampled_from(sorted(_catalogue.CATALOGUE.keys() - {"CONTROLLER_OFFLINE"})), max_size=5), st.booleans()
+)
+def test_the_headline_is_about_a_finding_of_the_highest_severity(codes, verified):
+    findings = [_findings.make(code, cases.names(6)[number]) for number, code in enumerate(codes)]
+    diagnosis = cases.diagnosis(6, findings=findings)
+    (headline,) = _headline.lines(_report.build(diagnosis, diagnosis if verified else None, {}, cases.RUN))
+    severity = next(
+        (level for level in ("critical", "high") if any(item["severity"] == level for item in findings)), None
+    )
+    if severity:
+        assert any(item["summary"] in headline for item in findings if item["severity"] == severity)
+    else:
+        assert headline.startswith("The cluster is healthy")
+
+
+@pytest.mark.parametrize("verified", [False, True])
+def test_two_leaders_come_before_a_node_that_is_down(verified):
+    observed = healthy.down(cluster(), WORKER)
+    observed[VOTERS[1]]["observation"]["view"] = healthy.view(VOTERS[1], VOTERS, VOTERS[1])
+    assert _headline.lines(check(observed, verified=verified)) == [
+        f"Split brain: {VOTERS[0]} and {VOTERS[1]} both act as leader.",
+        "1 of 5 nodes is disconnected.",
+    ]
+
+
+def test_a_lost_quorum_comes_first():
+    lines = _headline.lines(check(healthy.down(cluster(), *VOTERS[1:])))
+    assert lines == ["Quorum is lost: 1 of 3 voters confirmed up, 2 needed.", "2 of 5 nodes are disconnected."]
+
+
+def test_an_orchestrator_that_fails_every_probe_is_in_the_headline_but_is_not_restarted():
+    observed = cluster()
+    fail_probe(observed, WORKER, "overloaded")
+    report = check(observed)
+    assert _headline.lines(report)[0] == f"{WORKER}: The orchestrator failed every probe; it is hung or overloaded."
+    assert report["work"]["restart"] == []
+
+
+# --- an alert resolves only when a check has seen the problem gone ---
+
+PROBLEMS = {
+    f"SERVICE_DOWN {NODES[4]}": lambda observed: healthy.down(observed, NODES[4]),
+    f"GPU_UNUSABLE {WORKER}": lambda observed: observed[WORKER]["observation"]["gpus"]["found"][0].update(
+        needs="Reset"
+    ),
+    f"DISK_LOW {VOTERS[0]}": lambda observed: observed[VOTERS[0]]["observation"]["disk"].update(used_percent=99.0),
+    "TOKEN_MISMATCH": lambda observed: observed[WORKER]["observation"]["token"].update(fingerprint="other"),
+    "QUORUM_AT_RISK": lambda observed: healthy.down(observed, VOTERS[1]),
+    "NO_MAJORITY": lambda observed: healthy.down(observed, *VOTERS[1:]),
+}
+
+
+def with_problems(problems, failures=()):
+    observed = cluster()
+    for key in problems:
+        PROBLEMS[key](observed)
+    for name, probe in dict(failures).items():
+        fail_probe(observed, name, probe)
+    return observed
+
+
+@settings(max_examples=60, deadline=None)
+@given(st.lists(st.tuples(st.sets(st.sampled_from(list(PROBLEMS)), max_size=2), failed_probes, scopes), max_size=5))
+def test_no_alert_resolves_while_its_problem_exists(checks):
+    channel, existing = Channel(), set(PROBLEMS) - {"NO_MAJORITY"}
+    channel(check(with_problems(existing)))
+    assert existing <= channel.open
+    for toggled, failures, scope in checks:
+        existing ^= toggled
+        before = channel.open
+        # A verified run resolves alerts at once, so it is the hardest case.
+        channel(check(with_problems(existing, failures), scope, verified=True))
+        still_exist = existing | ({"QUORUM_AT_RISK"} if "NO_MAJORITY" in existing else set())
+        assert not (before - channel.open) & still_exist
+    # Everything resolves once the cluster is healthy and fully checked.
+    channel(check(cluster()))
+    channel(check(cluster()))
+    assert channel.open == set()
+
+
+@pytest.mark.parametrize(
+    ("problem", "failures", "scope"),
+    [
+        (f"GPU_UNUSABLE {WORKER}", {WORKER: "gpus"}, NODES),
+        (f"GPU_UNUSABLE {WORKER}", {WORKER: "no agent"}, NODES),
+        (f"GPU_UNUSABLE {WORKER}", {}, VOTERS),
+        (f"DISK_LOW {VOTERS[0]}", {VOTERS[0]: "disk"}, NODES),
+        (f"SERVICE_DOWN {NODES[4]}", {NODES[4]: "overloaded"}, NODES),
+        ("TOKEN_MISMATCH", {}, VOTERS),
+        ("TOKEN_MISMATCH", {WORKER: "invalid"}, NODES),
+        ("QUORUM_AT_RISK", {VOTERS[1]: "ssh timeout"}, NODES),
+        ("NO_MAJORITY", dict.fromkeys(NODES, "no network"), NODES),
+    ],
+)
+def test_an_alert_stays_open_if_its_problem_was_not_checked(problem, failures, scope):
+    channel = Channel()
+    assert f"new: {problem}" in channel(check(with_problems([problem])))
+    for _check in range(3):
+        assert f"resolved: {problem}" not in channel(check(with_problems([], failures), scope))
+    assert problem in channel.open
+
+
+def test_a_node_that_was_never_reachable_does_not_keep_an_alert_of_the_cluster_open():
+    channel, failures = Channel(), {NODES[4]: "ssh timeout"}
+    channel(check(with_problems(["TOKEN_MISMATCH"], failures)))
+    assert "resolved: TOKEN_MISMATCH" in channel(check(with_problems([], failures), verified=True))
