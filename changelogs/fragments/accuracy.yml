@@ -11,3 +11,7 @@ bugfixes:
   - An alert resolves only when a check has seen the problem gone, not when its node was skipped, unreachable or got worse. Messages say ``resolved:`` instead of ``over:``.
   - A check that stops before its report, for example on a YAML error in ``group_vars``, sends an alert.
   - A login page or ``{"ok":false}`` from a webhook no longer counts as delivered, and the service's reason is shown. The webhook file may have comments and ``NAME=``.
+  - A GPU counts as ready only if the driver and the node's PyTorch can both use it. Lost GPUs, a build that does not suit the driver or the GPU (``TORCH_INCOMPATIBLE``), a fabric manager that is not ready and MIG without instances are reported. A driver that does not respond is ``GPU_UNKNOWN``.
+  - The command that replaces PyTorch works under uv, conda and ``pip install --user``.
+  - New findings name causes that were reported only by their symptoms - ``PORT_TAKEN``, ``START_LIMIT_HIT``, ``STATUS_UNREADABLE``, ``OVERLAY_OFFLINE`` and ``TRAINING_KILLED``. A Tailscale daemon that is slow or uses another socket is no longer reported as not installed.
+  - A mute accepts lists of codes and nodes, groups and patterns. An unquoted ``orchestrator_revision`` such as ``1.10`` is rejected, and an update that no node can perform is reported.

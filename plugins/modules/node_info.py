@@ -184,7 +184,8 @@ observation:
       C(identity), C(addresses), C(pause), C(tools), C(firewall), C(closed_by), C(overlay), C(mapped_port),
       C(resources), C(disk), C(gpus), C(locks), C(processes), C(rivals), C(service), C(start_mechanisms),
       C(next_start), C(orchestrator), C(offered), C(seeds), C(files), C(written), C(running), C(view), C(others),
-      C(health), C(health_error), C(jobs), C(forced_leader), C(unexpected), C(candidates),
+      C(health), C(health_error), C(status_error), C(port_owner),
+      C(jobs), C(forced_leader), C(unexpected), C(candidates),
       C(coordinator_environment), C(hosts_file), C(token), C(clock_offset), C(errors).
   returned: if it is valid
   type: dict

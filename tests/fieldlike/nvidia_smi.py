@@ -18,7 +18,15 @@ IDLE = {
     "utilization.gpu": "0",
     "temperature.gpu": "31",
     "gpu_recovery_action": "None",
+    "driver_version": "570.133.20",
+    "compute_cap": "9.0",
+    "compute_mode": "Default",
+    "fabric.state": "N/A",
+    "fabric.status": "N/A",
+    "mig.mode.current": "Disabled",
 }
+# Fields that the driver of the case `old` does not know.
+NEWER_FIELDS = ("gpu_recovery_action", "fabric.state", "fabric.status")
 # {case: what the GPU says instead}. The exit status is 0.
 ANSWERS = {
     "busy": {"memory.used": "61234", "utilization.gpu": "87"},
@@ -38,6 +46,13 @@ ANSWERS = {
         "gpu_recovery_action": "[N/A]",
     },
     "comma": {"name": "Tesla T4, 16 GB"},
+    "lost values": dict.fromkeys(("memory.used", "temperature.gpu", "gpu_recovery_action"), "[GPU is lost]"),
+    "unknown error": {"temperature.gpu": "[Unknown Error]"},
+    "fabric starting": {"fabric.state": "In Progress"},
+    "fabric ready": {"fabric.state": "Completed", "fabric.status": "Success"},
+    "fabric failed": {"fabric.state": "Completed", "fabric.status": "Insufficient Resources"},
+    "mig": {"mig.mode.current": "Enabled"},
+    "prohibited": {"compute_mode": "Prohibited"},
 }
 # Also where the host is a folder of a test.
 CASE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../tmp/nvidia-smi.case")
@@ -63,6 +78,10 @@ def main() -> int:
     if os.path.exists(CASE):
         with open(CASE, encoding="utf-8") as stream:
             cases = [line.strip() for line in stream if line.strip()]
+    if "-L" in sys.argv:
+        print(f"GPU 0: {IDLE['name']} (UUID: GPU-0)")
+        print("  MIG 1g.12gb     Device  0: (UUID: MIG-0)" if "instance" in cases else "")
+        return 0
     fields = next(word.partition("=")[2].split(",") for word in sys.argv if word.startswith("--query-gpu="))
     if "hang" in cases:
         time.sleep(600)
@@ -70,8 +89,9 @@ def main() -> int:
         if case in FAILURES:
             print(FAILURES[case][1])
             return FAILURES[case][0]
-    if "old" in cases and "gpu_recovery_action" in fields:
-        print('Field "gpu_recovery_action" is not a valid field to query.\n')
+    rejected = [field for field in fields if field in NEWER_FIELDS] if "old" in cases else []
+    if rejected:
+        print(f'Field "{rejected[0]}" is not a valid field to query.\n')
         return 2
     values = dict(IDLE)
     for case in cases:

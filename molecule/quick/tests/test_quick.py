@@ -109,7 +109,11 @@ def unit() -> dict[str, list[str]]:
 
 @pytest.fixture(scope="module")
 def before() -> dict[str, t.Any]:
-    """All files of the nodes before the first run."""
+    """All files of the nodes before the first run. One node has what a check reads of a PyTorch with CUDA."""
+    folder = containers.execute(BY_HAND, "python3", "-c", "import site; print(site.getsitepackages()[0])").strip()
+    version = '__version__ = "2.9.1+cu128"\\ncuda = "12.8"\\n'
+    script = f"mkdir -p {folder}/torch && cd {folder}/torch && : >__init__.py && printf '{version}' >version.py"
+    containers.execute(BY_HAND, "sh", "-c", script)
     return lab.snapshot()
 
 
@@ -151,10 +155,10 @@ def test_the_diagnosis_names_what_is_wrong_and_changes_nothing(before: dict[str,
         ("NOT_CONNECTED", RENTED),
         ("RIVAL_MANAGER", BY_CRON),
     }
-    assert {node for code, node in found if code == "GPU_UNUSABLE"} == {RENTED, BY_CRON}
-    assert "gpus     1 of 3 ready" in said and " gpus=1/3 report=" in said[-1]
+    assert {node for code, node in found if code == "GPU_UNUSABLE"} == {RENTED} and ("GPU_UNKNOWN", BY_CRON) in found
+    assert "gpus     1 of 3 ready, 1 unknown" in said and " gpus=1/3 report=" in said[-1]
     page = Path(REPORTS, "latest", "report.html").read_text(encoding="utf-8")
-    assert page.count("<td>0 of 1 ready</td>") == 2 and "<td>1 of 1 ready</td>" in page
+    assert all(f"<td>{words}</td>" in page for words in ("0 of 1 ready", "0 of 1 ready, 1 unknown", "1 of 1 ready"))
     changed = _changed(before)
     assert not changed, changed
 

@@ -176,8 +176,10 @@ def _request(
         status, clock = response.status, _epoch_seconds(response.getheader("Date"))
         content = response.read(MAXIMUM_BODY + 1)
         if len(content) > MAXIMUM_BODY:
-            raise ValueError(f"answer is larger than {MAXIMUM_BODY} bytes")
+            raise ValueError(f"the response is larger than the limit of {MAXIMUM_BODY} bytes")
         decoded = json.loads(content or b"null")
+    except (json.JSONDecodeError, UnicodeDecodeError):
+        return status, None, f"{address}: responded with status {status}, but not with JSON", clock
     # RecursionError: the JSON is nested too deeply.
     except (OSError, ValueError, http.client.HTTPException, RecursionError) as problem:
         return status, None, f"{address}: {str(problem) or type(problem).__name__}", clock

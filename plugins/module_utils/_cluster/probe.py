@@ -181,6 +181,8 @@ class NodeReport(t.NamedTuple):
     forced_leader: bool | None
     # {living peer that was not expected: its address}
     unexpected: dict[str, str]
+    # Why no `/status` could be read, although the node responded.
+    status_problem: str | None = None
 
 
 def clock_offset(offsets: t.Iterable[float | None]) -> float | None:
@@ -236,7 +238,8 @@ def sample_view(own: str, watch: Watch) -> NodeReport:
         health = health if problem is None else None
     forced = bool(status["forced_leader_override"]) if "forced_leader_override" in status else None
     unexpected = {name: _address(status, name) for name in watch.moved - watch.expected if watch.expected}
-    return NodeReport(view, health, problem, forced, unexpected)
+    errors = (sample["error"] for sample in samples if sample["answers"])
+    return NodeReport(view, health, problem, forced, unexpected, None if status else next(errors, None))
 
 
 def view_of(watch: Watch, samples: t.Sequence[Sample]) -> View:

@@ -38,6 +38,14 @@ def has_nvidia(files: Files) -> bool:
     )
 
 
+def nvidia_attached(files: Files) -> int:
+    """Return how many GPUs the kernel has bound to NVIDIA's driver. 0 in a container, which sees those of its host."""
+    if in_container(files):
+        return 0
+    devices = glob.glob(f"{glob.escape(files.root)}/sys/bus/pci/drivers/nvidia/*:*")
+    return sum(_line(f"{path}/class").startswith(_DISPLAY) for path in devices)
+
+
 def _line(path: str) -> str:
     try:
         with open(path, encoding="ascii") as stream:

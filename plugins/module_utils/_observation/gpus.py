@@ -8,21 +8,41 @@ It can take seconds, so it runs beside the other probes. A node without an NVIDI
 
 from __future__ import annotations
 
+import re
 import time
 import typing as t
 
 from .._node import command, machine
+from .._node.records import unknown
 from . import host
 from .node import LOCAL_LIMIT, Node
 from .shapes import Gpu, Gpus
 
 # The temperature is where a GPU says that it hangs.
-FIELDS = ("index", "name", "memory.used", "temperature.gpu")
-# Drivers before R550 don't know this field, and then answer nothing.
-RECOVERY = "gpu_recovery_action"
+FIELDS = ("index", "name", "memory.used", "temperature.gpu", "gpu_recovery_action")
+# What decides whether CUDA can start. It is a separate query, so that a failure of it can't hide the first result.
+DETAILS = (
+    "index",
+    "driver_version",
+    "compute_cap",
+    "compute_mode",
+    "fabric.state",
+    "fabric.status",
+    "mig.mode.current",
+)
 # A process that hangs in the driver may survive its end, so the probe as a whole ends a little later.
 SECONDS = LOCAL_LIMIT - 1.0
 ERROR_LENGTH = 300
+# A driver rejects the whole query if it does not know one of the fields.
+_UNKNOWN_FIELD = re.compile(r'Field "([^"]+)" is not a valid field')
+_LOST = re.compile(r"device handle for|gpu is lost|fallen off the bus", re.IGNORECASE)
+# These stand in place of a value, with exit status 0. `[N/A]` and `[Not Supported]` are no errors.
+_ERROR_VALUE = re.compile(r"\[(GPU is lost|GPU requires reset|Unknown Error)\]|(ERR!)", re.IGNORECASE)
+
+
+def without_gpus(present: bool, error: str | None = None) -> Gpus:
+    """Return a result that lists no GPU."""
+    return {**unknown(Gpus), "present": present, "error": error}
 
 
 def begin(node: Node) -> None:
@@ -30,9 +50,9 @@ def begin(node: Node) -> None:
     if "gpus" not in node.wanted:
         return
     if not machine.has_nvidia(node.files):
-        node.observation["gpus"] = {"present": False, "found": [], "error": None}
+        node.observation["gpus"] = without_gpus(False)
         return
-    silent: Gpus | None = {"present": True, "found": [], "error": f"no answer within {LOCAL_LIMIT:g} s"}
+    silent: Gpus | None = without_gpus(True, _timed_out())
 
     def ask() -> None:
         node.observation["gpus"] = node.bounded("gpus", lambda: look(node), silent, LOCAL_LIMIT)
@@ -42,55 +62,108 @@ def begin(node: Node) -> None:
     node.ask(ask)
 
 
+def _timed_out() -> str:
+    return f"no answer within {LOCAL_LIMIT:g} s"
+
+
 def look(node: Node) -> Gpus | None:
-    """What the driver says about the GPUs. None if it can't be asked. Raises TimeoutError."""
+    """Return what the driver reports about the GPUs. None if it can't be queried. Raise TimeoutError.
+
+    Nothing here creates a CUDA context, so running jobs are not disturbed.
+    """
     program = host.program(node, "nvidia-smi")
     if not program:
         if node.files.exists("/proc/driver/nvidia/version"):
             # Some containers only get what CUDA needs.
             return None
-        return {"present": True, "found": [], "error": "no driver is installed"}
+        return without_gpus(True, "no driver is installed")
     until = time.monotonic() + SECONDS
-    fields = [*FIELDS, RECOVERY]
-    done = _ask(node.files.real(program), fields, until)
-    if done.status and RECOVERY in done.output:
-        fields.remove(RECOVERY)
-        done = _ask(node.files.real(program), fields, until)
-    found, rest = parse(done.output, fields)
-    rest += [line for line in done.errors.splitlines() if line.strip()]
-    if not (found or rest):
-        rest = [f"ended with status {done.status} and without a word"]
-    return {"present": True, "found": found, "error": rest[0].strip()[:ERROR_LENGTH] if rest else None}
+
+    def run(*arguments: str) -> command.Done:
+        return command.run([node.files.real(program), *arguments], max(0.1, until - time.monotonic()))
+
+    rows, messages = _query(run, FIELDS)
+    gpus = [_gpu(row) for row in rows]
+    lost = len({line for line in messages if _LOST.search(line)})
+    error = next((line for line in messages if _LOST.search(line)), messages[0] if messages else None)
+    try:
+        _add_details(run, gpus)
+    except TimeoutError:
+        error = _timed_out()
+    return {
+        "present": True,
+        "found": gpus,
+        "error": error.strip()[:ERROR_LENGTH] if error else None,
+        "lost": max(lost, machine.nvidia_attached(node.files) - len(gpus) if gpus else 0),
+        "compat_driver": _compat_driver(node),
+    }
 
 
-def _ask(program: str, fields: t.Sequence[str], until: float) -> command.Done:
-    argv = [program, f"--query-gpu={','.join(fields)}", "--format=csv,noheader,nounits"]
-    return command.run(argv, max(0.1, until - time.monotonic()))
+def _query(run: t.Callable[..., command.Done], wanted: t.Sequence[str]) -> tuple[list[dict[str, str]], list[str]]:
+    """Return the fields that the driver knows for each GPU, and its other lines."""
+    fields = list(wanted)
+    while True:
+        done = run(f"--query-gpu={','.join(fields)}", "--format=csv,noheader,nounits")
+        rejected = _UNKNOWN_FIELD.search(done.output + done.errors)
+        if not (rejected and rejected[1] in fields[1:]):
+            break
+        fields.remove(rejected[1])
+    rows, messages = parse(done.output, fields)
+    messages += [line for line in done.errors.splitlines() if line.strip()]
+    return rows, messages if rows or messages else [f"exited with status {done.status} and printed nothing"]
 
 
-def parse(output: str, fields: t.Sequence[str]) -> tuple[list[Gpu], list[str]]:
-    """The GPUs, and the lines that describe none."""
-    found: list[Gpu] = []
-    rest = []
+def parse(output: str, fields: t.Sequence[str]) -> tuple[list[dict[str, str]], list[str]]:
+    """Return the values of each GPU, and the lines that describe none."""
+    rows, messages = [], []
     for line in filter(str.strip, output.splitlines()):
         # Only the name, which is the second column, may contain a comma.
-        head, *values = line.strip().rsplit(", ", len(fields) - 2)
-        index, _comma, name = head.partition(", ")
-        if not (index.isdigit() and name and len(values) == len(fields) - 2):
-            rest.append(line)
-            continue
-        said = dict(zip(fields[2:], values))
-        used, needs = said["memory.used"], said.get(RECOVERY, "None")
-        if "requires reset" in line:
-            # Stands in place of some value, and the exit status is 0.
-            needs = "Reset"
-        found.append(
-            {
-                "index": int(index),
-                "name": name,
-                "used_mib": int(used) if used.isdecimal() else None,
-                # What the driver can't say is in brackets.
-                "needs": None if needs == "None" or needs.startswith("[") else needs,
-            }
-        )
-    return found, rest
+        index, _comma, rest = line.strip().partition(", ")
+        values = [index, *rest.rsplit(", ", len(fields) - 2)]
+        if index.isdigit() and len(values) == len(fields):
+            rows.append(dict(zip(fields, values)))
+        else:
+            messages.append(line)
+    return rows, messages
+
+
+def _value(row: t.Mapping[str, str], field: str) -> str | None:
+    """Return a value, or None if the driver can't report it."""
+    value = row.get(field, "N/A")
+    return None if value in ("N/A", "None", "Not Supported", "ERR!") or value.startswith("[") else value
+
+
+def _gpu(row: t.Mapping[str, str]) -> Gpu:
+    error = _ERROR_VALUE.search(", ".join(row.values()))
+    needs_reset = error and "reset" in error[0].lower()
+    return {
+        **unknown(Gpu),
+        "index": int(row["index"]),
+        "name": row["name"],
+        "used_mib": int(row["memory.used"]) if row["memory.used"].isdecimal() else None,
+        "needs": "Reset" if needs_reset else _value(row, "gpu_recovery_action"),
+        "error": (error[1] or error[2]) if error and not needs_reset else None,
+    }
+
+
+def _add_details(run: t.Callable[..., command.Done], gpus: t.Sequence[Gpu]) -> None:
+    rows = {int(row["index"]): row for row in _query(run, DETAILS)[0]} if gpus else {}
+    uses_mig = [index for index, row in rows.items() if row.get("mig.mode.current") == "Enabled"]
+    instances = parse_mig_instances(run("-L").output) if uses_mig else {}
+    for gpu in gpus:
+        row = rows.get(gpu["index"], {})
+        gpu["driver"], gpu["compute_capability"] = _value(row, "driver_version"), _value(row, "compute_cap")
+        gpu["fabric_state"], gpu["fabric_status"] = _value(row, "fabric.state"), _value(row, "fabric.status")
+        gpu["compute_mode"] = _value(row, "compute_mode")
+        gpu["mig_instances"] = instances.get(gpu["index"], 0) if gpu["index"] in uses_mig else None
+
+
+def parse_mig_instances(output: str) -> dict[int, int]:
+    """Return the number of MIG instances of each GPU, from the output of `nvidia-smi -L`."""
+    blocks = re.findall(r"^GPU (\d+):.*\n?((?:[ \t]+.*\n?)*)", output, re.MULTILINE)
+    return {int(index): len(re.findall(r"^\s+MIG ", lines, re.MULTILINE)) for index, lines in blocks}
+
+
+def _compat_driver(node: Node) -> str | None:
+    patterns = ("/usr/local/cuda*/compat/libcuda.so.*.*", "/usr/local/cuda*/compat/lib*/libcuda.so.*.*")
+    return max((path.rpartition(".so.")[2] for pattern in patterns for path in node.files.glob(pattern)), default=None)

@@ -17,10 +17,11 @@ import time
 from .._cluster import pause as pauses
 from .._node import command, machine, procfs
 from .._node.records import unknown
+from . import killed_jobs
 from .node import Node
 from .shapes import Disk, MappedPort, Overlay, Resources, Tools
 
-PROGRAM_FOLDERS = ("/usr/local/bin", "/usr/bin", "/bin", "/usr/local/sbin", "/usr/sbin", "/sbin")
+PROGRAM_FOLDERS = ("/usr/local/bin", "/usr/bin", "/bin", "/usr/local/sbin", "/usr/sbin", "/sbin", "/snap/bin")
 # The orchestrator writes to these folders below its own, which may be mounts.
 DATA = ("data", "logs", "p2p_state")
 TAILSCALE_TIMEOUT = 3.0
@@ -50,6 +51,7 @@ def parse_tailscale(output: str) -> Overlay:
         raise ValueError("tailscale status printed no JSON object")
     own = status["Self"] if isinstance(status.get("Self"), dict) else {}
     addresses = status.get("TailscaleIPs") or own.get("TailscaleIPs") or []
+    health = status.get("Health")
     return {
         "installed": True,
         "daemon": True,
@@ -58,6 +60,8 @@ def parse_tailscale(output: str) -> Overlay:
         "userspace": not status["TUN"] if isinstance(status.get("TUN"), bool) else None,
         "expired": own.get("Expired") is True,
         "expires": _epoch_seconds(own.get("KeyExpiry")),
+        "online": own["Online"] if isinstance(own.get("Online"), bool) else None,
+        "health": [item[:300] for item in health[:5] if isinstance(item, str)] if isinstance(health, list) else [],
     }
 
 
@@ -123,6 +127,7 @@ def resources(node: Node) -> Resources:
         "descriptors_limit": int(limit.group(1)) if limit else None,
         "zombies": sum(state.ended and state.state == "Z" for state in states if state),
         "load_per_core": load_per_core(),
+        "killed_jobs": killed_jobs.recent(node),
     }
 
 
@@ -138,7 +143,7 @@ def memory_kills(node: Node) -> list[str]:
     for place in dict.fromkeys((f"/sys/fs/cgroup{group}", "/sys/fs/cgroup")):
         count = re.search(r"^oom_kill (\d+)$", node.files.text(f"{place}/memory.events") or "", re.MULTILINE)
         if count and int(count.group(1)):
-            return [*found, f"{place} counts {count.group(1)} kills for want of memory"]
+            return [*found, f"{place} reports {count.group(1)} OOM kills"]
     return found
 
 
@@ -188,10 +193,23 @@ def overlay(node: Node) -> Overlay:
     client = program(node, "tailscale")
     daemon = "tailscaled" in node.programs
     if not (client and daemon):
-        return {**unknown(Overlay), "installed": client is not None, "daemon": daemon}
+        return {**unknown(Overlay), "installed": client is not None or daemon, "daemon": daemon}
     # `tailscale status` exits 1 if it is stopped or logged out, but still prints its state.
-    status = command.run([node.files.real(client), "status", "--json", "--peers=false"], TAILSCALE_TIMEOUT)
+    argv = [node.files.real(client), *_socket_option(node), "status", "--json", "--peers=false"]
+    status = command.run(argv, TAILSCALE_TIMEOUT)
+    if not status.output.strip():
+        raise OSError(f"tailscale status: {status.errors.strip()[:300] or 'no output'}")
     return parse_tailscale(status.output)
+
+
+def _socket_option(node: Node) -> list[str]:
+    """Return the option with which the client reaches a daemon that was started with `--socket`."""
+    for pid in procfs.pids(node.procfs):
+        if procfs.command_name(pid, node.procfs) == "tailscaled":
+            match = re.search(r"\0--?socket[=\0]([^\0]+)", "\0".join(procfs.arguments(pid, node.procfs) or ()))
+            if match:
+                return [f"--socket={os.path.join(node.files.link(f'/proc/{pid}/cwd') or '/', match[1])}"]
+    return []
 
 
 def mapped_port(node: Node) -> MappedPort:

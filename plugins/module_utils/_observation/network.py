@@ -11,7 +11,7 @@ import typing as t
 
 from .._node import address
 from .._service import job_processes
-from . import host, process
+from . import host, port_owner, process
 from .node import Node
 
 if t.TYPE_CHECKING:
@@ -78,6 +78,9 @@ def receive(node: Node) -> None:
         if report:
             found.update(view=report.view, forced_leader=report.forced_leader, unexpected=report.unexpected)
             found["health"] = _useful(report.health) if report.health else None
+            found["status_error"] = report.status_problem
+        if not (found["health"] or {}).get("node_id"):
+            found["port_owner"] = node.bounded("port_owner", lambda: port_owner.find(node), None)
         asked = {str(name): answers.get(f"other {name}") for name in node.parameters.get("others") or {}}
         found["others"] = {name: other.view if other else None for name, other in asked.items()}
     if answers.get("candidates"):

@@ -15,7 +15,7 @@ from .._cluster.pause import Pause
 from .._cluster.view import View
 from .._locks.judgement import Lock
 from .._node.files import FileState
-from .._release.installed import Engines, Torch
+from .._release.installed import Engines, Installer, Torch
 from .._release.seeds import SeedList
 from .._service.processes import ShownProcess
 from .._service.reported import Service
@@ -52,6 +52,9 @@ class Overlay(t.TypedDict):
     expired: bool
     # When its key expires, in epoch seconds. None: never.
     expires: float | None
+    # Whether it is connected to its coordination server, and the problems that it reports.
+    online: bool | None
+    health: list[str]
 
 
 class MappedPort(t.TypedDict):
@@ -68,6 +71,8 @@ class Resources(t.TypedDict):
     zombies: int
     # Above `_cluster.probe.STARVED`, the node answers late, and hears others late.
     load_per_core: float | None
+    # The lines of the last day in which the orchestrator's cleaner reports that it has killed a job.
+    killed_jobs: list[str]
 
 
 class Disk(t.TypedDict):
@@ -88,6 +93,16 @@ class Gpu(t.TypedDict):
     used_mib: int | None
     # What would bring it back, such as `Reset` or `Reboot`. None if it works.
     needs: str | None
+    # The error that the driver prints in place of a value, such as `GPU is lost`.
+    error: str | None
+    # The remaining values are None if the driver or the GPU does not report them.
+    driver: str | None
+    compute_capability: str | None
+    compute_mode: str | None
+    fabric_state: str | None
+    fabric_status: str | None
+    # None if MIG is disabled.
+    mig_instances: int | None
 
 
 class Gpus(t.TypedDict):
@@ -98,6 +113,19 @@ class Gpus(t.TypedDict):
     found: list[Gpu]
     # What else the driver said, or why it said nothing.
     error: str | None
+    # How many GPUs the driver reports as lost, or has attached without listing them.
+    lost: int
+    # The newest driver library of an installed CUDA forward compatibility package.
+    compat_driver: str | None
+
+
+class PortOwner(t.TypedDict):
+    """A program other than the orchestrator that listens on the orchestrator's port."""
+
+    port: int
+    pid: int
+    command: str
+    unit: str | None
 
 
 class Rival(t.TypedDict):
@@ -186,6 +214,7 @@ class Software(t.TypedDict):
     imports: Imports
     engines: Engines
     torch: Torch
+    installer: Installer
 
 
 class Offered(t.TypedDict):
@@ -310,6 +339,9 @@ class Observation(t.TypedDict):
     others: dict[str, View | None]
     health: Health | None
     health_error: str | None
+    # Why `/status` could not be read although `/health` could.
+    status_error: str | None
+    port_owner: PortOwner | None
     # {kind of `_service/job_processes.KINDS`: how many run here that a restart of the orchestrator may end}
     jobs: dict[str, int | None]
     forced_leader: bool | None

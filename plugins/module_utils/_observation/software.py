@@ -208,7 +208,8 @@ def _note_engines(result: Software, node: Node, folder: str, interpreter: str) -
         node.errors["orchestrator"] = str(exc)
         return
     result["engines"] = releases.engines(packages, environment)
-    result["torch"] = releases.torch(packages)
+    result["torch"] = releases.torch(node.files, packages)
+    result["installer"] = releases.installer(node.files, packages)
 
 
 def imports(node: Node) -> dict[str, t.Any]:

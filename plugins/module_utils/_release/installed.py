@@ -60,14 +60,18 @@ _VERSIONS = (
     _SEARCH
     + r"""
 found = {"user_site": user_site[0] if user_site else None}
+found.update(prefix=sys.prefix, **{name: "yes" for name in ("pip", "ensurepip") if find_spec(name)})
 for name in sys.argv[1:]:
     for spelling in (name, name.replace("-", "_")):
         for distribution in importlib.metadata.distributions(name=spelling, path=search):
             found.setdefault(name, distribution.version)
 try:
-    with open(find_spec("torch").submodule_search_locations[0] + "/version.py") as stream:
+    folder = find_spec("torch").submodule_search_locations[0]
+    with open(folder + "/version.py") as stream:
         build = dict(re.findall(r"(?m)^(\w+)[^=\n]*= *(?:None|['\"]([^'\"\n]*))", stream.read()))
     found.update(torch=build["__version__"], cuda=build["cuda"] or None)
+    if user_site and folder.startswith(user_site[0] + "/"):
+        found["torch_user_base"] = user_base
 except Exception:
     pass
 print(json.dumps(found))
@@ -91,6 +95,20 @@ class Torch(t.TypedDict):
 
     version: str | None
     cuda: str | None
+    # Where `pip install --user` has put it, such as /home/ubuntu/.local. None if it is somewhere else.
+    user_base: str | None
+    user: str | None
+
+
+class Installer(t.TypedDict):
+    """How packages can be installed for the orchestrator's interpreter."""
+
+    # The owner of the interpreter's environment. None if the interpreter was not queried.
+    owner: str | None
+    has_pip: bool
+    has_ensurepip: bool
+    # The path of uv.
+    uv: str | None
 
 
 class ImportPaths(t.NamedTuple):
@@ -317,8 +335,26 @@ def engines(packages: t.Mapping[str, str], environment: t.Mapping[str, str]) -> 
     return {"pysyncobj": packages.get("pysyncobj"), "swim": swim, "swim_transport": transport if swim else None}
 
 
-def torch(packages: t.Mapping[str, str]) -> Torch:
-    return {"version": packages.get("torch"), "cuda": packages.get("cuda")}
+def torch(files: Files, packages: t.Mapping[str, str]) -> Torch:
+    """Return the build of PyTorch, from the result of `engine_versions`."""
+    user_base = packages.get("torch_user_base")
+    user = _owner_name(files, user_base)
+    return {"version": packages.get("torch"), "cuda": packages.get("cuda"), "user_base": user_base, "user": user}
+
+
+def installer(files: Files, packages: t.Mapping[str, str]) -> Installer:
+    """Return the available installers, from the result of `engine_versions`."""
+    owner = _owner_name(files, packages.get("prefix")) or "root"
+    home = files.home_of(owner) or "/root"
+    folders = (f"{home}/.local/bin", f"{home}/.cargo/bin", *_PROGRAM_FOLDERS)
+    uv = next((f"{folder}/uv" for folder in folders if files.is_executable(f"{folder}/uv")), None)
+    return {"owner": owner, "has_pip": "pip" in packages, "has_ensurepip": "ensurepip" in packages, "uv": uv}
+
+
+def _owner_name(files: Files, path: str | None) -> str | None:
+    # The interpreter reports real paths.
+    owner = files.owner(path[len(files.root) :] if path.startswith(files.root) else path) if path else None
+    return user_name(owner.uid) if owner else None
 
 
 def can_notify(

@@ -10,29 +10,102 @@ CUDA.
 from __future__ import annotations
 
 import re
+import typing as t
 
 # The index that https://pytorch.org/get-started/locally/ names for Linux on aarch64.
 BUILD = "cu128"
-INDEX = f"https://download.pytorch.org/whl/{BUILD}"
+INDEXES = "https://download.pytorch.org/whl"
+INDEX = f"{INDEXES}/{BUILD}"
+
+Version = t.Tuple[int, ...]
+
+# {major version of CUDA: the oldest driver that runs it}
+MINIMUM_DRIVER = {11: 450, 12: 525, 13: 580}
+# (compute capability, the first CUDA version that supports it), the newest first.
+MINIMUM_CUDA = (((10, 0), (12, 8)), ((9, 0), (11, 8)), ((8, 0), (11, 0)))
+
+
+class Build(t.NamedTuple):
+    """A CUDA version for which PyTorch publishes wheels, and the first and last release that has them."""
+
+    cuda: Version
+    first: str
+    # None: it is still current.
+    last: str | None
+    on_arm: bool = True
+
+
+# In the order of preference.
+BUILDS = (
+    Build((12, 8), "2.7.0", "2.11.0"),
+    Build((13, 0), "2.9.0", None),
+    Build((12, 6), "2.6.0", "2.14.0"),
+    Build((12, 4), "2.4.0", "2.6.0", on_arm=False),
+    Build((12, 1), "2.1.0", "2.5.1", on_arm=False),
+    Build((11, 8), "2.0.0", "2.7.1", on_arm=False),
+)
+
+
+class Hardware(t.NamedTuple):
+    """A GPU and its driver. An empty value is unknown."""
+
+    driver: Version = ()
+    capability: Version = ()
+
+
+def numbers(text: str | None) -> Version:
+    """Return the first three numbers of a version such as `2.5.1.post108` or `2.9.1+cpu`."""
+    match = re.match(r"[0-9]{1,6}(\.[0-9]{1,6}){0,2}", text or "")
+    return tuple(map(int, match[0].split("."))) if match else ()
+
+
+def dotted(version: Version) -> str:
+    """Return a version as text."""
+    return ".".join(map(str, version))
+
+
+def required_driver(cuda: Version, hardware: Hardware) -> int | None:
+    """Return the driver version that a CUDA version needs, if the installed one is older."""
+    needed = MINIMUM_DRIVER.get(cuda[0]) if cuda else None
+    return needed if needed and hardware.driver and hardware.driver[0] < needed else None
+
+
+def missing_kernels(release: Version, cuda: Version, hardware: Hardware) -> str | None:
+    """Return why PyTorch's published build has no code for a GPU. None if it has, or if that is unknown."""
+    if not (cuda and hardware.capability):
+        return None
+    needed = next((version for capability, version in MINIMUM_CUDA if hardware.capability >= capability), ())
+    if cuda < needed:
+        return f"compute capability {dotted(hardware.capability)} needs a build for CUDA {dotted(needed)} or later"
+    oldest: Version = ()
+    if cuda >= (13, 0) or (cuda >= (12, 8) and release >= (2, 11)):
+        oldest = (7, 5)
+    elif cuda >= (12, 8):
+        oldest = (7, 0)
+    if hardware.capability < oldest:
+        return f"this build needs compute capability {dotted(oldest)}, but the GPU has {dotted(hardware.capability)}"
+    return None
+
+
+def matching_build(version: str, machine: str, gpus: t.Sequence[Hardware]) -> list[str] | None:
+    """Return the arguments of `pip install` for a build that suits all GPUs. None if no published build does.
+
+    The release stays the same if possible. The requirement names the build, because pip and uv would otherwise regard
+    an installed one of the same release, such as conda's, as sufficient.
+    """
+    current = (*numbers(version), 0, 0, 0)[:3]
+    candidates = []
+    for build in BUILDS:
+        release = min(max(current, numbers(build.first)), numbers(build.last) or max(current, numbers(build.first)))
+        unsuitable = any(required_driver(build.cuda, gpu) or missing_kernels(release, build.cuda, gpu) for gpu in gpus)
+        if not unsuitable and (build.on_arm or machine != "aarch64"):
+            candidates.append((release, f"cu{build.cuda[0]}{build.cuda[1]}"))
+    if not candidates:
+        return None
+    release, name = min(candidates, key=lambda item: [abs(new - old) for new, old in zip(item[0], current)])
+    return [f"torch=={dotted(release)}+{name}", "--index-url", f"{INDEXES}/{name}"]
 
 
 def pip_options(machine: str, has_gpu: bool) -> list[str]:
     """Options with which `pip install` never brings a build without CUDA to a GPU."""
     return ["--extra-index-url", INDEX] if has_gpu and machine == "aarch64" else []
-
-
-def only_without_cuda(version: str, machine: str) -> bool:
-    """Whether PyPI has this version only without CUDA."""
-    numbers = [int(part) for part in re.findall(r"\d+", version)[:2]]
-    return machine == "aarch64" and numbers < [2, 11]
-
-
-def with_cuda(version: str, machine: str) -> list[str]:
-    """The arguments of `pip install` that replace a build without CUDA by one with it, of the same version.
-
-    To pip, `torch==2.9.1` is both. Only the name of the build, or a comparison as text (`===`), tells them apart.
-    """
-    number = version.partition("+")[0]
-    if only_without_cuda(version, machine):
-        return [f"torch=={number}+{BUILD}", "--index-url", INDEX]
-    return [f"torch==={number}"]

@@ -103,7 +103,7 @@ class _Diagnosis:
 
     def result(self) -> Diagnosis:
         settings, scope = self.settings, self.settings.get("scope")
-        findings = self._findings()
+        findings = _work.without_futile_repairs(self._findings())
         waiting = _work.waiting_nodes(findings, self.state, self.observed, self.targets)
         findings = self._for_people(_work.without_waiting(findings, waiting, self.observed, self.targets))
         codes: dict[str, list[str]] = {name: [] for name in self.members}
@@ -185,7 +185,9 @@ class _Diagnosis:
         findings += [_findings.make("BUSY", name, [why]) for name, why in busy if name in self.members]
         # If no node can be observed, the controller is probably cut off.
         findings += _gone.find(settings.get("lost_long") or {}, self.unobserved, state, cluster) if observed else []
-        findings += [item.copy() for item in cluster.get("findings") or []]
+        findings += [
+            item.copy() for item in cluster.get("findings") or [] if not _relays.is_refuted(item, plan, cluster)
+        ]
         findings += settings.get("older_hosts_file") or _files.spreading_hosts_file(self.working, cluster)
         if len(self.working) > 1:
             findings += _members.tokens(self.working, bool(settings.get("token_given")))
@@ -261,7 +263,7 @@ class _Diagnosis:
             *_machine.resources(name, observation, self.settings),
             *_machine.imports(name, observation),
             *_machine.engines(name, observation, cluster.get("protocols") or {}),
-            *_overlay.find(name, observation, host),
+            *_overlay.find(name, observation, host, connected),
             *_gpus.find(name, observation, host),
         ]
         unfiltered = (self.settings.get("unfiltered") or {}).get(name)

@@ -41,6 +41,7 @@ def started_elsewhere(observations: Observations) -> dict[str, Finding]:
         name: _findings.make("STARTED_ELSEWHERE", name, evidence)
         for name, item in observations.items()
         if answers(item)
+        and not item.get("port_owner")
         and not section(item, "running").get("pid")
         and not {"daemons", "processes"} & set(item.get("errors") or {})
     }

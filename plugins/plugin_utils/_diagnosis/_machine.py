@@ -15,6 +15,7 @@ from ...module_utils._starts.environment import is_true
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._observation._facts import answers, process_age, section
+from . import _packages
 from ._shapes import Settings
 
 # Above this, RingRift's software stops its work.
@@ -24,6 +25,8 @@ ZOMBIES = 20
 LOOP_RESTARTS = 5
 # After this time, a process is no longer in a restart loop.
 LOOP_SECONDS = 600.0
+# What systemd logs at the start limit. The unit's `Result` keeps the reason of the last failure instead.
+START_REFUSED = "Start request repeated too quickly"
 SAFE_PYSYNCOBJ = (0, 3, 16)
 # Where the output goes in a container whose own start is unknown.
 CONTAINER_LOG = "/var/log/ringrift/orchestrator.log"
@@ -57,11 +60,13 @@ def resources(node: str, observation: Observation, limits: Settings) -> list[Fin
         add("DISK_LOW", f"{path}: {used:.1f} % used", severity=severity, first=largest)
     inodes = disk.get("used_inodes_percent")
     if inodes is not None and inodes >= limits["disk_limit_percent"]:
-        evidence = f"{disk.get('path')}: {inodes:.1f} % of its inodes used; no more files can be made without them"
+        evidence = f"{disk.get('path')}: {inodes:.1f} % of its inodes used"
         add("DISK_LOW", evidence, first=_catalogue.on_node("df -i"))
     usage = section(observation, "resources")
     if usage.get("memory_kills"):
         add("MEMORY_KILLS", *usage["memory_kills"][-3:])
+    if usage.get("killed_jobs"):
+        add("TRAINING_KILLED", *usage["killed_jobs"], first=log_command(observation))
     open_now, limit = usage.get("descriptors"), usage.get("descriptors_limit")
     if open_now and limit and open_now >= DESCRIPTORS_SHARE * limit:
         pid = str(section(observation, "running").get("pid"))
@@ -74,9 +79,17 @@ def resources(node: str, observation: Observation, limits: Settings) -> list[Fin
     loop = f"restarted {restarts} times" if restarts >= LOOP_RESTARTS else None
     if service.get("state") in ("BACKOFF", "FATAL"):
         loop = f"its state in supervisord is {service['state']}"
-    if loop and (age is None or age < LOOP_SECONDS):
+    if _hit_start_limit(service):
+        add("START_LIMIT_HIT", f"the unit {service.get('name')} is in the state failed", *last_logged(observation))
+    elif loop and (age is None or age < LOOP_SECONDS):
         add("RESTART_LOOP", loop, *last_logged(observation), first=log_command(observation))
     return found
+
+
+def _hit_start_limit(service: t.Mapping[str, t.Any]) -> bool:
+    """Return whether systemd has given up on the unit."""
+    refused = any(START_REFUSED in line for line in service.get("log") or ())
+    return refused and str(service.get("state")).startswith("failed")
 
 
 def last_logged(observation: Observation) -> list[str]:
@@ -95,21 +108,11 @@ def log_command(observation: Observation | None) -> str | None:
     return _findings.command_on_node(["tail", "-n", "50", path] if path else journal)
 
 
-def install_command(observation: Observation, words: t.Sequence[str]) -> str:
-    """The command that runs `pip install` with these words for the orchestrator."""
-    interpreter = section(observation, "orchestrator").get("interpreter") or "python3"
-    command = _findings.command_on_node(
-        ["env", "PIP_BREAK_SYSTEM_PACKAGES=1", interpreter, "-m", "pip", "install", *words]
-    )
-    # Root would leave files in a user's folder that the user can't replace.
-    return command.replace(" -b ", " ", 1) if interpreter.startswith("/home/") else command
-
-
 def _install(observation: Observation, package: str) -> str:
     """The command that installs a missing package."""
     has_gpu = bool(section(observation, "gpus").get("present"))
     options = pytorch.pip_options(observation.get("machine") or "", has_gpu) if package.startswith("torch") else []
-    return install_command(observation, [*options, package])
+    return _packages.install_command(observation, [*options, package])
 
 
 def imports(node: str, observation: Observation) -> list[Finding]:
@@ -121,12 +124,12 @@ def imports(node: str, observation: Observation) -> list[Finding]:
     path, missing = result.get("pythonpath") or "", result.get("missing") or result.get("error")
     evidence = f"{orchestrator.get('interpreter')} with PYTHONPATH={path}: {missing}"
     if result.get("own") == "there":
-        summary = "The orchestrator does not find its own code"
-        remedy = "The service is started with the folder of its code in PYTHONPATH."
+        summary = "The orchestrator cannot find its own code"
+        remedy = "`stabilize` starts the service with its code directory in PYTHONPATH."
         finding = _findings.make("IMPORTS_BROKEN", node, [evidence], summary=summary, remedy=remedy)
         return [{**finding, "repairable": True, "repair": _catalogue.RESTART, "first": _catalogue.STABILIZE_NODE}]
     if result.get("own") == "gone":
-        remedy = "A part of the orchestrator's own code is missing: restore it, or update the code."
+        remedy = "Part of the orchestrator's own code is missing. Restore or update it."
         update = f"{_catalogue.STABILIZE_NODE} -e orchestrator_update=true"
         return [_findings.make("IMPORTS_BROKEN", node, [evidence], remedy=remedy, first=update)]
     module = str(result.get("missing") or "").partition(".")[0]
@@ -149,7 +152,7 @@ def engines(node: str, observation: Observation, protocols: t.Mapping[str, t.Any
     service = section(observation, "service")
     if service.get("watchdog") and service.get("notify") is False:
         unit = service.get("unit_path") or service.get("name")
-        why = f"{unit} has WatchdogSec, but its process never notifies: systemd kills it again and again"
+        why = f"{unit} has WatchdogSec, but its process never notifies: systemd keeps killing it"
         found[why] = _without_watchdog(str(service.get("name")))
     return [_findings.make("ENGINE_UNSAFE", node, found, first=next(iter(found.values())))] if found else []
 

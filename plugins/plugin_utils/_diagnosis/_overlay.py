@@ -22,16 +22,21 @@ LOGIN = "ansible NODE -b -m command -a 'tailscale up --auth-key=<key>'"
 WARNED_BEFORE = 7 * 86400
 # In these states, tailscaled keeps the node's address but transports nothing.
 STATES = {
-    "NeedsLogin": ("OVERLAY_DOWN", "tailscaled is logged out (NeedsLogin): `tailscale up --auth-key=…`"),
+    "NeedsLogin": ("OVERLAY_DOWN", "tailscaled is logged out (NeedsLogin): `tailscale up --auth-key=<key>`"),
     "NeedsMachineAuth": ("OVERLAY_NOT_APPROVED", "tailscaled waits for an admin's approval (NeedsMachineAuth)"),
-    "Stopped": ("OVERLAY_STOPPED", "somebody ran `tailscale down` there (Stopped): `tailscale up`"),
+    "Stopped": ("OVERLAY_STOPPED", "someone ran `tailscale down` (Stopped): `tailscale up`"),
 }
+
+
+def _is_unknown(observation: Observation) -> bool:
+    """Return whether a probe failed, so that a missing daemon or address proves nothing."""
+    return bool({"overlay", "daemons"} & set(observation.get("errors") or ()))
 
 
 def daemon_command(observation: Observation, userspace: bool) -> list[str] | None:
     """The command that starts the overlay's daemon. None if it runs or is not installed, or its start is unknown."""
     overlay = section(observation, "overlay")
-    if overlay.get("daemon") or not overlay.get("installed"):
+    if overlay.get("daemon") or not overlay.get("installed") or _is_unknown(observation):
         return None
     if observation.get("init", "systemd") == "systemd":
         return ["systemctl", "enable", "--now", "tailscaled"]
@@ -48,11 +53,11 @@ def _expiring_key(node: str, observation: Observation) -> list[Finding]:
     return [_findings.make("OVERLAY_KEY_EXPIRING", node, [f"its key expires on {day}"])]
 
 
-def find(node: str, observation: Observation, host: Host) -> list[Finding]:
+def find(node: str, observation: Observation, host: Host, connected: bool = True) -> list[Finding]:
     """Why a node is not in the overlay at the address that the hosts file gives."""
     wanted = host.get("tailscale_address") if host.get("overlay") else None
     overlay = section(observation, "overlay")
-    if not wanted or not overlay:
+    if not wanted or not overlay or _is_unknown(observation):
         return []
     if overlay.get("daemon") and overlay.get("expired"):
         return [_findings.make("OVERLAY_KEY_EXPIRED", node, ["its key has expired: `tailscale up --force-reauth`"])]
@@ -61,6 +66,12 @@ def find(node: str, observation: Observation, host: Host) -> list[Finding]:
         code, evidence = STATES[state]
         found = _findings.make(code, node, [evidence])
         return [{**found, "remedy": "Log the node in again.", "first": LOGIN} if state == "NeedsLogin" else found]
+    if overlay.get("daemon") and overlay.get("online") is False:
+        messages = [f"Tailscale reports: {line}" for line in overlay["health"]] or [
+            "Tailscale reports that it is offline"
+        ]
+        # Existing connections keep working for a while without the coordination server.
+        return [_findings.make("OVERLAY_OFFLINE", node, messages, severity="medium" if connected else None)]
     own = [str(item).partition("/")[0] for item in observation.get("addresses") or []]
     if wanted in own or (wanted in (overlay.get("addresses") or []) and overlay.get("daemon")):
         findings = _expiring_key(node, observation)
@@ -71,15 +82,18 @@ def find(node: str, observation: Observation, host: Host) -> list[Finding]:
     others = [item for item in [*own, *(overlay.get("addresses") or [])] if addresses.is_overlay(item)]
     command = daemon_command(observation, bool(host.get("userspace_tailscale")))
     if command:
-        evidence, remedy = f"tailscaled does not run: `{shlex.join(command)}`", "A run starts its daemon."
+        evidence, remedy = f"tailscaled is not running: `{shlex.join(command)}`", "`stabilize` starts the daemon."
         finding = _findings.make("OVERLAY_DOWN", node, [evidence], remedy=remedy, command=command)
         return [{**finding, "repairable": True, "repair": _catalogue.OVERLAY}]
+    if overlay.get("daemon") and not (state or others):
+        # The daemon runs, but there is no client to query it.
+        return []
     if others:
-        evidence = f"its overlay address is {others[0]}, but the hosts file says {wanted}"
+        evidence = f"its Tailscale address is {others[0]}, but the hosts file says {wanted}"
     elif not overlay.get("installed"):
         evidence = f"the hosts file says {wanted}, but Tailscale is not installed: install it, then `tailscale up`"
     elif not overlay.get("daemon"):
-        evidence = "tailscaled does not run. Start it, or set needs_userspace_tailscale: true for a container"
+        evidence = "tailscaled is not running. Start it, or set needs_userspace_tailscale: true for a container"
     else:
         evidence = f"tailscaled has no address (state {state or 'unknown'}): `tailscale up`"
     return [_findings.make("OVERLAY_DOWN", node, [evidence])]

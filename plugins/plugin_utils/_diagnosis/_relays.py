@@ -8,6 +8,7 @@ from __future__ import annotations
 from ...module_utils._observation.shapes import Observation
 from .._findings import _findings
 from .._findings._findings import Finding
+from .._hosts_file import _file_findings
 from .._hosts_file._shapes import Cluster
 from .._observation import _proof
 from .._observation._facts import Known, section
@@ -20,7 +21,7 @@ def find(node: str, observation: Observation, planned: Known) -> list[Finding]:
     uses_relay = section(observation, "view").get("relay_via") or "--relay-peers" in (running.get("argv") or [])
     if not names or not running.get("pid") or uses_relay:
         return []
-    evidence = [f"others can't dial it, and it uses no relay; planned: {', '.join(names)}"]
+    evidence = [f"planned relays: {', '.join(names)}"]
     return [_findings.make("NAT_WITHOUT_RELAY", node, evidence)]
 
 
@@ -30,19 +31,29 @@ def nat(plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
     for node, nat in sorted((plan.get("nat") or {}).items()):
         declared = nat.get("declared")
         if nat.get("observed") is True and not declared:
-            evidence = f"nat_blocked is not set, but {nat['asked']} nodes could not dial it, while it can dial others"
+            evidence = f"nat_blocked is not set, but {nat['asked']} nodes could not connect to it"
             remedy = "The next run writes `nat_blocked: true` into the hosts file."
             found.append(_findings.make("FILE_CONTRADICTION", node, [evidence], remedy=remedy))
         elif nat.get("closed_by") and not declared and nat["asked"] >= _proof.WITNESSES and not nat["reached"]:
             chain, port = nat["closed_by"][0], cluster["hosts"][node]["port"]
-            evidence = f"{nat['asked']} nodes could not dial it; its chain {chain} drops what it does not allow"
+            evidence = f"{nat['asked']} nodes could not connect to it; the chain {chain} drops packets by default"
             rule = f"nft insert rule {chain} tcp dport {port} accept"
             first = _findings.command_on_node(rule.split())
             found.append(_findings.make("PORT_CLOSED", node, [evidence, rule], first=first))
         elif nat.get("observed") is False and declared:
-            evidence = f"nat_blocked is set, but {nat['reached']} of {nat['asked']} nodes could dial it"
-            found.append(_findings.make("FILE_CONTRADICTION", node, [evidence]))
+            evidence = f"nat_blocked is set, but {nat['reached']} of {nat['asked']} nodes could connect to it"
+            summary = "The node is marked nat_blocked, but other nodes can connect to it"
+            remedy = "Remove nat_blocked from its entry in the hosts file."
+            found.append(_findings.make("FILE_CONTRADICTION", node, [evidence], summary=summary, remedy=remedy))
     return found
+
+
+def is_refuted(finding: Finding, plan: ClusterPlan, cluster: Cluster) -> bool:
+    """Return whether a voter is called unfit only for `nat_blocked`, although other nodes have just connected to it."""
+    name = finding["node"] or ""
+    if finding["code"] != "VOTER_UNFIT" or section(plan.get("nat") or {}, name).get("observed") is not False:
+        return False
+    return not _file_findings.unfit_reasons({**cluster["hosts"][name], "nat_blocked": False})
 
 
 def shortage(plan: ClusterPlan) -> list[Finding]:

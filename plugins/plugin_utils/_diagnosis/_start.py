@@ -25,6 +25,15 @@ def find(node: str, observation: Observation, grace: float, out: bool, connected
     """Whether the orchestrator runs and answers. One that does not answer is only slow, unless the others prove that it
     is `out` of the cluster. `connected`: other nodes receive its heartbeats.
     """
+    owner = observation.get("port_owner")
+    if owner:
+        unit = f", unit {owner['unit']}" if owner["unit"] else ""
+        evidence = [f"port {owner['port']} is held by {owner['command']} (pid {owner['pid']}{unit})"]
+        show = _findings.command_on_node(["ps", "-f", "-p", str(owner["pid"])])
+        down = [] if orchestrators(observation) else [_findings.make("SERVICE_DOWN", node, ["no orchestrator process"])]
+        return [*down, _findings.make("PORT_TAKEN", node, evidence, first=show)]
+    if observation.get("status_error"):
+        return [_findings.make("STATUS_UNREADABLE", node, [str(observation["status_error"])])]
     if answers(observation) or answering_name(observation):
         return []
     age = process_age(observation)

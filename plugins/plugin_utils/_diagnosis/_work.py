@@ -27,13 +27,15 @@ FILES = ("CONFIG_DRIFT", "RESTART_PENDING")
 FOR_JOINING = ("SEEDS_OVERLAY_ONLY", "SEEDS_UNREACHABLE", "NAT_WITHOUT_RELAY", "STALE_LOCK")
 # If files and process are as planned, only a restart can end these.
 FORCED = ("SERVICE_HUNG", "NOT_CONNECTED", "LEADER_ASTRAY")
+# With one of these, Tailscale carries no traffic until a person acts.
+OFF_TAILSCALE = ("OVERLAY_OFFLINE", "OVERLAY_STOPPED", "OVERLAY_KEY_EXPIRED", "OVERLAY_NOT_APPROVED")
 # With --limit, only voters that the run leaves alone may be able to end these.
 OF_VOTERS = ("LEADER_DISAGREEMENT", "QUORUM_AT_RISK", "QUORUM_UNKNOWN")
 
 
 def later(finding: Finding) -> Finding:
     """The finding as one that the node's next start repairs."""
-    remedy = "Nothing now. The node is connected, and its next start uses what the plan wants."
+    remedy = "No action is needed. The node is connected, and gets the planned configuration at its next start."
     return {**_findings.without_repair(finding), "severity": "low", "remedy": remedy}
 
 
@@ -142,6 +144,7 @@ def work(
     # A lock may be the only reason: root can write to a part of the disk that does not count as free.
     out |= {node for node in failing if "STALE_LOCK" not in codes[node]}
     stuck = {node for node in out if _proof.has_full_disk(observations[node])}
+    stuck |= {node for node in observations if _restart_is_futile(codes[node])}
     configure, restart, down, forced = (nodes - stuck for nodes in (configure, restart, down, forced))
     return {
         "configure": sorted(configure),
@@ -149,6 +152,29 @@ def work(
         "down": sorted(down),
         "forced": sorted(forced),
     }
+
+
+def _restart_is_futile(codes: t.Collection[str]) -> bool:
+    """Return whether a person has to act before the node can join, however it is configured."""
+    if "PORT_TAKEN" in codes:
+        return True
+    # With other seeds or a relay, the node may join over public addresses.
+    cut_off = "NOT_CONNECTED" in codes and not set(FOR_JOINING) & set(codes)
+    return cut_off and bool(set(OFF_TAILSCALE) & set(codes))
+
+
+def without_futile_repairs(findings: t.Sequence[Finding]) -> list[Finding]:
+    """Return the findings without the promise of a restart for nodes that it would not bring back."""
+    codes: dict[str | None, set[str]] = {}
+    for item in findings:
+        codes.setdefault(item["node"], set()).add(item["code"])
+    remedy = "Resolve the node's other findings first. Until then, a restart would not help, so runs skip the node."
+    return [
+        {**_findings.without_repair(item), "remedy": remedy, "first": f"{_catalogue.DIAGNOSE} -l NODE"}
+        if item["repair"] in (_catalogue.RESTART, _catalogue.CONFIGURE) and _restart_is_futile(codes[item["node"]])
+        else item
+        for item in findings
+    ]
 
 
 def problems(

@@ -248,7 +248,7 @@ def unfit_reasons(host: Host) -> list[str]:
     if not host["belongs"]:
         found.append(f"it is not part of the cluster: {host['excluded_reason']}")
     if host.get("nat_blocked"):
-        found.append("nat_blocked is true: the other voters can't reach it")
+        found.append("it is marked nat_blocked, and voters must accept connections")
     if host.get("container"):
         found.append("it is a container, which may be stopped or moved at any time")
     if host.get("ephemeral"):

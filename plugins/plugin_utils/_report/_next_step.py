@@ -20,7 +20,9 @@ KEEP_OUT = (
     "IMPORTS_BROKEN",
     "OVERLAY_KEY_EXPIRED",
     "OVERLAY_NOT_APPROVED",
+    "OVERLAY_OFFLINE",
     "OVERLAY_STOPPED",
+    "PORT_TAKEN",
     "SEEDS_UNREACHABLE",
 )
 # Stages of a run that need no node to be configured or restarted.
@@ -76,11 +78,15 @@ def _step(report: Report) -> Step:
         return Step("Fix the problems above, then run this again", again(run))
     if (run.get("diagnose_only") or run.get("check_mode")) and now.has_work and now.repaired:
         first = now.before_a_repair()
-        return _by_hand(first) if first else Step("Repair the cluster", again({**run, "diagnose_only": False}))
+        return (
+            _by_hand(now.cause_of(first))
+            if first
+            else Step("Repair the cluster", again({**run, "diagnose_only": False}))
+        )
     # The run tried, or there was nothing that it could do.
     worst = now.worst()
     if worst:
-        return _by_hand(worst)
+        return _by_hand(now.cause_of(worst))
     if now.has("STARTING") and not now.has_work:
         return Step(
             "Some nodes are still starting. Check again in a few minutes", again({**run, "diagnose_only": True})
@@ -118,9 +124,12 @@ class _Situation:
 
     def step_of(self, code: str) -> Step:
         """The step that ends the first findings with this code. If something else keeps their nodes out, that of it."""
-        group = next(group for group in self.groups if group["code"] == code)
+        return _by_hand(self.cause_of(next(group for group in self.groups if group["code"] == code)))
+
+    def cause_of(self, group: Group) -> Group:
+        """Return the finding that keeps the nodes of this group disconnected, or else the group itself."""
         causes = (other for other in self.for_people if other["code"] in KEEP_OUT)
-        return _by_hand(next((other for other in causes if set(group["nodes"]) & set(other["out"])), group))
+        return next((other for other in causes if set(group["nodes"]) & set(other["out"])), group)
 
     def before_a_repair(self) -> Group | None:
         """What a person has to end first: it is graver than all that a run repairs, or keeps all of those nodes out."""

@@ -43,12 +43,13 @@ PROBES: dict[str, t.Collection[str]] = {
     **dict.fromkeys(SERVICE, ("view", "processes", "service")),
     **dict.fromkeys(GPU, ("gpus",)),
     **dict.fromkeys(TORCH, ("gpus", "orchestrator")),
-    **dict.fromkeys(TAILSCALE, ("overlay", "addresses")),
+    **dict.fromkeys(TAILSCALE, ("overlay", "addresses", "daemons")),
     "DISK_LOW": ("disk",),
     "DUPLICATE_PROCESS": ("processes", "daemons"),
     "RIVAL_MANAGER": ("rivals", "starts", "processes"),
     "STALE_LOCK": ("locks",),
     "START_CONFLICT": ("start_mechanisms", "starts"),
+    "TRAINING_KILLED": ("resources", "killed_jobs"),
     "TOKEN_MISMATCH": ("token", "processes", "starts"),
 }
 # These depend only on the hosts file and the controller's settings, which every evaluation reads.

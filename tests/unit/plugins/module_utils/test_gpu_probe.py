@@ -13,7 +13,9 @@ import typing as t
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import command, machine
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import unknown
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import gpus, table
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Gpu
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _observation
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
 
@@ -37,7 +39,11 @@ def observed(root: pathlib.Path, files: dict[str, str], case: str = "") -> t.Any
     return seen["gpus"]
 
 
-IDLE = {"index": 0, "name": "NVIDIA GH200 480GB", "used_mib": 1, "needs": None}
+IDLE = {
+    **unknown(Gpu),
+    **{"index": 0, "name": "NVIDIA GH200 480GB", "used_mib": 1},
+    **{"driver": "570.133.20", "compute_capability": "9.0", "compute_mode": "Default"},
+}
 
 
 @pytest.mark.parametrize(
@@ -59,7 +65,7 @@ IDLE = {"index": 0, "name": "NVIDIA GH200 480GB", "used_mib": 1, "needs": None}
         ("unloaded", [], "NVIDIA-SMI has failed because"),
         ("revoked", [], "Failed to initialize NVML: Unknown Error"),
         ("none", [], "No devices were found"),
-        ("silent", [], "ended with status 1"),
+        ("silent", [], "exited with status 1"),
     ],
 )
 def test_what_the_driver_says(case: str, found: list[dict[str, t.Any]], error: str | None, tmp_path) -> None:
@@ -72,7 +78,7 @@ def test_a_driver_that_hangs_costs_its_time_and_not_the_observation(tmp_path, mo
     monkeypatch.setattr(gpus, "SECONDS", 0.5)
     began = time.monotonic()
     seen = observed(tmp_path, {**CARD, **PROGRAM}, "hang")
-    assert seen == {"present": True, "found": [], "error": "no answer within 10 s"}
+    assert seen == gpus.without_gpus(True, "no answer within 10 s")
     assert time.monotonic() - began < 5
 
 
@@ -102,7 +108,7 @@ def test_the_driver_is_asked_while_other_probes_run(tmp_path, monkeypatch) -> No
     monkeypatch.setattr(gpus.command, "run", slow)
     monkeypatch.setattr(table, "PROBES", (table.Probe("token", last),))
     seen = table.observe({"node_id": "a", "probes": ["gpus", "token"]}, planted(tmp_path, {**CARD, **PROGRAM}))
-    assert order == ["probe", "driver"] and seen["gpus"] and seen["gpus"]["found"] == [IDLE]
+    assert order == ["probe", "driver", "driver"] and seen["gpus"] and seen["gpus"]["found"] == [IDLE]
 
 
 # The host's bus has a GPU, a switch of NVIDIA's, and somebody else's display.
@@ -133,12 +139,12 @@ def test_whether_a_node_has_a_gpu_of_its_own(files: dict[str, str], has: bool, t
 
 def test_without_a_gpu_no_program_runs(tmp_path, monkeypatch) -> None:
     monkeypatch.setattr(command, "run", lambda *_arguments: pytest.fail("a program was started"))
-    nothing = {"present": False, "found": [], "error": None}
+    nothing = gpus.without_gpus(False)
     assert observed(tmp_path / "machine", PROGRAM) == nothing
     assert observed(tmp_path / "container", {**PROGRAM, **BUS, "/.dockerenv": ""}) == nothing
 
 
 def test_a_gpu_without_nvidia_smi_is_broken_only_where_there_is_no_driver(tmp_path) -> None:
-    assert observed(tmp_path / "bare", BUS) == {"present": True, "found": [], "error": "no driver is installed"}
+    assert observed(tmp_path / "bare", BUS) == gpus.without_gpus(True, "no driver is installed")
     # The images of some containers lack the program, although CUDA works in them.
     assert observed(tmp_path / "image", {**CARD, "/proc/driver/nvidia/version": "NVRM version: 550"}) is None

@@ -93,7 +93,7 @@ def test_an_answer_without_a_json_object_is_an_error(server, answer):
 def test_an_endless_answer_is_cut_off(server, monkeypatch):
     monkeypatch.setattr(_http, "MAXIMUM_BODY", 1000)
     server.paths["/status"] = (200, b" " * 2000 + b"{}")
-    assert "larger than 1000 bytes" in _http.get_json(server.address, "/status", 60)[2]
+    assert "larger than the limit of 1000 bytes" in _http.get_json(server.address, "/status", 60)[2]
 
 
 @pytest.mark.parametrize("part", [b" ", b"HTTP/1.1 200 OK\r\n", b"HTTP/1.1 200 OK\r\n\r\n", b""])

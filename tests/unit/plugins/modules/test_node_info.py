@@ -163,7 +163,7 @@ def test_all_probes_observe_a_running_node_and_change_nothing(node: Node) -> Non
     assert seen["orchestrator"]["path"] == str(node.folder) and seen["orchestrator"]["kind"] == "field"
     assert [item["command"] for item in seen["orchestrator"]["self_updating"]] == ["RINGRIFT_P2P_AUTO_UPDATE=true"]
     assert seen["orchestrator"]["imports"]["ok"] is True, seen["orchestrator"]
-    assert seen["orchestrator"]["torch"] == {"version": "2.9.1+cpu", "cuda": None}
+    assert seen["orchestrator"]["torch"] == {"version": "2.9.1+cpu", "cuda": None, "user_base": None, "user": None}
     assert seen["seeds"]["command_line"] == ["203.0.113.4"] and seen["seeds"]["effective"] == [
         "203.0.113.4:8770",
         "100.64.0.11:8770",

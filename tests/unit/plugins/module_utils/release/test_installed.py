@@ -270,7 +270,12 @@ def test_whether_pytorch_has_cuda_is_read_without_importing_it(
     if text is not None:
         tree(tmp_path, {"lib/torch/version.py": f"from typing import Optional\n{text}"})
     packages = installed.engine_versions(_node_files.Files("/"), str(tmp_path), sys.executable, str(tmp_path / "lib"))
-    assert installed.torch(packages) == {"version": version, "cuda": cuda}
+    assert installed.torch(_node_files.Files("/"), packages) == {
+        "version": version,
+        "cuda": cuda,
+        "user_base": None,
+        "user": None,
+    }
 
 
 def test_engine_versions_of_an_embedded_release(tmp_path: pathlib.Path) -> None:

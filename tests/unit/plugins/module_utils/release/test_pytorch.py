@@ -5,13 +5,17 @@
 
 from __future__ import annotations
 
+import os
 import pathlib
+import shlex
 import subprocess
 import sys
 import zipfile
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._release import pytorch
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
+from ansible_collections.ringrift.p2p.plugins.module_utils._release import installed, pytorch
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _packages
 
 # What PyPI and PyTorch's own index have for aarch64. On PyPI, only the last one has CUDA.
 PYPI, OWN = ("2.9.1", "2.10.0", "2.13.0"), ("2.9.1+cu128", "2.10.0+cu128")
@@ -58,7 +62,7 @@ def fixture_node(tmp_path_factory: pytest.TempPathFactory) -> Node:
 
 def test_a_build_without_cuda_is_replaced_by_the_same_version_with_it(node: Node) -> None:
     assert node.install("torch==2.9.1") == "2.9.1"
-    assert node.install(*pytorch.with_cuda("2.9.1+cpu", "aarch64")) == "2.9.1+cu128"
+    assert node.install(*pytorch.matching_build("2.9.1+cpu", "aarch64", [])) == "2.9.1+cu128"
 
 
 @pytest.mark.parametrize("wanted, version", [("torch>=2.6,<2.11", "2.10.0+cu128"), ("torch>=2.6", "2.13.0")])
@@ -73,5 +77,45 @@ def test_requirements_bring_no_build_without_cuda(wanted: str, version: str, nod
 
 def test_elsewhere_pypi_has_a_build_with_cuda() -> None:
     assert pytorch.pip_options("x86_64", True) == pytorch.pip_options("aarch64", False) == []
-    assert pytorch.with_cuda("2.5.1+cpu", "x86_64") == ["torch===2.5.1"]
-    assert pytorch.with_cuda("2.13.0+cpu", "aarch64") == ["torch===2.13.0"]
+
+
+@pytest.mark.parametrize(
+    ("version", "machine", "requirement"),
+    [
+        ("2.5.1.post108", "x86_64", "torch==2.5.1+cu124"),
+        ("2.5.1", "aarch64", "torch==2.6.0+cu126"),
+        ("2.13.0+cpu", "aarch64", "torch==2.13.0+cu130"),
+    ],
+)
+def test_the_replacement_is_a_published_build_of_the_nearest_release(version, machine, requirement) -> None:
+    assert pytorch.matching_build(version, machine, [])[0] == requirement
+
+
+@pytest.mark.slow
+def test_the_printed_command_works_in_an_environment_without_pip(node: Node, tmp_path) -> None:
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv"], check=True)
+    python, files = str(tmp_path / "venv/bin/python"), Files("/")
+    installer = installed.installer(files, installed.engine_versions(files, str(tmp_path), python, None))
+    observation = {"orchestrator": {"interpreter": python, "installer": {**installer, "uv": None, "owner": "root"}}}
+    command = _packages.install_command(observation, pytorch.matching_build("2.9.1+cpu", "aarch64", []))
+    argv = shlex.split(shlex.split(command)[-1].replace(pytorch.INDEX, node.own))
+    subprocess.run(argv, check=True, env={"PATH": os.environ["PATH"], "PIP_CONFIG_FILE": "/dev/null"})
+    assert list((tmp_path / "venv").glob("lib/*/site-packages/torch-2.9.1+cu128.dist-info"))
+
+
+@pytest.mark.parametrize(
+    ("installer", "torch", "expected"),
+    [
+        ({"owner": "root", "has_pip": True}, {}, "env PIP_BREAK_SYSTEM_PACKAGES=1 /py -m pip install x"),
+        ({"owner": "ubuntu", "uv": "/uv"}, {}, "runuser -u ubuntu -- env UV_BREAK_SYSTEM_PACKAGES=1 /uv pip install"),
+        ({"owner": "root"}, {}, "python3 -m pip --python /py install x"),
+        (
+            {"owner": "root", "has_pip": True},
+            {"user": "ubuntu", "user_base": "/u"},
+            "runuser -u ubuntu -- env PIP_BREAK_SYSTEM_PACKAGES=1 PYTHONUSERBASE=/u /py -m pip install --user x",
+        ),
+    ],
+)
+def test_the_command_uses_the_installer_and_the_user_that_the_node_has(installer, torch, expected) -> None:
+    observation = {"orchestrator": {"interpreter": "/py", "installer": installer, "torch": torch}}
+    assert expected in _packages.install_command(observation, ["x"], replaces_torch=True)

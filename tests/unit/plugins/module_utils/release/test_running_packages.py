@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import getpass
 import os
 import subprocess
 import sys
@@ -81,5 +82,6 @@ def test_nothing_in_the_users_packages_is_run(top, tmp_path):
         (packages / name).write_text(leave_marker)
     (packages / "torch/version.py").write_text(f"{leave_marker}__version__ = '2.9.1+cu128'\ncuda = '12.8'\n")
     versions = reported(top, ["shared/bin/python"], {"HOME": str(tmp_path)})
-    assert installed.torch(versions) == {"version": "2.9.1+cu128", "cuda": "12.8"}
+    place = {"user_base": str(tmp_path / ".local"), "user": getpass.getuser()}
+    assert installed.torch(Files("/"), versions) == {"version": "2.9.1+cu128", "cuda": "12.8", **place}
     assert not marker.exists()

@@ -34,7 +34,7 @@ def seen(gpus: t.Any, torch: t.Any = ..., jobs: int | None = 0, machine: str = "
 
 
 def judged(observation: t.Any, where: t.Any) -> tuple[t.Any, list[str]]:
-    """`((total, ready, without a job), [code])`."""
+    """`((total, ready, without a job[, unknown]), [code])`."""
     counted = _gpus.count(observation, where)
     found = _gpus.find("n", observation, where)
     return counted and tuple(counted.values()), [item["code"] for item in found]
@@ -63,14 +63,25 @@ BROKEN = ["GPU_UNUSABLE"]
         ("none", "H100", "nebius", 0, ((1, 0, 0), BROKEN)),
         ("silent", "H100", "nebius", 0, ((1, 0, 0), BROKEN)),
         ("lost", "4x RTX 4090", "vast", 1, ((4, 3, 0), BROKEN)),
-        ("all lost", "4x RTX 4090", "vast", 1, ((4, 0, 0), BROKEN)),
+        ("all lost", "4x RTX 4090", "vast", 1, ((4, 0, 0, 3), BROKEN)),
         ("", "8x RTX 4090", "vast", 0, ((8, 1, 1), BROKEN)),
         ("", "2x4090", "nebius", 0, ((2, 1, 1), BROKEN)),
+        ("lost", "H100 SXM", "nebius", 0, ((4, 3, 3), BROKEN)),
+        # The exit status is 0, but CUDA cannot start.
+        ("lost values", "H100", "nebius", 0, ((1, 0, 0), BROKEN)),
+        ("unknown error", "H100", "nebius", 0, ((1, 0, 0), BROKEN)),
+        ("fabric starting", "H100", "nebius", 0, ((1, 0, 0), BROKEN)),
+        ("fabric failed", "H100", "nebius", 0, ((1, 0, 0), BROKEN)),
+        ("fabric ready", "H100", "nebius", 0, ((1, 1, 1), [])),
+        ("mig", "H100", "nebius", 0, ((1, 0, 0), BROKEN)),
+        ("old\nmig", "H100", "nebius", 0, ((1, 0, 0), BROKEN)),
+        ("mig\ninstance", "H100", "nebius", 0, ((1, 1, 1), [])),
+        ("prohibited", "H100", "nebius", 0, ((1, 0, 0), BROKEN)),
         # The hosts file says nothing, or that there is none to care about.
         ("reboot", None, "nebius", 0, ((1, 0, 0), BROKEN)),
         ("reboot", "none", "hetzner", 0, (None, [])),
         # More than the hosts file names: on a machine all are its own, in a container others' are among them.
-        ("lost", "2x RTX 4090", "nebius", 0, ((3, 3, 3), [])),
+        ("lost", "2x RTX 4090", "nebius", 0, ((4, 3, 3), BROKEN)),
         ("lost", "2x RTX 4090", "vast", 0, ((2, 2, 2), [])),
     ],
 )
@@ -87,12 +98,14 @@ def test_gpus_of_other_makers_are_not_missed(gpu: str | None) -> None:
     assert judged(seen(NONE, CPU), host(gpu)) == (None, [])
 
 
-def test_what_is_not_known_is_no_fault() -> None:
-    assert judged(seen(None), host("H100")) == (None, [])
+def test_what_is_not_known_is_neither_ready_nor_a_fault() -> None:
+    assert judged(seen(None), host("H100")) == ((1, 0, 0, 1), [])
+    hanging = {"present": True, "found": [], "error": "no answer within 10 s"}
+    assert judged(seen(hanging), host("4x H100")) == ((4, 0, 0, 4), ["GPU_UNKNOWN"])
     assert judged({"node_id": "n"}, host("H100")) == (None, [])
     unknown = {"version": None, "cuda": None}
     one = {"present": True, "found": [{"index": 0, "name": "H100", "used_mib": None, "needs": None}], "error": None}
-    assert judged(seen(one, unknown), host("H100")) == ((1, 1, 0), [])
+    assert judged(seen(one, unknown), host("H100")) == ((1, 0, 0, 1), ["GPU_UNKNOWN"])
     # The driver complains, and all GPUs answer.
     corrupt = {**one, "error": "WARNING: infoROM is corrupted at gpu 0000:00:1E.0"}
     assert judged(seen(corrupt), host("H100")) == ((1, 1, 0), [])
@@ -118,11 +131,9 @@ def test_a_pytorch_without_cuda_is_named_with_the_command_that_replaces_it(tmp_p
     assert judged(seen(gpus, CPU), host("GH200")) == ((1, 0, 0), ["TORCH_WITHOUT_CUDA"])
     (found,) = _gpus.find("n", seen(gpus, CPU), host("GH200"))
     assert found["first"] == (
-        f"ansible NODE -m command -a 'env PIP_BREAK_SYSTEM_PACKAGES=1 {PYTHON} -m pip install torch==2.9.1+cu128 "
+        f"ansible NODE -b -m command -a 'env PIP_BREAK_SYSTEM_PACKAGES=1 {PYTHON} -m pip install torch==2.9.1+cu128 "
         "--index-url https://download.pytorch.org/whl/cu128'"
     )
-    (found,) = _gpus.find("n", seen(gpus, CPU, machine="x86_64"), host("H100"))
-    assert "install torch===2.9.1'" in str(found["first"]) and "PyPI" not in found["evidence"][0]
 
 
 def test_a_missing_pytorch_is_not_replaced_by_one_without_cuda(tmp_path) -> None:
@@ -143,7 +154,7 @@ def test_text_of_a_node_is_no_part_of_a_command(tmp_path) -> None:
     (found,) = _gpus.find("n", observation, host("GH200"))
     *before, words = shlex.split(str(found["first"]))
     assert before == ["ansible", "NODE", "-b", "-m", "command", "-a"] and "{{" not in words
-    assert "torch==2.9.1'; reboot; '+cu128" in shlex.split(words)
+    assert "torch==2.9.1+cu128" in shlex.split(words) and "; reboot" not in words
 
 
 def test_a_command_names_only_the_nodes_that_it_is_right_for(tmp_path) -> None:
@@ -181,3 +192,46 @@ def test_a_broken_gpu_takes_no_time_from_a_node_that_is_joining(tmp_path) -> Non
     broken = clusters.diagnose(others, targets=wanted)
     assert "GPU_UNUSABLE" in clusters.codes(broken, "gpu1")
     assert broken["work"] == healthy["work"] == {"configure": [], "restart": [], "down": [], "forced": []}
+
+
+def one_gpu(driver, capability, name="NVIDIA GeForce", **more):
+    gpu = {**probe.IDLE, "name": name, "driver": driver, "compute_capability": capability}
+    return {"present": True, "found": [gpu], "error": None, **more}
+
+
+@pytest.mark.parametrize(
+    ("driver", "capability", "version", "cuda", "cause", "replacement"),
+    [
+        ("550.127.05", "8.9", "2.11.0+cu130", "13.0", "needs driver 580", "2.11.0+cu128"),
+        ("550.127.05", "8.9", "2.13.0", "13.0", "needs driver 580", "2.13.0+cu126"),
+        ("470.82", "8.0", "2.5.1+cu124", "12.4", "needs driver 525", "2.5.1+cu118"),
+        ("570.133.20", "12.0", "2.5.1+cu121", "12.1", "CUDA 12.8 or later", "2.7.0+cu128"),
+        ("570.133.20", "10.0", "2.8.0+cu126", "12.6", "CUDA 12.8 or later", "2.8.0+cu128"),
+        ("580.65", "7.0", "2.9.1+cu130", "13.0", "needs compute capability 7.5", "2.9.1+cu128"),
+        ("570.133.20", "6.1", "2.8.0+cu128", "12.8", "needs compute capability 7.0", "2.8.0+cu126"),
+        ("418.67", "7.5", "2.5.1+cu118", "11.8", "needs driver 450", None),
+        # A newer minor version of CUDA runs on an older driver of the same major version.
+        ("535.104", "8.9", "2.9.1+cu128", "12.8", None, None),
+        ("580.65", "12.0", "2.9.1+cu130", "13.0", None, None),
+        (None, None, "2.9.1+cu130", "13.0", None, None),
+    ],
+)
+def test_pytorch_must_suit_the_driver_and_the_gpu(driver, capability, version, cuda, cause, replacement) -> None:
+    observation = seen(one_gpu(driver, capability), {"version": version, "cuda": cuda}, machine="x86_64")
+    assert judged(observation, host("RTX")) == (((1, 0, 0), ["TORCH_INCOMPATIBLE"]) if cause else ((1, 1, 1), []))
+    for finding in _gpus.find("n", observation, host("RTX")):
+        assert finding["severity"] == "high" and cause in finding["evidence"][0]
+        assert f"torch=={replacement} " in finding["first"] if replacement else "Upgrade" in finding["remedy"]
+
+
+def test_a_build_that_may_work_in_spite_of_its_version_is_unknown() -> None:
+    forward = seen(one_gpu("550.1", "9.0", "H100", compat_driver="580.65.06"), {"version": "2.9.1", "cuda": "13.0"})
+    custom = seen(one_gpu("570.1", "12.0"), {"version": "2.5.0a0+872d972", "cuda": "12.6"})
+    for observation in (forward, custom):
+        assert judged(observation, host("H100")) == ((1, 0, 0, 1), ["GPU_UNKNOWN"])
+
+
+def test_a_gpu_that_only_the_kernel_still_shows_is_missed(tmp_path) -> None:
+    attached = {f"/sys/bus/pci/drivers/nvidia/0000:0{number}:00.0/class": "0x030200\n" for number in (1, 2)}
+    gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM, **attached})
+    assert judged(seen(gpus), host("H100")) == ((2, 1, 1), BROKEN)

@@ -237,4 +237,6 @@ def test_a_leader_that_ssh_does_not_reach_is_still_agreed_on(observed):
     assert judge(observed) == ([], None)
     for name in set(observed) - {LEADER}:
         observed[name]["observation"]["view"]["peers"].pop(LEADER)
-    assert judge(observed)[1]
+    # Nobody has heard it yet, which proves nothing.
+    assert judge(observed) == ([], None)
+    assert judge(healthy.unheard(observed, LEADER))[1]

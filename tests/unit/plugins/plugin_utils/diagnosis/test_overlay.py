@@ -20,7 +20,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.
     [
         (["100.64.0.9"], {"installed": False}, None),
         ([], {"installed": True, "daemon": True, "state": "Running", "addresses": ["100.64.0.9"]}, None),
-        (["100.64.0.8"], {"installed": True, "daemon": True}, "its overlay address is 100.64.0.8"),
+        (["100.64.0.8"], {"installed": True, "daemon": True}, "its Tailscale address is 100.64.0.8"),
         ([], {"installed": True, "daemon": False}, "systemctl enable --now tailscaled"),
         ([], {"installed": True, "daemon": True, "state": "NeedsLogin"}, "tailscale up --auth-key"),
         ([], {"installed": False}, "Tailscale is not installed"),

@@ -149,7 +149,7 @@ def test_nodes_with_the_same_address_are_reported(first, second, found):
     [
         ("ssh_host: 203.0.113.9, status: offline", "status offline"),
         ("ssh_host: 203.0.113.9, status: retired", "status retired"),
-        ("ssh_host: 203.0.113.9, nat_blocked: true", "nat_blocked is true"),
+        ("ssh_host: 203.0.113.9, nat_blocked: true", "is marked nat_blocked"),
         ("ssh_host: 203.0.113.9, is_container: true", "container"),
         ("ssh_host: 203.0.113.9, is_ephemeral: true", "is_ephemeral"),
         ("ssh_host: localhost", "this machine itself"),

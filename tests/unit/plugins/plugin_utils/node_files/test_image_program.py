@@ -83,6 +83,13 @@ def test_a_supervisord_without_control_is_refused() -> None:
     assert "unix_http_server" in refusal
 
 
+def test_a_supervisord_whose_socket_is_gone_is_not_told_to_add_sections() -> None:
+    node = container(control=[])
+    node.observation["errors"] = {"service": "FileNotFoundError: [Errno 2] No such file or directory"}
+    (refusal,) = node.refusals()
+    assert "SIGHUP" in refusal and "unix_http_server" not in refusal
+
+
 def test_the_images_program_stays_disabled_if_ours_has_replaced_it() -> None:
     for node in (
         container(start("supervisord", _paths.SUPERVISORD, "ringrift-p2p")),

@@ -119,7 +119,15 @@ def test_failed_probes_on_a_healthy_cluster_report_nothing_as_down(failures, sco
     proven = {"SERVICE_DOWN", "SERVICE_HUNG", "NOT_CONNECTED", "QUORUM_AT_RISK", "GPU_UNUSABLE", "LEADER_DISAGREEMENT"}
     assert not proven & {item["code"] for item in after["findings"]}
     text = "\n".join([*_console.report_lines(report), _page.as_markdown(report), Channel()(report)]).lower()
-    for claim in ("disconnected", "is not connected", "quorum lost", "quorum is lost", "no_majority", "manually", "agreed"):
+    for claim in (
+        "disconnected",
+        "is not connected",
+        "quorum lost",
+        "quorum is lost",
+        "no_majority",
+        "manually",
+        "agreed",
+    ):
         assert claim not in text
     assert "p2p_gone" not in _next_step.next_step(report).command
     if after["unknown"] or not after["quorum"]["ok"]:

@@ -1,0 +1,44 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Probe which other program listens on the orchestrator's port."""
+
+from __future__ import annotations
+
+import os
+
+from .._node import procfs, secrets
+from .node import Node
+from .shapes import PortOwner
+
+# The local addresses in /proc/net/tcp and tcp6 that keep the orchestrator from listening: all addresses, and 127.0.0.1.
+_CONFLICTING = ("0" * 8, "0" * 32, "0100007F")
+_LISTENING = "0A"
+SHOWN_ARGUMENTS = 4
+
+
+def find(node: Node) -> PortOwner | None:
+    """Return the process that holds the port. None if there is none, it is hidden, or an orchestrator holds it too."""
+    sockets = _listening_sockets(node)
+    if not sockets or "processes" in node.errors:
+        return None
+    holders = [pid for pid in procfs.pids(node.procfs) if sockets.intersection(procfs.open_files(pid, node.procfs))]
+    orchestrators = {item["pid"] for item in node.processes if item["kind"] == "orchestrator"}
+    process = procfs.process(min(holders), node.procfs) if holders and orchestrators.isdisjoint(holders) else None
+    # An orchestrator may have started since the processes were listed.
+    if process is None or any(word.endswith("p2p_orchestrator.py") for word in process.argv or ()):
+        return None
+    argv = secrets.arguments(process.argv or [procfs.command_name(process.pid, node.procfs)])
+    command = " ".join([os.path.basename(argv[0]), *argv[1:SHOWN_ARGUMENTS]])[:200]
+    return {"port": node.port, "pid": process.pid, "command": command, "unit": procfs.unit_of(process.cgroup)}
+
+
+def _listening_sockets(node: Node) -> set[str]:
+    wanted = {f"{address}:{node.port:04X}" for address in _CONFLICTING}
+    sockets = set()
+    for table in ("tcp", "tcp6"):
+        for line in (node.files.text(f"/proc/net/{table}", 4 * 1024 * 1024) or "").splitlines():
+            fields = line.split()
+            if len(fields) > 9 and fields[1] in wanted and fields[3] == _LISTENING:
+                sockets.add(f"socket:[{fields[9]}]")
+    return sockets

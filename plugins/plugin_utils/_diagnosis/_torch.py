@@ -1,0 +1,104 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide on which working GPUs the orchestrator's PyTorch can compute, from version numbers alone. Pure."""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+from ...module_utils._observation.shapes import Gpu, Observation
+from ...module_utils._release import pytorch
+from .._findings import _findings
+from .._findings._findings import Finding
+from .._observation._facts import is_field, section
+from . import _packages
+
+NO_BUILD = "No published PyTorch build suits this driver and GPU. Upgrade NVIDIA's driver, or replace the machine."
+# A build from source, such as `2.5.0a0+872d972`, has the GPU architectures that its maker chose.
+_CUSTOM_BUILD = re.compile(r"\da\d|\+git")
+
+
+class Assessment(t.NamedTuple):
+    """The GPUs that PyTorch can use, how many it may be able to use, and why it can't use the others."""
+
+    ready: t.Sequence[Gpu] = ()
+    unknown: int = 0
+    findings: t.Sequence[Finding] = ()
+
+
+def assess(node: str, observation: Observation, working: t.Sequence[Gpu]) -> Assessment:
+    """Return the assessment of the GPUs that the driver reports as working."""
+    software = section(observation, "orchestrator")
+    version, cuda = section(software, "torch").get("version"), section(software, "torch").get("cuda")
+    if not version:
+        return _without_version(node, observation, working)
+    if not cuda:
+        evidence = [f"PyTorch {version} of {software.get('interpreter')} is a CPU build"]
+        return Assessment(findings=[_replace("TORCH_WITHOUT_CUDA", node, evidence, observation, working)])
+    ready: list[Gpu] = []
+    doubts: list[str] = []
+    reasons: list[str] = []
+    for gpu in working:
+        reason, certain = _incompatibility(version, cuda, gpu, observation)
+        if reason is None:
+            ready.append(gpu)
+        else:
+            (reasons if certain else doubts).append(f"PyTorch {version} (CUDA {cuda}) on {gpu['name']}: {reason}")
+    findings = [_replace("TORCH_INCOMPATIBLE", node, dict.fromkeys(reasons), observation, working)] if reasons else []
+    findings += [_unknown(node, dict.fromkeys(doubts), observation)] if doubts else []
+    return Assessment(ready, len(doubts), findings)
+
+
+def _without_version(node: str, observation: Observation, working: t.Sequence[Gpu]) -> Assessment:
+    error = section(observation, "errors").get("orchestrator")
+    if not working or not (error or is_field(observation)):
+        # The embedded orchestrator runs no jobs, so the driver alone decides.
+        return Assessment(working)
+    python = section(observation, "orchestrator").get("interpreter") or "the orchestrator's interpreter"
+    # Jobs may use another interpreter.
+    evidence = f"PyTorch could not be checked: {error}" if error else f"no PyTorch was found for {python}"
+    return Assessment(unknown=len(working), findings=[_unknown(node, [evidence], observation)])
+
+
+def _hardware(gpu: Gpu) -> pytorch.Hardware:
+    return pytorch.Hardware(pytorch.numbers(gpu.get("driver")), pytorch.numbers(gpu.get("compute_capability")))
+
+
+def _incompatibility(version: str, cuda: str, gpu: Gpu, observation: Observation) -> tuple[str | None, bool]:
+    """Return why a build cannot use a GPU, if there is a reason, and whether that is certain."""
+    hardware, cuda_version = _hardware(gpu), pytorch.numbers(cuda)
+    driver = pytorch.required_driver(cuda_version, hardware)
+    if driver:
+        reason = f"it needs driver {driver} or later, but {gpu['driver']} is installed"
+        compat = pytorch.numbers(section(observation, "gpus").get("compat_driver"))
+        # Forward compatibility does not work on consumer GPUs, and elsewhere only if jobs load its library.
+        if compat >= (driver,) and "GeForce" not in gpu["name"]:
+            return f"{reason}; it works only if jobs load the installed forward compatibility library", False
+        return reason, True
+    return pytorch.missing_kernels(pytorch.numbers(version), cuda_version, hardware), not _CUSTOM_BUILD.search(version)
+
+
+def _replace(
+    code: str, node: str, evidence: t.Iterable[str], observation: Observation, working: t.Sequence[Gpu]
+) -> Finding:
+    """Return the finding with the command that installs a suitable build."""
+    version = section(section(observation, "orchestrator"), "torch")["version"]
+    arguments = pytorch.matching_build(version, observation.get("machine") or "", list(map(_hardware, working)))
+    if arguments is None:
+        return _findings.make(code, node, evidence, remedy=NO_BUILD, first=_findings.command_on_node(["nvidia-smi"]))
+    return _findings.make(code, node, evidence, first=_packages.install_command(observation, arguments, True))
+
+
+def _unknown(node: str, evidence: t.Iterable[str], observation: Observation) -> Finding:
+    python = section(observation, "orchestrator").get("interpreter") or "python3"
+    return _findings.make(
+        "GPU_UNKNOWN",
+        node,
+        evidence,
+        severity="low",
+        summary="Cannot determine whether PyTorch can use the GPUs",
+        remedy="When no job is running on the node, test PyTorch with the interpreter that jobs use.",
+        first=_findings.command_on_node([python, "-c", "import torch; print(torch.ones(1).cuda() + 1)"]),
+    )
