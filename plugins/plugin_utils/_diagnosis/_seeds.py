@@ -21,7 +21,7 @@ def find(node: str, observation: Observation, planned: Known) -> list[Finding]:
     first = effective[:SEEDS_TRIED]
     tried = observation.get("candidates") or {}
     if effective and planned.get("class") == "outside" and all(addresses.is_overlay(item) for item in effective):
-        found.append(_findings.make("SEEDS_OVERLAY_ONLY", node, [f"in effect: {', '.join(first)}"]))
+        found.append(_findings.make("SEEDS_OVERLAY_ONLY", node, [f"current seeds: {', '.join(first)}"]))
     elif effective and all(item in tried and not tried[item].get("health") for item in first):
         evidence = [tried[item].get("error") or f"{item}: no answer" for item in first]
         finding = _findings.make("SEEDS_UNREACHABLE", node, evidence)
