@@ -171,6 +171,9 @@ def supervisord_processes(
     try:
         with xmlrpc.client.ServerProxy("http://localhost/RPC2", transport=transport) as server:
             answer = server.supervisor.getAllProcessInfo()
+    except FileNotFoundError as exc:
+        advice = "Send supervisord a SIGHUP or restart the container; both restart all its programs"
+        raise OSError(f"supervisord is running, but its socket {path} was deleted. {advice}") from exc
     except (xmlrpc.client.Error, http.client.HTTPException, ValueError) as exc:
         raise OSError(5, f"supervisord at {path}: {exc}") from exc
     return [item for item in answer if isinstance(item, dict)] if isinstance(answer, list) else []

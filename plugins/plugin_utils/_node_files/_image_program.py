@@ -67,13 +67,9 @@ class ImageNode(_wanted.Node):
     def refusals(self) -> list[str]:
         """See `_wanted.Node`."""
         found = super().refusals()
-        error = (self.observation.get("errors") or {}).get("service")
-        if self.uses_program and error:
-            found.append(
-                f"its supervisord does not respond on its control socket ({error}). If the socket file was deleted, "
-                "send supervisord a SIGHUP or restart the container; both restart all its programs"
-            )
-        elif self.uses_program and not self.observation["service"]["control"]:
+        # After a failed probe, the missing command says nothing about the configuration.
+        probed = "service" not in (self.observation.get("errors") or {})
+        if self.uses_program and probed and not self.observation["service"]["control"]:
             found.append(
                 "its orchestrator is a program of a supervisord that can't be told to restart it: give that the "
                 "sections unix_http_server, rpcinterface:supervisor and supervisorctl, no group to the program, and "

@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import typing as t
 
+import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import edits
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import reported
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.supervisord import read_supervisord
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import (
     _image_program,
@@ -85,7 +87,9 @@ def test_a_supervisord_without_control_is_refused() -> None:
 
 def test_a_supervisord_whose_socket_is_gone_is_not_told_to_add_sections() -> None:
     node = container(control=[])
-    node.observation["errors"] = {"service": "FileNotFoundError: [Errno 2] No such file or directory"}
+    with pytest.raises(OSError, match="socket /nonexistent/s.sock was deleted") as caught:
+        reported.supervisord_processes("/nonexistent/s.sock", None, None)
+    node.observation["errors"] = {"service": str(caught.value)}
     (refusal,) = node.refusals()
     assert "SIGHUP" in refusal and "unix_http_server" not in refusal
 
