@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 import typing as t
 
+from ...module_utils._service.act import UNTOUCHED
 from .._base import _text
 from .._observation._facts import Known
 from . import _finding_lines, _gpus, _headline, _layout, _next_step, _picture, _report
@@ -63,8 +64,8 @@ class Wave(t.NamedTuple):
     guard_seconds: float = 0.0
 
 
-# Where `orchestrator_service` refuses a restart. The reason is shown once, at the end of the run.
-REFUSING = ("lease", "guard", "jobs", "leader")
+# Changes that can't be reverted or that touch the operator's own work. They are printed first and in full.
+PROMINENT_CHANGES = ("killed running jobs:", "edited source code:")
 
 
 class Progress:
@@ -115,7 +116,6 @@ class Progress:
 
         `result` is what `orchestrator_service` returned. None if there is nothing to say, or an error says it.
         """
-        again = node in self._turns
         number = self._turns.setdefault(node, len(self._turns) + 1)
         while self._over < len(self.waves) and sum(wave.nodes for wave in self.waves[: self._over + 1]) <= number:
             self._over, self._over_since = self._over + 1, now
@@ -123,17 +123,19 @@ class Progress:
             said = "is no longer reachable"
         elif result.get("left"):
             said = f"skipped: {_text.one_line(result.get('left_reason')).partition(';')[0]}"
-        elif result.get("failed_at") in REFUSING:
+        elif result.get("failed_at") in UNTOUCHED:
+            # The reason is printed once, at the end of the run.
             said = "not restarted"
         elif result.get("failed_at"):
             # The report has the last words of the orchestrator.
             reason = _text.one_line(result.get("msg")).partition(" Its last words")[0]
+            if (result.get("fallback") or {}).get("succeeded"):
+                reason = f"{reason.rstrip('.')}; the previous orchestrator is running again"
             return f"{self.stage.doing} {number}{self._of}: {reason}"
         elif result.get("failed") or result.get("started_after") is None:
             return None
         else:
             said = f"back after {_text.duration(sum(result.get(part) or 0.0 for part in _report.SPENT))}"
-            said += ", with its previous configuration" if again else ""
         return f"{self.stage.doing} {number}{self._of}: {node} {said}{self._remaining(now)}"
 
     def line(self, now: float) -> str:
@@ -230,9 +232,19 @@ def _blocks(*blocks: list[str]) -> list[str]:
 
 
 def change_lines(report: Report) -> list[str]:
-    """What was done, grouped by kind."""
+    """Return the changes of a run, grouped by kind."""
+    prominent = merged(
+        (node, _text.one_line(item))
+        for node, items in report["changes"].items()
+        for item in items
+        if item.startswith(PROMINENT_CHANGES)
+    )
+    others = {
+        node: [item for item in items if not item.startswith(PROMINENT_CHANGES)]
+        for node, items in report["changes"].items()
+    }
     lines = []
-    for kind, done in _report.change_groups(report["changes"]):
+    for kind, done in _report.change_groups(others):
         node, items = next(iter(done.items()))
         if len(done) > 1:
             lines.append(f"{kind}: {_where(list(done))}")
@@ -240,7 +252,7 @@ def change_lines(report: Report) -> list[str]:
             lines.append(f"{kind}: {len(items)} changes on {node}")
         else:
             lines += [f"{node}: {_text.one_line(item)}" for item in items]
-    return shortened(lines, "changes")
+    return [*(f"{', '.join(nodes)}: {item}" for nodes, item in prominent), *shortened(lines, "changes")]
 
 
 def reason_lines(reasons: t.Iterable[str]) -> list[str]:

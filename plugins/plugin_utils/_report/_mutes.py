@@ -15,7 +15,9 @@ from .._base._names import MACHINES, Names
 from .._findings import _findings
 
 KEYS = ("code", "node", "until", "reason")
-_DATES = ("%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d %B %Y", "%d %b %Y", "%B %d, %Y", "%b %d, %Y")
+# `strptime` reads month names in the controller's locale, so they are replaced with `m` and their number first.
+_DATES = ("%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d m%m %Y", "m%m %d, %Y")
+_MONTHS = "january february march april may june july august september october november december".split()
 
 # An entry of the setting.
 MuteSetting = t.Mapping[str, object]
@@ -109,8 +111,10 @@ def covers(mute: MuteSetting, finding: _findings.BasicFinding) -> bool:
 
 
 def end_date(value: object) -> str | None:
-    """`2026-03-31` of a date in YAML or in text; None where it could be two, as 01/02/2026."""
+    """Return a date as `2026-03-31`. None if it is no date, or an ambiguous one such as 01/02/2026."""
     text = str(value.date() if isinstance(value, datetime.datetime) else value).strip()
+    for number, month in enumerate(_MONTHS, 1):
+        text = re.sub(rf"\b({month}|{month[:3]})\b", f"m{number}", text, flags=re.IGNORECASE)
     found = set()
     for form in _DATES:
         with contextlib.suppress(ValueError):

@@ -88,7 +88,10 @@ def test_skipped_and_lost_nodes_are_counted_as_restarts():
     )
     assert "2 of 5: b is no longer reachable" in rolled(progress, "b", 1.0, 2.0, {"unreachable": True})[0]
     assert rolled(progress, "c", 2.0, 3.0, back(1.0, None, failed=True)) == [None]
-    assert "3 of 5: c back after 14 s, with its previous configuration" in rolled(progress, "c", 3.0, 4.0)[0]
+    fell_back = {"failed": True, "failed_at": "join", "msg": "c did not join.", "fallback": {"succeeded": True}}
+    assert rolled(progress, "c", 3.0, 4.0, fell_back) == [
+        "restarting 3 of 5: c did not join; the previous orchestrator is running again"
+    ]
     assert "restarting 4 of 5: d back" in rolled(progress, "d", 4.0, 5.0)[0]
     assert rolled(progress, "e", 5.0, 6.0, back(None, None, None)) == [None]
 
@@ -217,6 +220,13 @@ def test_many_changes_of_one_kind_on_one_node_are_one_line():
     changes = {"controller": [f"hosts file, n{number}.role: a → b" for number in range(11)], "n1": ["put seeds into x"]}
     report = _report.build(cases.sick(), None, changes, cases.RUN)
     assert _console.change_lines(report) == ["hosts file: 11 changes on controller", "n1: put seeds into x"]
+
+
+def test_killed_jobs_are_the_first_change_and_are_never_shortened():
+    changes = {f"n{number}": [f"{'x' * number} changed"] for number in range(1, 20)}
+    changes["n19"] += ["killed running jobs: 2 training"]
+    lines = _console.change_lines(_report.build(cases.sick(), None, changes, cases.RUN))
+    assert lines[0] == "n19: killed running jobs: 2 training" and "more changes" in lines[-1]
 
 
 def test_equal_reasons_of_many_nodes_share_one_line():

@@ -117,8 +117,16 @@ def test_all_faults_of_mutes_are_reported_together():
 
 
 def test_a_date_is_read_as_people_write_it_unless_it_could_be_two():
-    for written in ("2026-12-31", "31.12.2026", "2026/12/31", "12/31/2026", "31/12/2026", "31 Dec 2026"):
-        assert _mutes.faults([{**MUTE, "until": written}]) == [], written
+    for written in (
+        "2026-12-31",
+        "31.12.2026",
+        "2026/12/31",
+        "12/31/2026",
+        "31/12/2026",
+        "31 Dec 2026",
+        "December 31, 2026",
+    ):
+        assert _mutes.end_date(written) == "2026-12-31", written
     (fault,) = _mutes.faults([{**MUTE, "until": "01/02/2026"}])
     assert "01/02/2026" in fault
 
