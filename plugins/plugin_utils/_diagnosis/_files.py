@@ -30,14 +30,14 @@ def drift(node: str, observation: Observation, target: Target | None) -> list[Fi
     evidence += open_to_others(observation, target.get("modes") or {})
     release = target.get("release")
     if release and orchestrator.get("release") != release:
-        evidence.append(f"release {orchestrator.get('release') or 'none'} is installed, {release} is wanted")
+        evidence.append(f"release {orchestrator.get('release') or 'none'} is installed instead of {release}")
     elif release and orchestrator.get("dirty") and orchestrator.get("kind") == "embedded":
         changes = orchestrator.get("changes") or []
         evidence.append(f"files of the release have been changed on the node: {', '.join(changes)}")
     revision = target.get("revision")
     if revision and orchestrator.get("revision") != revision:
         checked_out = str(orchestrator.get("revision"))[:12]
-        evidence.append(f"revision {checked_out} is checked out, {revision[:12]} is wanted")
+        evidence.append(f"revision {checked_out} is checked out instead of {revision[:12]}")
     if evidence:
         return [_findings.make("CONFIG_DRIFT", node, evidence)]
     planned, generation = target.get("generation"), running.get("generation")
@@ -85,7 +85,7 @@ def open_to_others(observation: Observation, planned: t.Mapping[str, str]) -> li
     for path, mode in sorted(planned.items()):
         actual = (section(observation, "files").get(path) or {}).get("mode")
         if actual and int(actual, 8) & ~int(mode, 8):
-            found.append(f"{path} has mode {actual}, {mode} is wanted")
+            found.append(f"{path} has mode {actual} instead of {mode}")
     return found
 
 
@@ -94,7 +94,7 @@ def _overwritten_by_gossip(path: str, actual: Known, present: t.Mapping[str, Kno
     others = [float(item["modified"]) for name, item in present.items() if name != path and item.get("modified")]
     written = float(actual.get("modified") or 0.0)
     if others and written > max(others) + 60.0:
-        return "; it is newer than the node's other files: gossip spreads the newest copy to all nodes"
+        return "; it is newer than the node's other files, and gossip spreads the newest copy to all nodes"
     return ""
 
 
@@ -112,7 +112,7 @@ def older_hosts_file(observations: Observations, cluster: Cluster, digest: str, 
     names = max(newer.values(), key=len, default=[])
     if len(names) < _proof.WITNESSES:
         return []
-    evidence = f"{_text.names(names, 12)} have another one, which is newer than {cluster['source']}"
+    evidence = f"{_text.names(names, 12)} have a different file that is newer than {cluster['source']}"
     show = _catalogue.on_node(f"cat {section(observations[names[0]], 'hosts_file')['path']}")
     return [_findings.make("HOSTS_FILE_OLDER", None, [evidence], first=_findings.on_nodes(show, names[:1]))]
 

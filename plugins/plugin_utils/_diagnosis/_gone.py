@@ -37,9 +37,9 @@ def find(lost_long: t.Mapping[str, str], lost: t.Container[str], state: State, c
     for name, moment in sorted(lost_long.items()):
         if name not in lost or state["nodes"][name]["seen_by"]:
             continue
-        evidence = [f"not reached since {moment}, and no other node's record of its heartbeat moves"]
+        evidence = [f"unreachable since {moment}, and no other node receives its heartbeats"]
         if name in cluster["voters"]:
-            evidence.append("it is a voter, and counts in the majority as long as it is in p2p_voters")
+            evidence.append("it is a voter, and raises the quorum size as long as it is in p2p_voters")
         found.append(_findings.make("MACHINE_GONE", name, evidence))
     return found
 
@@ -80,6 +80,6 @@ def still_alive(names: t.Iterable[str], observed: t.Container[str], views: Views
     for name in names:
         seen_by = [who for who, view in views.items() if view and (view["peers"].get(name) or {}).get("moved")]
         if name in observed or seen_by:
-            how = "it was reached just now" if name in observed else f"{seen_by[0]} sees its heartbeat move"
-            found.append(f"p2p_gone has {name}, but {how}: remove it from p2p_gone, or end the machine first")
+            how = "it was reached just now" if name in observed else f"{seen_by[0]} receives its heartbeats"
+            found.append(f"p2p_gone has {name}, but {how}: remove it from p2p_gone, or terminate the machine first")
     return found

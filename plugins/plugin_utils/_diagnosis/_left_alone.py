@@ -29,14 +29,14 @@ def same_machine(observations: Observations) -> dict[str, Finding]:
         owner = next(name for name in known if name in names)
         for name in names:
             if name != owner:
-                evidence = [f"{name} and {owner} lead to one machine, which is {owner}"]
+                evidence = [f"{name} and {owner} point to the same machine, which is {owner}"]
                 found[name] = _findings.make("SAME_MACHINE", name, evidence)
     return found
 
 
 def started_elsewhere(observations: Observations) -> dict[str, Finding]:
     """Nodes on which an orchestrator answers that is no process of theirs, as in a container of its own."""
-    evidence = ["an orchestrator answers on the node, but none of the node's own processes is one"]
+    evidence = ["an orchestrator responds on the node, but is not among the node's processes"]
     return {
         name: _findings.make("STARTED_ELSEWHERE", name, evidence)
         for name, item in observations.items()
@@ -49,8 +49,8 @@ def started_elsewhere(observations: Observations) -> dict[str, Finding]:
 
 def no_orchestrator(name: str, path: str, votes: bool) -> Finding:
     """The finding about a node that has none at `path`."""
-    evidence = [f"left alone, as there is none at {path}; `orchestrator_source: git` or `local` puts yours there"]
-    evidence += ["it is a voter, and counts in the majority without helping to make it"] if votes else []
+    evidence = [f"there is none at {path}; `orchestrator_source: git` or `local` installs yours"]
+    evidence += ["it is a voter, so it raises the quorum size without voting"] if votes else []
     return _findings.make("NO_ORCHESTRATOR", name, evidence, severity="high" if votes else None)
 
 
@@ -68,7 +68,7 @@ def with_maintenance(
     ]
     for name, why in maintenance.items():
         codes = sorted({item["code"] for item in findings if item["node"] == name})
-        evidence = [why, f"found meanwhile: {', '.join(codes)}"] if codes else [why]
+        evidence = [why, f"suppressed findings: {', '.join(codes)}"] if codes else [why]
         found.append(_findings.make("MAINTENANCE", name, evidence))
     return found
 

@@ -26,7 +26,7 @@ def identity(node: str, observation: Observation) -> list[Finding]:
     """Whether the orchestrator uses the node's name."""
     name, identity = answering_name(observation), section(observation, "identity")
     if name and name != node:
-        evidence = [f"it answers as {name} (from {identity.get('source') or 'an unknown place'})"]
+        evidence = [f"it responds as {name} (from {identity.get('source') or 'an unknown place'})"]
     elif not name and identity.get("effective") and identity["effective"] != node:
         evidence = [f"{identity.get('source')} says {identity['effective']}"]
     else:
@@ -38,7 +38,7 @@ def unheard(node: str, observation: Observation, state: State, grace: float) -> 
     """Whether a node answers, but no other node hears it."""
     if not answers(observation) or state["nodes"][node]["connected"]:
         return []
-    evidence, age = ["no other node's record of its heartbeat moved within the window"], process_age(observation)
+    evidence, age = ["no other node received a heartbeat from it during the check"], process_age(observation)
     if age is not None and age < grace:
         return [_start.starting(node, age, grace, evidence)]
     return [_findings.make("NOT_CONNECTED" if _proof.is_out(node, state) else "NOT_HEARD", node, evidence)]
@@ -81,7 +81,7 @@ def tokens(observations: Observations, given: bool) -> list[Finding]:
     having = [node for node, name in names.items() if name != "none"]
     if 2 * len(having) < len(names) and all(map(is_field, observations.values())):
         # Given to one voter after the other, a new token would part them.
-        remedy = "Most nodes have no token. Take it out of the files that start the others, and restart these."
+        remedy = "Most nodes have no token. Remove it from the startup files of the others, then restart them."
         first = _findings.on_nodes(_catalogue.on_node("grep -rl RINGRIFT_CLUSTER_AUTH_TOKEN /etc"), having)
         found = [{**item, "remedy": remedy, "first": first} for item in found]
     return [{**_findings.without_repair(item), "missed": True} for item in found]

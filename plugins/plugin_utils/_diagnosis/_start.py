@@ -118,6 +118,8 @@ def _disabled(node: str, observation: Observation, active: t.Sequence[str]) -> l
     installed = service.get("manager") == "systemd" and service.get("installed")
     if not installed or service.get("enabled") or others or rivals:
         return []
-    evidence = [f"the unit {unit} is disabled" + ("" if service.get("active") else ", and did not start what runs")]
+    evidence = [
+        f"the unit {unit} is disabled" + ("" if service.get("active") else ", and did not start the running process")
+    ]
     enable = _findings.command_on_node(["systemctl", "enable", unit])
     return [_findings.make("NOT_ENABLED", node, evidence, first=enable)]

@@ -204,7 +204,7 @@ def beyond_limit(risk: Finding, names: t.Sequence[str]) -> Finding:
     """The risk for the majority, if these voters outside the run's limit may only be down."""
     if not names or risk["repairable"]:
         return risk
-    remedy = f"Run without --limit: {_text.names(names, 12)} may only be down, and a run starts what it can reach."
+    remedy = f"Run without --limit: {_text.names(names, 12)} may merely be stopped, and a run can start them."
     return {**risk, "remedy": remedy, "first": _catalogue.STABILIZE}
 
 
@@ -229,7 +229,7 @@ def with_replacements(
             ways.append(f"If the machine is permanently gone, {NEW_MACHINE}")
         if item in replaceable and item["node"] in proposed:
             member, why = proposed[item["node"]]
-            ways.append(f"{'Or put' if ways else 'Put'} {member} in its place in `p2p_voters`, then run that.")
+            ways.append(f"{'Or put' if ways else 'Put'} {member} in its place in `p2p_voters`, then run `stabilize`.")
             item = {**item, "evidence": [*item["evidence"], why]}
         found.append({**item, "remedy": " ".join([item["remedy"], *ways])} if ways else item)
     return found

@@ -195,6 +195,15 @@ def counts(picture: Picture) -> str:
     return f"{nodes}, {quorum['alive']} of {quorum['voters']} voters up ({margin}), {leader}"
 
 
+def _state_lines(picture: Picture, width: int | None) -> list[str]:
+    """Return the counts, with the leader on a line of its own if they don't fit on one."""
+    text = counts(picture)
+    if width is None or len(text) <= _layout.columns(width) - _layout.INDENT or "), " not in text:
+        return [text]
+    before, _separator, leader = text.rpartition("), ")
+    return [f"{before}),", leader]
+
+
 def _where(nodes: t.Sequence[str]) -> str:
     """`hetzner-cpu1`, or `9 nodes (a, b, c and 6 more)`."""
     return nodes[0] if len(nodes) == 1 else f"{len(nodes)} nodes ({_text.names(nodes, 4)})"
@@ -218,7 +227,7 @@ def judgement_lines(
     return _blocks(
         _layout.paragraphs(_headline.cluster_lines(picture), width),
         _finding_lines.lines(picture, width, printed),
-        _labelled({"state": [counts(picture)], "gpus": _gpus.lines(picture), "to do": to_do}, width),
+        _labelled({"state": _state_lines(picture, width), "gpus": _gpus.lines(picture), "to do": to_do}, width),
     )
 
 
@@ -293,8 +302,8 @@ def report_lines(
     brief = report["reached"] and not report["changes"] and not run.get("diagnose_only")
     findings = _finding_lines.lines(report["after"], width, printed, 1 if brief else _finding_lines.MAX_GROUPS)
     outcome = {
-        "before" if verified else "state": [counts(report["before"])],
-        "after": [counts(report["after"])] if verified else [],
+        "before" if verified else "state": _state_lines(report["before"], width),
+        "after": _state_lines(report["after"], width) if verified else [],
         "gpus": _gpus.lines(report["after"]),
         "planned" if changes and run.get("check_mode") else "done": (
             [] if run.get("diagnose_only") else changes or ["nothing"]

@@ -41,17 +41,17 @@ class Invalid(ValueError):
 def checked(answer: object) -> Checked:
     """The evidence in a node's answer. Raises Invalid."""
     if not (isinstance(answer, dict) and isinstance(answer.get("texts"), list)):
-        raise Invalid("its answer is no evidence")
+        raise Invalid("the node's response contains no evidence")
     texts: dict[str, tuple[str, bytes]] = {}
     for item in answer["texts"][: TEXTS + 1]:
         if not (isinstance(item, dict) and isinstance(item.get("text"), str) and isinstance(item.get("name"), str)):
-            raise Invalid("its answer holds something else than texts")
+            raise Invalid("the evidence is not text")
         name = item["name"]
         if not _NAME.match(name) or name in texts:
-            raise Invalid(f"it calls a text {_words(name)!r}")
+            raise Invalid(f"the evidence has the invalid file name {_words(name)!r}")
         texts[name] = _words(item.get("source")), _text.printable(item["text"]).encode("utf-8")
     if len(texts) > TEXTS or sum(len(content) for _source, content in texts.values()) > LIMIT:
-        raise Invalid(f"its texts are more than {TEXTS} or larger than {LIMIT} bytes")
+        raise Invalid(f"the evidence exceeds the limit of {TEXTS} files or {LIMIT} bytes")
     missing = answer.get("missing")
     found = list(missing.items())[:MISSING] if isinstance(missing, dict) else []
     return {"texts": texts, "missing": {_words(what): _words(why) for what, why in found}}

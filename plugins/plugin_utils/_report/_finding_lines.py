@@ -30,7 +30,7 @@ def identity(finding: BasicFinding) -> Identity:
 def lines(
     picture: Picture, width: int | None = None, printed: t.Collection[Identity] = (), max_groups: int = MAX_GROUPS
 ) -> list[str]:
-    """Return the lines for all findings, the most severe first. Those in `printed` are only counted."""
+    """Return the lines for all findings, the most severe first. Those in `printed` are not repeated."""
     unprinted = [item for item in picture["findings"] if identity(item) not in printed]
     groups = _report.grouped({**picture, "findings": unprinted})
     severe = sum(group["severity"] in ("critical", "high") and not group["muted"] for group in groups)
@@ -40,9 +40,12 @@ def lines(
     if groups[limit:]:
         codes = _text.names(list(dict.fromkeys(group["code"] for group in groups[limit:])), 4)
         notes.append(f"The report has {_text.count(len(groups) - limit, 'more finding')}: {codes}.")
-    above = len(picture["findings"]) - len(unprinted)
-    if above:
-        notes.append(f"{_text.count(above, 'finding')} printed above {'is' if above == 1 else 'are'} still open.")
+    above = [item for item in picture["findings"] if identity(item) in printed]
+    if above and set(printed) == set(map(identity, above)):
+        notes.append("The findings printed above are still open.")
+    elif above:
+        codes = _text.names(list(dict.fromkeys(item["code"] for item in above)))
+        notes.append(f"Of the findings printed above, these are still open: {codes}.")
     return result + _layout.paragraphs(notes, width)
 
 

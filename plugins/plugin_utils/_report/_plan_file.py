@@ -34,9 +34,9 @@ def read(content: bytes, path: str) -> Data:
         rest = {key: value for key, value in plan.items() if key != "digest"} if isinstance(plan, dict) else {}
         computed = _premises.digest(rest)
     except (ValueError, RecursionError):
-        raise PlanFileError(f"p2p_plan: {path} is not JSON; name the plan.json of a report, or {MAKE_NEW}") from None
+        raise PlanFileError(f"p2p_plan: {path} is not JSON; give the plan.json of a report, or {MAKE_NEW}") from None
     if not isinstance(plan, dict) or "premises" not in plan or "schema" not in plan:
-        raise PlanFileError(f"p2p_plan: {path} is no plan; name the plan.json of a report, or {MAKE_NEW}")
+        raise PlanFileError(f"p2p_plan: {path} is not a plan; give the plan.json of a report, or {MAKE_NEW}")
     if plan["schema"] != PLAN_SCHEMA:
         raise PlanFileError(
             f"p2p_plan: {path} is a plan of version {_text.one_line(plan['schema'])}, and this collection follows "
@@ -111,7 +111,7 @@ def _steps(name: str, judgement: Known, seen: Known, wave_of: t.Mapping[str, int
     work = judgement["nodes"].get(name) or {}
     found = []
     if name in judgement["left_paused"] and work.get("rivals") != "disable":
-        found.append("put back what an earlier run has left paused")
+        found.append("resume the watchdogs that an earlier run left paused")
     if work.get("rivals"):
         rivals = [item for item in seen.get("rivals") or [] if item.get("active") and item["kind"] != "pipeline"]
         others = [f"{item['kind']} {item.get('name')}" for item in rivals if item.get("location") not in work["leave"]]
@@ -119,7 +119,7 @@ def _steps(name: str, judgement: Known, seen: Known, wave_of: t.Mapping[str, int
         if others:
             found.append(f"{work['rivals']} {_text.names(others, 4)}{until}")
     if work.get("overlay"):
-        found.append("start the daemon of the overlay network")
+        found.append("start the Tailscale daemon")
     if name in judgement["configure"]:
         found += [f"install release {item['release']}" for item in work["installs"]]
         paths = [item["path"] for item in work["files"] if not is_as_wanted(item, seen)]
@@ -133,10 +133,10 @@ def _steps(name: str, judgement: Known, seen: Known, wave_of: t.Mapping[str, int
     if name in wave_of:
         act = "start" if name in judgement["before"]["work"]["down"] else "restart"
         if work.get("reset_leader"):
-            found.append("have it forget that it was forced to be leader")
+            found.append("clear the forced-leader flag")
         if name in judgement["before"]["work"]["restart"] or not work.get("reset_leader"):
             found.append(f"{act} the orchestrator in wave {wave_of[name]}")
-        found += ["end orchestrators that are not the service's"] if work.get("duplicates") else []
+        found += ["stop orchestrators that do not belong to the service"] if work.get("duplicates") else []
     return found
 
 

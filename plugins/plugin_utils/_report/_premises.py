@@ -237,7 +237,7 @@ def differences(was: Premises, now: Premises) -> list[str]:
     old, new = was["work"], now["work"]
     found = [f"{what} would not be the same" for what in old if what != "nodes" and old[what] != new.get(what)]
     return found + [
-        f"{name} would be worked on in another way"
+        f"{name} would get different changes"
         for name in sorted({*old["nodes"], *new["nodes"]})
         if old["nodes"].get(name) != new["nodes"].get(name)
     ]

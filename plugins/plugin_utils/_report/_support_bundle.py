@@ -116,7 +116,7 @@ def evidence_of(archive: bytes) -> dict[str, bytes]:
                 left -= member.size
                 stream = tar.extractfile(member) if member.isreg() else None
                 if left < 0 or stream is None or ".." in member.name.split("/") or member.name.startswith("/"):
-                    raise ValueError(f"{_text.one_line(member.name)} is no evidence")
+                    raise ValueError(f"{_text.one_line(member.name)} is not an evidence file")
                 found[member.name] = stream.read(member.size)
     except (tarfile.TarError, EOFError, OSError, zlib.error) as exc:
         raise ValueError(f"it can't be read: {exc}") from exc
@@ -162,7 +162,7 @@ def build(
     left = LIMIT
     for path, content in sorted(found.items()):
         if len(content) > left:
-            missing.append(f"{path}: {len(content)} bytes, more than what is left of {LIMIT}")
+            missing.append(f"{path}: {len(content)} bytes, which exceeds the bundle's limit of {LIMIT}")
             continue
         left -= len(content)
         text = secrets.scrub(content.decode("utf-8", "replace"), masked.secrets)
@@ -180,7 +180,7 @@ def lines(path: str, bundle: Bundle) -> list[str]:
     nodes = sorted({item.split("/")[1] for item in bundle.inside if item.startswith("evidence/")})
     single = [item for item in bundle.inside if "/" not in item]
     addresses = (
-        "addresses are in it; without them: `ansible-playbook ringrift.p2p.bundle -e p2p_mask_addresses=true`"
+        "addresses are not masked; to mask them, run `ansible-playbook ringrift.p2p.bundle -e p2p_mask_addresses=true`"
         if bundle.addresses is None
         else f"{bundle.addresses} addresses, each with the same placeholder wherever it appears"
     )
@@ -188,8 +188,8 @@ def lines(path: str, bundle: Bundle) -> list[str]:
         f"bundle   {path} ({len(bundle.archive) / 1000:.0f} kB)",
         f"inside   {', '.join(single)}",
         f"evidence {_text.count(len(nodes), 'node')}{f' ({_text.names(nodes)})' if nodes else ''}",
-        f"masked   {_text.count(bundle.secrets, 'value')} of {HOSTS_FILE} that may be secrets, wherever they stand",
+        f"masked   {_text.count(bundle.secrets, 'value')} of {HOSTS_FILE} that may be secrets, wherever they appear",
         f"         {addresses}",
         *(f"left out {item}" for item in bundle.left_out),
-        "Nothing was sent anywhere. Names of nodes, users and the controller are in it: read it before you hand it on.",
+        "Nothing was sent anywhere. It contains node, user and controller names, so read it before you share it.",
     ]

@@ -204,8 +204,8 @@ def test_a_node_in_maintenance_is_observed_but_not_changed(tmp_path):
     report = json.loads((tmp_path / "reports" / "latest" / "report.json").read_text())
     assert {module for _host, module in nodes.remote()} == {"node_info"}, done["output"]
     found = {item["node"]: item["evidence"] for item in report["after"]["findings"] if item["code"] == "MAINTENANCE"}
-    assert found["vultr-5"] == ["a new disk", "found meanwhile: UNREACHABLE"]
-    assert found["nebius-6"] == ["no reason is given", "found meanwhile: DISK_LOW"]
+    assert found["vultr-5"] == ["a new disk", "suppressed findings: UNREACHABLE"]
+    assert found["nebius-6"] == ["no reason is given", "suppressed findings: DISK_LOW"]
     assert (report["after"]["connected"], report["after"]["expected"]) == (COUNT - 2, COUNT - 2)
     assert report["problems"] == [] and done["status"] == 0, done["output"]
     # A node outside the limit is not missing either.

@@ -195,7 +195,7 @@ def test_severe_findings_are_all_printed_and_only_minor_ones_are_left_to_the_rep
 def test_a_finding_that_was_printed_is_repeated_only_if_it_got_worse():
     disk = _findings.make("DISK_LOW", "a", ["86 % used"])
     printed = {_finding_lines.identity(disk)}
-    assert finding_lines([disk], printed=printed) == ["1 finding printed above is still open."]
+    assert finding_lines([disk], printed=printed) == ["The findings printed above are still open."]
     assert finding_lines([{**disk, "severity": "high"}], printed=printed)[0].endswith("DISK_LOW")
 
 

@@ -354,7 +354,7 @@ def test_settings_of_the_report_are_no_premises(look, again):
 def test_different_work_from_equal_premises_is_named():
     was = {"hosts_file": "", "collection": "", "scope": [], "settings": {}, "cluster": {}, "nodes": {}}
     old, new = ({**was, "work": {"waves": [["a"], [name]], "nodes": {"a": name}}} for name in "bc")
-    assert _premises.differences(old, new) == ["waves would not be the same", "a would be worked on in another way"]
+    assert _premises.differences(old, new) == ["waves would not be the same", "a would get different changes"]
 
 
 def test_the_plan_of_check_mode_is_the_plan_of_a_run(look):
@@ -399,9 +399,9 @@ def test_a_run_does_nothing_if_a_premise_has_changed(look):
         (lambda plan: b"{", "p is not JSON"),
         (lambda plan: b"\xff\xfe", "p is not JSON"),
         (lambda plan: b"[" * 100000, "p is not JSON"),
-        (lambda plan: b"[]", "p is no plan"),
-        (lambda plan: b'"text"', "p is no plan"),
-        (lambda plan: json.dumps(cases.healthy()).encode(), "p is no plan"),
+        (lambda plan: b"[]", "p is not a plan"),
+        (lambda plan: b'"text"', "p is not a plan"),
+        (lambda plan: json.dumps(cases.healthy()).encode(), "p is not a plan"),
         (lambda plan: json.dumps({**plan, "schema": 2}).encode(), "p is a plan of version 2, and this collection"),
         (lambda plan: json.dumps({**plan, "schema": "\x1b[2J"}).encode(), r"version \\x1b\[2J"),
         (lambda plan: json.dumps({**plan, "waves": []}).encode(), "p was changed after it was written"),

@@ -416,7 +416,7 @@ def test_a_machine_that_is_away_for_long_is_reported_as_gone_with_a_replacement_
     found = judge(unseen(observed, "vultr-1"), lost_long=long_ago)["before"]["findings"]
     # A node that answers is not gone.
     (gone,) = [item for item in found if item["code"] == "MACHINE_GONE"]
-    assert gone["node"] == "vultr-1" and "not reached since 2026-01-20T03:00:00Z" in gone["evidence"][0]
+    assert gone["node"] == "vultr-1" and "unreachable since 2026-01-20T03:00:00Z" in gone["evidence"][0]
     assert "vultr-5 is fit to be a voter" in gone["evidence"][-1]
     # A node that others see has only lost its SSH.
     observed["hetzner-0"]["observation"]["view"]["peers"]["vultr-1"] = {"moved": True}
@@ -448,7 +448,7 @@ def test_a_machine_in_p2p_gone_is_ended_in_the_hosts_file_and_not_planned(observ
 
 @pytest.mark.parametrize(
     ("name", "message"),
-    [("lambda-7", "it was reached just now"), ("lambda-3", "sees its heartbeat move"), ("lamda-7", "no such host")],
+    [("lambda-7", "it was reached just now"), ("lambda-3", "receives its heartbeats"), ("lamda-7", "no such host")],
 )
 def test_p2p_gone_is_refused_for_living_machines_and_wrong_names(observed, name, message):
     observed["lambda-3"] = GONE
@@ -897,7 +897,7 @@ def test_a_node_in_maintenance_is_not_missed_and_stays_in_the_plan(observed):
     assert (state["connected"], state["expected"], state["missing"]) == (8, 8, [])
     assert judgement["before"]["healthy"] and not judgement["act"]
     (finding,) = judgement["before"]["findings"]
-    assert finding["evidence"] == ["a new disk", "found meanwhile: UNREACHABLE"]
+    assert finding["evidence"] == ["a new disk", "suppressed findings: UNREACHABLE"]
     assert (finding["code"], finding["severity"], finding["repairable"]) == ("MAINTENANCE", "info", False)
     # At the end, a run waits for these nodes.
     assert "nebius-6" not in judgement["reachable"]

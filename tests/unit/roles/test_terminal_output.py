@@ -1,0 +1,53 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The real playbooks print a neglected cluster, like the demo's, readably at 80 columns."""
+
+from __future__ import annotations
+
+import json
+import re
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._locks.judgement import Lock
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import unknown
+from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+
+pytestmark = pytest.mark.slow
+COUNT = 14
+LOCKED, WITHOUT_SEEDS = ("lambda-7", "lambda-11"), ("vultr-5", "vultr-9", "vultr-13")
+# These lines are copied as a whole, or read by scripts.
+UNWRAPPED = ("p2p: ", "report   ", "plan     /", "         ansible")
+
+
+@pytest.fixture
+def nodes(tmp_path, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "80")
+    nodes = fake_nodes.Nodes(tmp_path, COUNT)
+    observed = healthy.unheard(healthy.down(healthy.cluster(healthy.hosts_file(COUNT)), *LOCKED), *WITHOUT_SEEDS)
+    for name in LOCKED:
+        lock = {"path": f"/tmp/p2p_{name}.lock", "format": "pid", "owner_pid": 7, "verdict": "stale"}
+        lock = {**unknown(Lock), **lock, "action": "none", "reason": "its owner, pid 7, is dead"}
+        observed[name]["observation"].update(locks=[lock], health_error="127.0.0.1:8770: Connection refused")
+    for name in WITHOUT_SEEDS:
+        observed[name]["observation"]["seeds"]["effective"] = [f"100.64.4.{number}:8770" for number in range(50, 55)]
+    observed["nebius-6"]["observation"]["clock_offset"] = 41.0
+    for number, item in enumerate(observed.values()):
+        (tmp_path / "answers" / healthy.address(number)).write_text(json.dumps({"changed": False, **item}))
+    nodes.says("restart_lease", {"held": True, "run_id": "r"})
+    return nodes
+
+
+@pytest.mark.parametrize("command", [["diagnose"], ["stabilize", "--check"]])
+def test_each_finding_is_printed_once_and_nothing_is_cut_off(nodes, command):
+    output = nodes.run("playbook", f"ringrift.p2p.{command[0]}", *command[1:])["output"]
+    lines = output.splitlines()
+    assert "5 of 14 nodes are disconnected." in lines
+    assert [line for line in lines if len(line) > 80 and not line.startswith(UNWRAPPED)] == []
+    assert not [line for line in lines if line.endswith("…")]
+    # The nodes of a finding are the first words below its meaning.
+    findings = re.findall(r"^(?:CRITICAL|HIGH|MEDIUM) .*  (\w+)\n((?: {9}.*\n)+)", output, re.MULTILINE)
+    pairs = [(code, name) for code, text in findings for name in {*re.findall(r"\b[a-z]+-\d+\b", text)}]
+    assert len(pairs) == len(set(pairs))
+    assert {("STALE_LOCK", LOCKED[0]), ("SEEDS_OVERLAY_ONLY", WITHOUT_SEEDS[0]), ("CLOCK_SKEW", "nebius-6")} <= {*pairs}
