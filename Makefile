@@ -18,7 +18,7 @@ CONTROLLER_TESTS := $(addprefix plugin_utils/,base diagnosis hosts_file plan rep
 export PATH := $(CURDIR)/$(BIN):$(PATH)
 export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
 PICTURE := chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=900,1250 --screenshot=
-SCENARIOS ?= quick default cluster nat seeds sources field roles voters voters_field lost_voters rotation upgrade one_run
+SCENARIOS ?= quick default cluster nat seeds sources field roles voters voters_field lost_voters rotation upgrade one_run leader
 ROUNDS ?= 10000
 MUTATIONS ?= 100000
 SECONDS_OF_ATTACK ?= 60

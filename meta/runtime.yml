@@ -6,6 +6,7 @@ requires_ansible: '>=2.16.0'
 action_groups:
   # Modules with the option `port`. A playbook can set it for all of them: module_defaults with group/ringrift.p2p.node.
   node:
+    - follow_leader
     - node_evidence
     - node_info
     - orchestrator_processes

@@ -14,6 +14,7 @@ import os
 
 import broken
 from archive import File
+from image import PYTHON
 from topology import COORDINATOR_BY_ENVIRONMENT, FIELD_SCALE, LOCKED, NO_RELAY, OVERLAY_SEEDS, PORT, ROOT
 
 STAND_IN = os.path.join(ROOT, "tests", "fieldlike")
@@ -39,6 +40,9 @@ TOKEN = os.environ.get("LAB_FIELD_TOKEN", "")
 COORDINATORS = os.environ.get("LAB_FIELD_COORDINATORS", "hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb").split()
 # Raft's package is installed, so that it elects a leader beside them.
 RAFT = bool(os.environ.get("LAB_FIELD_RAFT"))
+# Nodes that have Raft's package where only their orchestrator finds it. NODE:venv is a virtual environment that is
+# started by a relative path, and NODE:user is ~/.local.
+PYSYNCOBJ_IN = by_node(os.environ.get("LAB_FIELD_PYSYNCOBJ", ""))
 # What the node remembers can't be read, and that ends each start; nobody but its operator may throw it away.
 NEVER_STARTS = os.environ.get("LAB_FIELD_NEVER_STARTS", "").split()
 # Starts spare jobs, and who was the coordinator forgets it; empty for as it is in the field.
@@ -147,7 +151,20 @@ def start_of(node, known):
         words += ["--auth-token", TOKEN]
     elif TOKEN:
         environment.append(("RINGRIFT_CLUSTER_AUTH_TOKEN", TOKEN))
-    return starts.Start(node.name, node.user, node.path, tuple(words), tuple(environment))
+    start = starts.Start(node.name, node.user, node.path, tuple(words), tuple(environment))
+    return start._replace(python="venv/bin/python") if PYSYNCOBJ_IN.get(node.name) == "venv" else start
+
+
+def _own_packages(node):
+    """Return the files that give only the node's orchestrator Raft's package."""
+    if node.name not in PYSYNCOBJ_IN:
+        return []
+    in_venv = PYSYNCOBJ_IN[node.name] == "venv"
+    base = f"{node.path}/venv" if in_venv else "/root/.local"
+    result = [File(f"{base}/lib/python{PYTHON}/site-packages/{path}", text) for path, text in PYSYNCOBJ.items()]
+    if in_venv:
+        result += [File(f"{base}/pyvenv.cfg", "home = /usr/bin\n"), File(f"{base}/bin/python", link="/usr/bin/python3")]
+    return result
 
 
 def files(node, known, hosts_file):
@@ -160,12 +177,14 @@ def files(node, known, hosts_file):
         result.append(File(f"{node.path}/{path}", text, mode=mode, owner=node.user))
     if RAFT:
         result += [File(f"{PACKAGES}/{path}", text) for path, text in PYSYNCOBJ.items()]
+    result += _own_packages(node)
     if node.name in NEVER_STARTS:
         result.append(File(f"{node.path}/p2p_state/{node.name}_state.db", "no room was left on the device\n"))
     if node.provider != WITHOUT_LSOF:
         result.append(File("/usr/bin/lsof", "#!/bin/sh\nexit 1\n", mode=0o755))
     own = OTHER_STARTS[STARTS[node.name]] if node.name in STARTS else starts.BY_PROVIDER[node.provider]
-    mechanisms = own(start)
+    # systemd accepts no relative path, so such a start goes through a shell.
+    mechanisms = own(start) if start.python.startswith("/") else starts.shell(start)
     if node.name == TWO_MANAGERS:
         mechanisms.update(starts.second_manager(start))
     unit, wanted = starts.UNIT, starts.WANTED

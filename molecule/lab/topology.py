@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import ipaddress
 import os
+import re
 from dataclasses import dataclass, field
 
 import yaml
@@ -36,7 +37,10 @@ OTHERS = (
     "vultr-a100-20gb",
     "vultr-a100-40gb",
 )
-NAMES = LAMBDA + VAST + OTHERS
+# With LAB_MAC=1, the example's Mac is a member and the preferred leader, as in RingRift's own cluster.
+MAC = "mac-studio"
+WITH_MAC = bool(os.environ.get("LAB_MAC"))
+NAMES = LAMBDA + VAST + OTHERS + ((MAC,) if WITH_MAC else ())
 # Down on a stale lock, cut off for want of a reachable seed, cut off for want of a relay.
 LOCKED = ("lambda-gh200-2", "lambda-gh200-5", "lambda-gh200-11")
 NO_RELAY = ("lambda-gh200-8", "lambda-gh200-9")
@@ -100,11 +104,23 @@ def _inside(network, *candidates):
     return ""
 
 
+def _with_mac(text):
+    """Return the hosts file with the Mac as its leader, and without hints at the nodes' virtual environments."""
+    entry = (
+        f"  {MAC}:\n    ssh_host: {EXAMPLE_PUBLIC}90\n    tailscale_ip: {EXAMPLE_OVERLAY}90\n"
+        "    ringrift_path: ~/Development/RingRift/ai-service\n    status: ready\n    role: coordinator\n"
+    )
+    text = re.sub(rf"^  {MAC}:\n(?:    .*\n)+", entry, text, flags=re.MULTILINE)
+    text = re.sub(r"^    venv_activate: .*\n", "", text, flags=re.MULTILINE)
+    return text.replace("\np2p_voters:\n", f"\npreferred_leader: {MAC}\np2p_voters:\n", 1)
+
+
 def hosts_text():
     """The example file with the lab's addresses; raises LabError where there is none."""
     try:
         with open(EXAMPLE, encoding="utf-8") as stream:
-            return stream.read().replace(EXAMPLE_PUBLIC, LAB_PUBLIC).replace(EXAMPLE_OVERLAY, LAB_OVERLAY)
+            text = _with_mac(stream.read()) if WITH_MAC else stream.read()
+            return text.replace(EXAMPLE_PUBLIC, LAB_PUBLIC).replace(EXAMPLE_OVERLAY, LAB_OVERLAY)
     except OSError as error:
         raise LabError(f"the lab is laid out after {EXAMPLE}, which cannot be read: {error}") from error
 
@@ -143,7 +159,7 @@ def nodes(document):
             overlay="" if gateway else _inside(OVERLAY, entry.get("tailscale_ip")),
             user=user,
             path=home + path[1:] if path.startswith("~") else path,
-            systemd=not name.startswith(("vast-", "runpod-")),
+            systemd=not name.startswith(("vast-", "runpod-", "mac-")),
             inbound_blocked=name in LAMBDA or gateway,
             voter=name in voters or bool(entry.get("p2p_voter")),
             relays=tuple(

@@ -39,12 +39,12 @@ class ActionModule(_controller.RunAction):
         views = self._views(setup, observed)
         expected, last = _controller.waited_for(task_vars), _controller.at_end(task_vars)
         unheard = _listening.unheard(setup, observed, views, expected, last)
-        settled = _controller.leaders_stay(task_vars)
+        settled = self._leaders_known(setup, observed, task_vars)
         watch = None
         if unheard or (len(_listening.claiming(views)) > 1 and not settled):
             source = _controller.hosts_file(self, task_vars)
             text = _regular_file.read(source)
-            watch = _listening.cluster_watch(text, source, setup, observed, views, unheard, last)
+            watch = _listening.cluster_watch(text, source, setup, observed, views, unheard, last, settled)
         # Listening asks those again that accept connections and don't answer.
         mute = {name for name in unheard if views.get(name)} if watch else set()
         known = _state.answering(views).keys() | mute
@@ -61,21 +61,28 @@ class ActionModule(_controller.RunAction):
 
     def _leaders(self, task_vars: Variables) -> Result:
         setup = task_vars["p2p_begun"]
-        observed = _questions.with_watch(self._observed(task_vars), _controller.cluster_watched(task_vars))
-        views = self._views(setup, observed, _controller.voters_asked(task_vars))
-        if _controller.leaders_stay(task_vars) or not _questions.leader_in_doubt(setup, views):
+        asked = _controller.voters_asked(task_vars)
+        observed = _questions.with_watch(self._observed(task_vars, asked), _controller.cluster_watched(task_vars))
+        views = self._views(setup, observed, asked)
+        if self._leaders_known(setup, observed, task_vars) or not _questions.leader_in_doubt(setup, views):
             return {"in_doubt": False}
         source = _controller.hosts_file(self, task_vars)
         return {"in_doubt": True, **_questions.second_look(_regular_file.read(source), source, setup, views)}
 
     @staticmethod
-    def _observed(task_vars: Variables) -> dict[str, t.Any]:
-        """The latest result of observing each node."""
+    def _leaders_known(setup: Setup, observed: t.Mapping[str, Result], task_vars: Variables) -> bool:
+        """Return whether the cause of a disagreement is known without watching the leaders again."""
+        return _controller.leaders_stay(task_vars) or _questions.raft_explains_leaders(setup, observed)
+
+    @staticmethod
+    def _observed(task_vars: Variables, asked: t.Sequence[t.Mapping[str, object]] = ()) -> dict[str, t.Any]:
+        """The latest result of observing each node, and of asking the voters outside the limit."""
         setup = task_vars["p2p_begun"]
         observed = {
             name: own.get("p2p_observed_again") or own.get("p2p_observed") or {}
             for name, own in _controller.host_variables(task_vars, setup["scope"]).items()
         }
+        observed = _questions.with_asked_voters(observed, asked)
         return _contacts.with_contacts(observed, setup["voters"], _controller.connected_before(task_vars))
 
     @staticmethod
@@ -128,12 +135,15 @@ class ActionModule(_controller.RunAction):
         out = {**_waves.not_started(judgement, variables), **_waves.skipped_for_jobs(judgement, variables)}
         at_work = _controller.host_variables(task_vars, judgement["at_work"])
         expected = [name for name in judgement["reachable"] if name not in out]
+        waits = _ending.waits_for_cluster(judgement, variables)
+        moves_leader = waits and judgement.get("moves_leader")
         return {
             # A run that was refused before it changed anything needs no second observation.
             "look": "p2p_stopped" not in task_vars or any(act["changed"] for act in _changes.acts(at_work)),
             "restore": _ending.rivals_to_restore(judgement, variables, held),
             "expected": expected,
             "awaited": _ending.awaited(judgement, variables, expected, bool(task_vars.get("p2p_rolling_back"))),
-            "wait": _ending.waits_for_cluster(judgement, variables),
+            "wait": waits,
+            "followers": [name for name in expected if moves_leader and name != judgement["leader"]],
             "roll_back": _ending.files_to_roll_back(judgement, variables),
         }

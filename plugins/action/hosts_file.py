@@ -23,6 +23,7 @@ OPTIONS = {
     "path": {"type": "path", "required": True},
     "edits": {"type": "dict", "required": True},
     "voters": {"type": "list", "elements": "str"},
+    "preferred_leader": {"type": "str"},
     "spelling": {"type": "bool", "default": False},
     "backup": {"type": "bool", "default": True},
     "digest": {"type": "str"},
@@ -126,7 +127,7 @@ class ActionModule(ControllerAction):
         before = read(path, arguments["digest"])
         content, corrections = _spelling.corrected_file(before) if arguments["spelling"] else (before, [])
         try:
-            edited = _hosts_edit.edit(content, edits, path, arguments["voters"])
+            edited = _hosts_edit.edit(content, edits, path, arguments["voters"], arguments["preferred_leader"])
         except _hosts_edit.HostsEditError as exc:
             raise AnsibleActionFail(str(exc)) from exc
         corrected: list[_hosts_edit.Change] = [

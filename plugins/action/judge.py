@@ -113,6 +113,7 @@ class _Look:
         self.is_first, self.setup = register == "p2p_observed", _controller.setup(task_vars)
         self.variables = _controller.host_variables(task_vars, self.setup["scope"])
         observed = {name: own.get(register) or {} for name, own in self.variables.items()}
+        observed = _questions.with_asked_voters(observed, _controller.voters_asked(task_vars))
         observed = _contacts.with_contacts(observed, self.setup["voters"], _controller.connected_before(task_vars))
         self.observed = _questions.with_watch(observed, _controller.cluster_watched(task_vars))
         self.source = _controller.hosts_file(action, task_vars)
@@ -215,6 +216,7 @@ class _Look:
         lines = [f"follows  the plan {followed['id']}: nothing that it depends on has changed"] if followed else []
         lines += [
             *_plan_words.lines(plan),
+            *(f"remains  {item}. This run cannot fix that and will not wait for it." for item in judgement["unsolved"]),
             *_plan_words.dropped_settings(judgement),
             *_plan_words.gossip_warning(judgement, self.observed, self.setup),
         ]

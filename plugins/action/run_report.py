@@ -94,6 +94,7 @@ class ActionModule(_controller.ControllerAction):
             "other_run": (task_vars.get("p2p_lease") or {}).get("other_run") or "",
             # For the command that the operator should run next.
             "survivors": ",".join(survivors if recovers else ()),
+            "leader": setup["settings"].get("p2p_leader") or "",
             "gone": ",".join(setup["settings"]["p2p_gone"]),
             "given": _controller.inventory_options(),
             "hosts_file": {"backup": backup, "digest": edited["digest"]} if backup else None,
@@ -106,7 +107,8 @@ class ActionModule(_controller.ControllerAction):
         again = None if last_look.get("failed") else last_look.get("before")
         variables = _controller.host_variables(task_vars, setup["scope"])
         touched = {name: variables[name] for name in judgement["touched"] or setup["scope"][:1] if name in variables}
-        acts = [] if diagnose_only else _changes.acts(touched)
+        followers = {name: own for name, own in variables.items() if (own.get("p2p_followed") or {}).get("changed")}
+        acts = [] if diagnose_only else _changes.acts({**touched, **followers})
         problems = _ending.judging_error(judgement) + list(judgement.get("moved") or ())
         if not diagnose_only:
             problems = _ending.problems(judgement, touched) + _ending.judging_error(last_look)

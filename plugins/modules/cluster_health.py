@@ -50,6 +50,10 @@ options:
     type: list
     elements: str
     default: []
+  leader:
+    description: The node that the voters must name as leader. Without it, any leader that they agree on is accepted.
+    type: str
+    version_added: 1.4.0
   without:
     description: Nodes that count as down, even if they answer.
     type: list
@@ -198,6 +202,7 @@ ARGUMENTS = {
     "expected": {"type": "list", "elements": "str"},
     "min_connected": {"type": "int"},
     "listed": {"type": "list", "elements": "str", "default": []},
+    "leader": {"type": "str"},
     "without": {"type": "list", "elements": "str", "default": []},
     "stable_for": {"type": "float", "default": 5},
     "interval": {"type": "float", "default": 1},
@@ -230,6 +235,7 @@ def watch_of(parameters: t.Mapping[str, t.Any]) -> Watch:
         parameters["min_connected"],
         parameters["window"],
         parameters["listed"],
+        parameters["leader"],
     )
 
 

@@ -129,6 +129,11 @@ look:
   description: Whether anything was done, so that the nodes are observed again.
   type: bool
   returned: with O(what=end)
+followers:
+  description: The nodes that may still name a former leader.
+  type: list
+  elements: str
+  returned: with O(what=end)
 wait:
   description: Whether to wait until the cluster is healthy.
   type: bool

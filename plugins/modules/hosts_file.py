@@ -39,6 +39,10 @@ options:
     description: The new names in the list C(p2p_voters). Without it, the list stays as it is.
     type: list
     elements: str
+  preferred_leader:
+    description: The new value of C(preferred_leader). The key is added if it is missing.
+    type: str
+    version_added: 1.4.0
   spelling:
     description:
       - Whether to correct typing errors that have only one possible meaning, such as a voter C(Alpha-1) for the host

@@ -9,6 +9,7 @@ Its units have no `User=`: the orchestrator is root's, and so are `data/`, `logs
 from __future__ import annotations
 
 import os
+import plistlib
 import typing as t
 
 UNIT = "/etc/systemd/system/ringrift-p2p.service"
@@ -26,6 +27,7 @@ class Start(t.NamedTuple):
     path: str
     arguments: tuple[str, ...] = ()
     environment: tuple[tuple[str, str], ...] = ()
+    python: str = "/usr/bin/python3"
 
 
 class File(t.NamedTuple):
@@ -38,7 +40,7 @@ class File(t.NamedTuple):
 
 def command(start: Start) -> str:
     """The command line, from the orchestrator's folder."""
-    return " ".join(("/usr/bin/python3", "scripts/p2p_orchestrator.py", "--node-id", start.node, *start.arguments))
+    return " ".join((start.python, "scripts/p2p_orchestrator.py", "--node-id", start.node, *start.arguments))
 
 
 def variables(start: Start) -> dict[str, str]:
@@ -147,6 +149,26 @@ def keepalive(start: Start) -> dict[str, File]:
     }
 
 
+def launch_agent(start: Start) -> dict[str, File]:
+    """mac: a launch agent, with stand-ins for the programs that control it. The container's start is the login."""
+    path = "/root/Library/LaunchAgents/com.ringrift.p2p-orchestrator.plist"
+    agent = {
+        "Label": "com.ringrift.p2p-orchestrator",
+        "WorkingDirectory": start.path,
+        "ProgramArguments": command(start).split(),
+        "EnvironmentVariables": variables(start),
+        "StandardOutPath": "/var/log/ringrift-p2p.log",
+    }
+    with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "macos.py"), encoding="utf-8") as stream:
+        program = File("#!/usr/bin/python3\n" + stream.read(), mode=0o755)
+    return {
+        path: File(plistlib.dumps(agent).decode()),
+        "/usr/bin/launchctl": program,
+        "/usr/bin/plutil": program,
+        ON_START: File(f"#!/bin/bash\nlaunchctl load {path}\n", mode=0o755),
+    }
+
+
 def second_manager(start: Start) -> dict[str, File]:
     """A keepalive in the system's cron table, beside whatever else starts the node: two managers of one node."""
     return {
@@ -164,4 +186,5 @@ BY_PROVIDER = {
     "lambda": drop_in,
     "vast": on_start,
     "runpod": keepalive,
+    "mac": launch_agent,
 }

@@ -111,6 +111,7 @@ TEST_ALL = Run(
         scenario("voters_field", 1, 3),
         scenario("lost_voters", 1, 3),
         scenario("rotation", 1, 2),
+        scenario("leader", 1, 12),
         make("chaos-short", r"Without a majority \| 0 s \|"),
     ),
     90 * 60,

@@ -97,6 +97,9 @@ class View(Facts):
 
 # A second leader may claim the lead every 30 s, so a leader has to be watched for longer.
 LEADER_SECONDS = 35.0
+# In RingRift's orchestrator, a leader that is not a voter grants no lease. Its followers drop it every half minute, and
+# adopt it again with the next heartbeat. A gap of up to this many seconds is not a change of leader.
+LEADER_GAP = 20.0
 
 # (role, leader, term)
 Lead = t.Tuple[t.Optional[str], t.Optional[str], t.Optional[int]]
@@ -491,8 +494,10 @@ class Watch:
         min_connected: int | None = None,
         window: float = 30.0,
         listed: t.Collection[str] = (),
+        required_leader: str | None = None,
     ) -> None:
         """`listed`: the voters of the hosts file, if the nodes have to use that list."""
+        self.required_leader = required_leader
         self.expected = list(expected)
         self.voters = list(voters)
         self.without = list(without)
@@ -503,6 +508,8 @@ class Watch:
         self._rounds: list[tuple[float, dict[str, Sample]]] = []
         self._healthy_since: float | None = None
         self._leader: str | None = None
+        # {node: the leader that it named last, and when}
+        self._last_named: dict[str, tuple[str, float]] = {}
 
     def add(self, this_round: Round) -> WatchedState:
         """Adds a round, and returns the state over the window."""
@@ -512,8 +519,10 @@ class Watch:
             self._rounds.pop(0)
         self._rounds.append((now, {name: reduce_sample(sample) for name, sample in this_round["nodes"].items()}))
         self.samples += 1
-        state = judge(self.views(), self.expected, self.voters, self.without)
+        state = judge(self._without_gaps(self.views(), now), self.expected, self.voters, self.without)
         lacks = shortfall(state, self.min_connected) + self._other_lists()
+        if state["leader_agreed"] and self.required_leader not in (None, state["leader"]):
+            lacks.append(f"{state['leader']} leads instead of {self.required_leader}")
         if lacks or state["leader"] != self._leader:
             self._healthy_since = None
         self._leader = state["leader"]
@@ -526,6 +535,15 @@ class Watch:
             "healthy": not lacks,
             "reason": "; ".join(lacks) or None,
         }
+
+    def _without_gaps(self, views: dict[str, View], now: float) -> dict[str, View]:
+        """Return the views with the last leader of each node of RingRift's orchestrator that has none for a moment."""
+        for name, view in views.items():
+            if view["leader_id"] and view["answers"]:
+                self._last_named[name] = view["leader_id"], now
+            elif name in self._last_named and view["voting"] is None and now - self._last_named[name][1] <= LEADER_GAP:
+                view["leader_id"] = self._last_named[name][0]
+        return views
 
     def _other_lists(self) -> list[str]:
         """Which voters use another list of voters than the hosts file's."""

@@ -26,6 +26,7 @@ from . import (
     _files,
     _gone,
     _gpus,
+    _healers,
     _leader,
     _left_alone,
     _locks,
@@ -192,7 +193,7 @@ class _Diagnosis:
         if len(self.working) > 1:
             findings += _members.tokens(self.working, bool(settings.get("token_given")))
             findings += _members.revisions(self.working)
-        findings += _rivals.remote_healers(self.working) + _relays.nat(plan, cluster)
+        findings += _healers.find(self.working, cluster) + _relays.nat(plan, cluster)
         findings += _overlay.missing_addresses(plan)
         findings += _members.unlisted(observed, cluster)
         findings += _leader.unknown(observed, cluster)

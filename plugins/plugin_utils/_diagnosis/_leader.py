@@ -16,9 +16,9 @@ from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._shapes import Cluster
 from .._observation._facts import DOTENV, coordinates, is_field, section, unknown_leader
-from .._plan import _raft
+from .._plan import _raft, _succession
 from .._plan._shapes import ClusterPlan
-from . import _state
+from . import _state, _unmanaged_leader
 from ._shapes import Observations
 
 # A run that repairs these brings the node back.
@@ -28,7 +28,7 @@ RETURNS = ("SERVICE_DOWN", "SERVICE_HUNG", "NODE_ID_MISMATCH")
 def coordinator(node: str, observation: Observation, host: Host, plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
     """Whether the coordinator switch is set on the planned coordinator, and on no other node.
 
-    If the preferred leader is not one of our nodes, no node needs the switch, and declared coordinators may keep it.
+    No node needs the switch while an unmanaged preferred leader leads.
     """
     declared, preferred_leader = coordinates(observation), cluster.get("preferred_leader")
     if section(plan["nodes"], node).get("coordinator"):
@@ -37,8 +37,13 @@ def coordinator(node: str, observation: Observation, host: Host, plan: ClusterPl
         certain = [
             item for item in declared if time is not None or str(item.get("location")).rpartition("/")[2] not in DOTENV
         ]
-        if not is_field(observation) or certain or preferred_leader == node:
+        if not is_field(observation) or certain:
             return []
+        if preferred_leader == node:
+            evidence = [f"it is the preferred leader but does not lead; it needs {COORDINATOR}=true and a restart"]
+            return (
+                [] if _succession.has_taken_over(observation) else [_findings.make("COORDINATOR_ENV", node, evidence)]
+            )
         evidence = [f"it is the coordinator, but nothing on the node sets {COORDINATOR}=true for certain"]
         return [_findings.make("COORDINATOR_ENV", node, evidence)]
     matters = is_field(observation) or host.get("discrete_gpu")
@@ -59,8 +64,9 @@ def forced(node: str, observation: Observation, host: Host, plan: ClusterPlan, c
 
 
 def _may_coordinate(host: Host, plan: ClusterPlan, cluster: Cluster) -> bool:
-    """Whether the node is a declared coordinator while the preferred leader is not one of our nodes."""
-    return bool(cluster.get("preferred_leader") and host.get("coordinator") and not plan.get("coordinator"))
+    """Return whether the node is a declared coordinator while no other node can lead."""
+    planned = plan.get("coordinator") or plan.get("leader")
+    return bool(cluster.get("preferred_leader") and host.get("coordinator") and not planned)
 
 
 def unknown(observations: Observations, cluster: Cluster) -> list[Finding]:
@@ -79,29 +85,40 @@ def disagreement(
     observations: Observations,
     nodes_by_code: t.Mapping[str, t.Collection[str]],
 ) -> list[Finding]:
-    """LEADER_DISAGREEMENT for the cluster, and for nodes RAFT_ELECTS (Raft is switched off there) or LEADER_ASTRAY.
+    """Return the findings about who leads: for the cluster, and for the nodes that cause a disagreement.
 
     `nodes_by_code`: the nodes that have a finding with this code.
     """
-    if not state["quorum"]["ok"]:
-        return []
-    forced = sorted(nodes_by_code.get("LEADER_FORCED") or ())
-    repaired = {*(nodes_by_code.get("COORDINATOR_ENV") or ()), *(nodes_by_code.get("RESTART_PENDING") or ())}
-    answers, coordinator = _state.answering(views), plan.get("coordinator")
-    if is_field(observations.get(coordinator or "") or {}):
-        # It leads again as soon as it is back.
-        repaired.update(name for code in RETURNS for name in nodes_by_code.get(code) or () if name == coordinator)
+    leader, answers = plan.get("leader") or plan.get("coordinator"), _state.answering(views)
     without_raft = [name for name, planned in plan["nodes"].items() if planned.get("without_raft")]
+    elects = f"Raft runs, and elects a leader in addition to {leader} from time to time"
+    found = [_findings.make("RAFT_ELECTS", name, [elects]) for name in without_raft]
+    manual = _unmanaged_leader.find(cluster, plan, observations)
+    if manual or not state["quorum"]["ok"]:
+        # A restart would not make any node agree.
+        return found + manual
+    forced = sorted(nodes_by_code.get("LEADER_FORCED") or ())
+    involved = {*cluster["voters"], *state["leaders_seen"], *filter(None, [leader])}
+    repaired = {
+        *(nodes_by_code.get("COORDINATOR_ENV") or ()),
+        *involved.intersection(nodes_by_code.get("RESTART_PENDING") or ()),
+    }
+    repaired.update(name for name in nodes_by_code.get("CONFIG_DRIFT") or () if plan["nodes"][name].get("steps_down"))
+    if is_field(observations.get(leader or "") or {}):
+        # It leads again as soon as it is back.
+        repaired.update(name for code in RETURNS for name in nodes_by_code.get(code) or () if name == leader)
     with_raft = _raft.raft_voters(cluster["voters"], observations)
+    claims_by_raft = any(answers[name]["role"] == "leader" for name in with_raft if name in answers and name != leader)
+    raft_may_elect = claims_by_raft or len(with_raft) >= state["quorum"]["majority"]
+    # Followers change sides by themselves once the cause is gone.
+    cause_known = bool(without_raft) or (bool(plan.get("leader")) and leader in repaired)
     # For a forced leader or Raft, a restart alone changes nothing.
     astray = {
         name: why
         for name, why in _disagreeing(answers, cluster, plan, observations).items()
-        if name not in {*repaired, *forced, *with_raft}
+        if name not in {*repaired, *forced, *(with_raft if raft_may_elect else ())} and not cause_known
     }
-    found = [_findings.make("LEADER_ASTRAY", name, [why]) for name, why in sorted(astray.items())]
-    elects = f"Raft runs, and elects a leader in addition to the coordinator {coordinator} from time to time"
-    found += [_findings.make("RAFT_ELECTS", name, [elects]) for name in without_raft]
+    found += [_findings.make("LEADER_ASTRAY", name, [why]) for name, why in sorted(astray.items())]
     if state["leader_agreed"]:
         return found
     evidence = [f"leaders named: {', '.join(map(str, state['leaders_seen'])) or 'none'}"]
@@ -112,7 +129,7 @@ def disagreement(
             f"{elects}. It is switched off on {_text.names(without_raft, 12)}, one after the other. Until the last of "
             "them has restarted, two leaders are normal"
         )
-    elif with_raft:
+    elif raft_may_elect:
         evidence.append(f"Raft runs on {_text.names(with_raft, 12)}, and may elect a leader besides the coordinator")
     if found or repaired or forced:
         names = sorted({*astray, *repaired})
@@ -121,7 +138,7 @@ def disagreement(
     preferred = cluster.get("preferred_leader")
     somebody_leads = any(view["role"] == "leader" for view in answers.values())
     awaited = None if preferred in answers or somebody_leads else preferred
-    remedy, first = _remedy(awaited, bool(with_raft))
+    remedy, first = _remedy(awaited, raft_may_elect)
     return [_findings.for_person(_findings.make("LEADER_DISAGREEMENT", None, evidence, remedy=remedy), first)]
 
 
@@ -129,8 +146,8 @@ def _remedy(awaited: str | None, with_raft: bool) -> tuple[str, str]:
     """What a person can do if no restart helps, and the command for it. `awaited`: a preferred leader that is away."""
     if awaited:
         remedy = (
-            f"The others wait for the preferred leader {awaited}. Start it, or name another node as "
-            "`preferred_leader` in the hosts file, then run again."
+            f"The others wait for the preferred leader {awaited}. Start it, or make another node the leader "
+            "with `-e p2p_leader=<node>`."
         )
         return remedy, _catalogue.STABILIZE
     if with_raft:
@@ -150,8 +167,8 @@ def _disagreeing(
     named = {name: view["leaders_seen"] for name, view in answers.items()}
     claiming = [name for name, view in answers.items() if view["roles_seen"] == ["leader"]]
     voters = [name for name in cluster["voters"] if name in answers]
-    coordinator = str(plan.get("coordinator"))
-    may_coordinate = is_field(observations.get(coordinator) or {})
+    coordinator = str(plan.get("leader") or plan.get("coordinator"))
+    may_coordinate = bool(plan.get("leader")) or is_field(observations.get(coordinator) or {})
     if not claiming:
         if coordinator in answers and may_coordinate and not any(named.values()):
             return {coordinator: "there is no leader, and only this node can start an election"}
@@ -162,7 +179,10 @@ def _disagreeing(
         return name == coordinator and may_coordinate, followers, answers[name]["term"] or 0
 
     leader = max(claiming, key=claim)
-    if len(claiming) > 1:
+    if plan.get("leader") and coordinator not in answers:
+        # The intended leader only shows in heartbeats, so every node that responds as leader is a second one.
+        leader = coordinator
+    if claiming != [leader]:
         # Nodes that follow the wrong one change by themselves.
         return {name: f"it leads in addition to {leader}" for name in claiming if name != leader}
     found = {}

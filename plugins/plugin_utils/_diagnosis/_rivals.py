@@ -8,13 +8,9 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._observation.shapes import Observation
-from .._base import _text
 from .._findings import _findings
 from .._findings._findings import Finding
-from .._observation._facts import Known, is_field, section
-from ._shapes import Observations
-
-RECOVERY = "RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED"
+from .._observation._facts import Known
 
 
 def find(node: str, observation: Observation) -> list[Finding]:
@@ -38,15 +34,3 @@ def _active(node: str, rival: Known, evidence: t.Sequence[str]) -> Finding:
     command = f"systemctl --user disable --now {rival.get('name')}"
     remedy = f"A user's own systemd runs it, which no run controls. As that user, run `{command}`, then run again."
     return _findings.without_repair(_findings.make("RIVAL_MANAGER", node, evidence, remedy=remedy, first=command))
-
-
-def remote_healers(observations: Observations) -> list[Finding]:
-    """Nodes that may restart the orchestrators of other nodes. A run can't pause that on the other nodes."""
-    nodes = []
-    for node, observation in sorted(observations.items()):
-        running = section(observation, "running")
-        setting = str((running.get("environment") or {}).get(RECOVERY, "1")).lower()
-        if is_field(observation) and running.get("pid") and setting not in ("0", "false", "no", "off"):
-            nodes.append(node)
-    evidence = f"{RECOVERY} is not 0 on {_text.names(nodes, 12)}"
-    return [_findings.make("REMOTE_HEALER", None, [evidence])] if nodes else []

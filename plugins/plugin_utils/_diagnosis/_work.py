@@ -30,7 +30,7 @@ FORCED = ("SERVICE_HUNG", "NOT_CONNECTED", "LEADER_ASTRAY")
 # With one of these, Tailscale carries no traffic until a person acts.
 OFF_TAILSCALE = ("OVERLAY_OFFLINE", "OVERLAY_STOPPED", "OVERLAY_KEY_EXPIRED", "OVERLAY_NOT_APPROVED")
 # With --limit, only voters that the run leaves alone may be able to end these.
-OF_VOTERS = ("LEADER_DISAGREEMENT", "QUORUM_AT_RISK", "QUORUM_UNKNOWN")
+OF_VOTERS = ("LEADER_DOWN", "LEADER_DISAGREEMENT", "QUORUM_AT_RISK", "QUORUM_UNKNOWN")
 
 
 def later(finding: Finding) -> Finding:

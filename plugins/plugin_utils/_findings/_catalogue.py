@@ -121,9 +121,25 @@ CATALOGUE: dict[str, Code] = {
         rank=CONSEQUENCE,
         first=STABILIZE,
     ),
+    "LEADER_DOWN": Code(
+        "critical",
+        "The preferred leader is down or does not lead",
+        "Start its orchestrator, or make another node the leader. The command proposes a suitable one.",
+        'See "Replace a dead leader" in emergency.md.',
+        rank=CAUSE,
+        first=f"{STABILIZE} -e p2p_leader=<node>",
+    ),
+    "LEADER_UNMANAGED": Code(
+        "critical",
+        "An unmanaged machine acts as a second leader",
+        "Run the printed commands on that machine, or hand leadership to it.",
+        "Check that nothing else on the machine sets RINGRIFT_IS_COORDINATOR or restores its old hosts file.",
+        rank=CAUSE,
+        first=f"{STABILIZE} -e p2p_leader=NODE",
+    ),
     "RAFT_ELECTS": Code(
         "high",
-        "Raft elects a second leader next to the coordinator",
+        "Raft elects a second leader",
         "`stabilize` sets RINGRIFT_RAFT_ENABLED=false on a majority of the voters, one at a time. The other voters "
         "need no restart.",
         "Remove RINGRIFT_RAFT_ENABLED from `orchestrator_environment`.",
@@ -294,7 +310,7 @@ CATALOGUE: dict[str, Code] = {
     "COORDINATOR_ENV": Code(
         "medium",
         "RINGRIFT_IS_COORDINATOR is not set on exactly the right node",
-        "`stabilize` removes the variable from GPU nodes and sets it on exactly one voter.",
+        "`stabilize` sets the variable on the node that should lead, and removes it from all others.",
         "It is set in a file that runs do not change. The evidence shows where.",
         repair=CONFIGURE,
         rank=CAUSE,
@@ -676,8 +692,9 @@ CATALOGUE: dict[str, Code] = {
     "REMOTE_HEALER": Code(
         "low",
         "Nodes can restart each other's orchestrators over SSH, even during a run",
-        "To prevent that, set RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED to 0 in `orchestrator_environment` in "
-        "group_vars. `stabilize` then restarts the nodes to apply it.",
+        "Set RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED and RINGRIFT_CLUSTER_HEALING_ENABLED to 0 in "
+        "`orchestrator_environment` in group_vars. `stabilize` then restarts the nodes to apply them. The third "
+        "healer, the leader's auto-deployer, has no off switch.",
         "If a healer starts an orchestrator during a restart, the run stops and reports it. At other times, healers "
         "can restart nodes.",
         first=STABILIZE,

@@ -133,6 +133,7 @@ class _Reader:
             "hosts": hosts,
             "voters": list(voter_lines),
             "coordinators": coordinators,
+            "declared_coordinators": list(dict.fromkeys(name for name in named[1:] if name)),
             "preferred_leader": preferred_leader,
             "protocols": protocols.data if protocols else {},
             "gpu_edits": {},

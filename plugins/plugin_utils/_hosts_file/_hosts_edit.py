@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Edits host entries and the list of voters, and keeps every other byte of the file. Pure.
+"""Edits host entries, the voters and the preferred leader, and keeps every other byte of the file. Pure.
 
 The parser gives the position of each value, and only these characters are replaced. The result is parsed again. It must
 differ from the original by exactly the wanted keys, or the edit is refused.
@@ -53,8 +53,10 @@ class Edited(t.NamedTuple):
     changes: list[Change]
 
 
-def edit(content: bytes, edits: Edits, source: str, voters: t.Sequence[str] | None = None) -> Edited:
-    """The file with these edits. `voters`: the new list `p2p_voters`. Raises HostsEditError."""
+def edit(
+    content: bytes, edits: Edits, source: str, voters: t.Sequence[str] | None = None, leader: str | None = None
+) -> Edited:
+    """Return the file with these edits, and with new `p2p_voters` and `preferred_leader`. Raises HostsEditError."""
     problems = _argument_faults(edits)
     if problems:
         raise HostsEditError(source, problems)
@@ -72,6 +74,8 @@ def edit(content: bytes, edits: Edits, source: str, voters: t.Sequence[str] | No
         editor.edit_voters(list(voters))
     for name, values in edits.items():
         editor.edit_host(name, values)
+    if leader is not None:
+        editor.edit_leader(leader)
     result = editor.result()
     if editor.problems:
         raise HostsEditError(source, editor.problems)
@@ -235,6 +239,27 @@ class _Editor:
             start = self._before(items[-1])
             self._add_lines(items[-1], [f"{start}{render(name)}" for name in names if name not in known])
 
+    def edit_leader(self, name: str) -> None:
+        """Set `preferred_leader`. If the key is missing, add it at the end of the file."""
+        key, root = "preferred_leader", t.cast(Node, self.tree.node)
+        before, old = self.tree.root.get(key), self.sections.get(key)
+        if same(before, name):
+            return
+        self.wanted[key] = name
+        line = root.lines.get(key) or len(LINE_BREAK.findall(self.text)) + 1
+        self.changes.append({"host": None, "key": key, "line": line, "before": before, "after": name})
+        first = root.pairs[0][0]
+        if old is not None:
+            space = " " if old.start == old.end else ""
+            self.splices.append((old.start, old.end, space + render(name, old.style)))
+        elif root.style:
+            self.splices.append(
+                (first.start, first.start, f"{render(key, first.style)}: {render(name, first.style)}, ")
+            )
+        else:
+            end, line_break = len(self.text), self._line_end(first).group()
+            self.splices.append((end, end, f"{self._before(first)}{key}: {render(name)}{line_break}"))
+
     def _before(self, node: Node) -> str:
         """What stands before a value in its line."""
         return self.text[node.start - node.column + 1 : node.start]
@@ -282,7 +307,8 @@ def spliced(text: str, splices: t.Iterable[Splice]) -> str:
     """The text with these replacements."""
     parts = []
     position = 0
-    for start, end, replacement in sorted(splices):
+    # Text that is inserted at the same place keeps its order.
+    for start, end, replacement in sorted(splices, key=lambda splice: splice[:2]):
         parts += [text[position:start], replacement]
         position = end
     return "".join([*parts, text[position:]])

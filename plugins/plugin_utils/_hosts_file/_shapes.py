@@ -19,6 +19,8 @@ class Cluster(t.TypedDict):
     voters: list[str]
     # Hosts that the file names as coordinators. The one that counts most comes first.
     coordinators: list[str]
+    # The same without `preferred_leader`, unless another key names it, too.
+    declared_coordinators: list[str]
     preferred_leader: str | None
     # The section `protocols` as it is written.
     protocols: dict[str, t.Any]

@@ -12,6 +12,7 @@ from __future__ import annotations
 import math
 import typing as t
 
+from . import _presence
 from ._facts import Known, answers, process_age, section
 
 # Voters, and nodes that were not observed themselves, may miss two heartbeats. RingRift gives voters 60 s.
@@ -30,6 +31,11 @@ def with_contacts(
     limits = {name: process_age(item) or 0.0 for name, item in seen.items() if _in_touch(name, item)}
     limits.update({name: min(limits[name], QUIET) for name in voters if name in limits})
     limits.update({name: math.inf for name in connected if name not in observed})
+    # A node that was asked, or is named as leader, may have died since its last heartbeat if it has not responded.
+    responses = _presence.responding_views(seen)
+    asked = {name for item in seen.values() for name in item.get("others") or ()}
+    responded = {name for name, _view in responses}
+    limits.update(dict.fromkeys({*asked, *_presence.named_leaders(responses)} - responded, 0.0))
 
     def limit(name: str) -> float:
         return limits.get(name, 0.0 if name in observed else QUIET)

@@ -77,7 +77,10 @@ def runs_field(observations: t.Mapping[str, Known], views: t.Mapping[str, Known 
 def unknown_leader(cluster: Known, observations: t.Mapping[str, Known]) -> str | None:
     """The preferred leader that no hosts file lists and no node hears of: misspelt, or a machine that is off."""
     name = cluster.get("preferred_leader")
-    heard = any(name in (observation.get("unexpected") or {}) for observation in observations.values())
+    heard = any(
+        name in section(item, "unexpected") or section(section(section(item, "view"), "peers"), str(name)).get("moved")
+        for item in observations.values()
+    )
     return None if not name or name in cluster["hosts"] or heard else str(name)
 
 

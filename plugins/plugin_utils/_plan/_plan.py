@@ -19,9 +19,9 @@ from .._base import _providers
 from .._base._host import Host
 from .._hosts_file._shapes import Cluster
 from .._hosts_file._values import RELAY_KEYS
-from .._observation import _facts
+from .._observation import _facts, _presence
 from .._observation._facts import Known
-from . import _own_addresses, _reach, _relays, _seeds
+from . import _own_addresses, _reach, _relays, _seeds, _succession
 from ._shapes import Advertised, ClusterPlan, Edits, NodePlan, PeerLists, Pin
 
 DEFAULT_SEEDS_MINIMUM = 3
@@ -57,6 +57,8 @@ class _Settings(t.NamedTuple):
     working: t.Collection[str] = ()
     # Whether the run leaves out voters, whose settings it can't know.
     limited: bool = False
+    # Voters outside the limit that do not respond. The run will not repair them, so no node may depend on them.
+    unresponsive: t.Collection[str] = ()
 
 
 def _checked(settings: Known) -> _Settings:
@@ -95,6 +97,8 @@ class _Planner:
     def __init__(self, cluster: Cluster, observations: t.Mapping[str, Observation], settings: _Settings) -> None:
         self.cluster, self.settings = cluster, settings
         self.members = {name: host for name, host in cluster["hosts"].items() if host["belongs"]}
+        self.declared = cluster.get("declared_coordinators", cluster["coordinators"])
+        self.unmanaged = [name for name, host in cluster["hosts"].items() if host["provider"] in _providers.UNMANAGED]
         self.observations = {name: item for name, item in observations.items() if name in self.members and item}
         self.is_field = _facts.runs_field(self.observations, {})
         # The nodes that are coordinators now.
@@ -103,7 +107,7 @@ class _Planner:
         self.touched: t.Collection[str] = self.members if settings.touch is None else set(settings.touch)
         # A pinned address with a node's name only counts in clusters that have this node.
         self.pins = [item for item in settings.pins if item["node"] in (None, *cluster["hosts"])]
-        self.reach = _reach.Reach(self.members, self.observations, settings.away, self.working)
+        self.reach = _reach.Reach(self.members, self.observations, settings.away, self.working, settings.unresponsive)
         self.ranked = _seeds.ranked_hosts(self.members, self.reach.blocked)
         self.seeds = {
             kind: _seeds.SeedPlan(
@@ -115,17 +119,26 @@ class _Planner:
         may_change = [name for name in self.members if name in self.touched and not self._continues(name)]
         self.relays = _relays.RelayPlan(self.reach, settings.relay_capacity, settings.add_relays, may_change, self.kept)
         self.edits = self._edits()
+        self.views = _presence.responding_views(self.observations)
         self.coordinator = self._coordinator()
+        self.leader = self._leader()
 
     def result(self) -> ClusterPlan:
+        nodes = {name: self._node(name, host) for name, host in self.members.items()}
+        if self.leader and self.leader == self.cluster["preferred_leader"]:
+            for name in _succession.former_leaders(self.leader, self.observations):
+                nodes[name]["steps_down"] = True
+        changeable = {name: item for name, item in self.observations.items() if name in self.touched}
         return {
             "seeds": {kind: item.result() for kind, item in self.seeds.items()},
             "relays": self.relays.result(),
             "nat": self.reach.nat,
             "candidates": self._candidates(),
-            "nodes": {name: self._node(name, host) for name, host in self.members.items()},
+            "nodes": nodes,
             "edits": self.edits,
             "coordinator": self.coordinator,
+            "leader": self.leader,
+            "standby": _succession.standby(self.cluster, changeable, self.reach.blocked),
         }
 
     def _kept_lists(self) -> dict[str, PeerLists]:
@@ -176,6 +189,20 @@ class _Planner:
         """The only node that may start elections: two of them mean two leaders, and none means no leader."""
         return min(filter(self._is_managed, self._possible_coordinators()), default=None, key=self._drawbacks)
 
+    def _leader(self) -> str | None:
+        """Return the node that should lead RingRift's orchestrators. None if it is down and the run cannot start it."""
+        name = self.coordinator or self.cluster["preferred_leader"]
+        if not (self.is_field and name):
+            return None
+        return name if self._can_lead(name) or self._may_lead_now(name) else None
+
+    def _may_lead_now(self, name: str) -> bool:
+        """Return whether a node leads, or is an unmanaged one that is alive and cannot be asked about its role."""
+        presence = _presence.of(name, self.views)
+        if presence is _presence.Presence.HEARD and self._is_managed(name):
+            return name in _presence.named_leaders(self.views)
+        return presence in _presence.MAY_LEAD
+
     def _drawbacks(self, name: str) -> tuple[int, ...]:
         """What speaks against a node as the coordinator, in the order in which it counts."""
         named, host = self.cluster["coordinators"], self.members[name]
@@ -203,11 +230,11 @@ class _Planner:
         if _facts.unknown_leader(self.cluster, self.observations):
             # It may be a machine that is off. Until it is back, the present coordinator stays.
             return self.present
-        unobserved = self._unobserved_leader() if self.is_field else None
         if preferred:
-            # It makes itself leader, so there is no other coordinator, unless it is managed and can't lead.
-            leads = not (self.is_field and self._is_managed(preferred)) or preferred == unobserved
-            return [preferred] if leads or self._can_lead(preferred) else self.present or [preferred]
+            # It makes itself leader, so there is no other coordinator. While it cannot lead, the present one stays.
+            leads = not self.is_field or self._can_lead(preferred) or self._may_lead_now(preferred)
+            return [preferred] if leads else self.present or [preferred]
+        unobserved = self._unobserved_leader() if self.is_field else None
         if self.is_field and not {*self.present} & {*voters} and (unobserved or self.settings.limited):
             # The coordinator may be a node that could not be observed. With a new one, there would be two leaders.
             return [unobserved] if unobserved else []
@@ -252,7 +279,7 @@ class _Planner:
         assigned = self.relays.assignments.get(name, [])
         relay_peers = self.relays.addresses(name)
         voters, entry = self.cluster["voters"], {**host["entry"], **self.edits.get(name, {})}
-        advertised = self._advertised(host, entry)
+        advertised = self._advertised(host, entry, self._coordinators_for(name))
         return {
             "class": kind,
             "peers": self._peers(name, host, relay_peers),
@@ -268,10 +295,33 @@ class _Planner:
             "kept": self.kept.get(name),
             "seeds_refused": self.seeds[kind].refused,
             "hosts_digest": advertised["hosts_digest"],
-            "before_overlay": self._before_overlay(host, entry),
+            "before_overlay": self._before_overlay(host, entry, self._coordinators_for(name)),
+            "before_failover": self._before_failover(host, entry),
         }
 
-    def _advertised(self, host: Host, entry: Known) -> Advertised:
+    def _coordinators_for(self, name: str) -> list[str]:
+        """Return the coordinators that a node's process depends on. A new preferred leader restarts no other node."""
+        if not self.is_field or name == self.cluster["preferred_leader"]:
+            return self.cluster["coordinators"]
+        return self.declared
+
+    def _before_failover(self, host: Host, entry: Known) -> list[Advertised]:
+        """Return what earlier releases may have started a node with. They included the preferred leader."""
+        name, preferred = host["name"], self.cluster["preferred_leader"]
+        has_our_files = _facts.section(self.observations.get(name) or {}, "written").get("generation")
+        if not (self.is_field and has_our_files and preferred) or name == preferred:
+            return []
+        variants = []
+        for leader in dict.fromkeys([preferred, *self.unmanaged, *self.cluster["voters"]]):
+            if leader != name:
+                coordinators = list(dict.fromkeys([leader, *self.declared]))
+                variants += [
+                    self._advertised(host, entry, coordinators),
+                    *self._before_overlay(host, entry, coordinators),
+                ]
+        return variants
+
+    def _advertised(self, host: Host, entry: Known, coordinators: list[str]) -> Advertised:
         name, public, overlay = host["name"], host["public_address"], host["tailscale_address"]
         prefer_public = overlay is None or (public is not None and name not in self.relays.assignments)
         # The port that others dial, by the hosts file or the provider's mapping.
@@ -281,10 +331,10 @@ class _Planner:
             "prefer_public": prefer_public,
             "advertise_host": public if prefer_public else overlay,
             "advertise_port": ports[0] if ports and prefer_public else None,
-            "hosts_digest": self._hosts_digest(entry),
+            "hosts_digest": self._hosts_digest(entry, coordinators),
         }
 
-    def _before_overlay(self, host: Host, entry: Known) -> list[Advertised]:
+    def _before_overlay(self, host: Host, entry: Known, coordinators: list[str]) -> list[Advertised]:
         """What a node that has run since before the hosts file had its overlay address was started with."""
         if _own_addresses.ADDRESS not in entry:
             return []
@@ -292,7 +342,8 @@ class _Planner:
         before: Host = {**host, "tailscale_address": ssh_host if is_overlay(ssh_host or "") else None}
         added = (_own_addresses.ADDRESS,), (_own_addresses.ADDRESS, _own_addresses.USERSPACE)
         return [
-            self._advertised(before, {key: value for key, value in entry.items() if key not in keys}) for keys in added
+            self._advertised(before, {key: value for key, value in entry.items() if key not in keys}, coordinators)
+            for keys in added
         ]
 
     def _peers(self, name: str, host: Host, relay_peers: list[str]) -> list[str]:
@@ -311,11 +362,11 @@ class _Planner:
         ]
         return (relay_peers + rest)[: self.settings.seeds_count]
 
-    def _hosts_digest(self, entry: Known) -> str:
+    def _hosts_digest(self, entry: Known, coordinators: list[str]) -> str:
         """The digest of the parts of the hosts file that matter to the node's process."""
         content = {
             "entry": {key: value for key, value in entry.items() if value is not None and key not in _NOT_IN_DIGEST},
-            "elo_sync": self.cluster["coordinators"],
+            "elo_sync": coordinators,
             "protocols": self.cluster["protocols"],
         }
         text = json.dumps(content, sort_keys=True, separators=(",", ":"), default=str)

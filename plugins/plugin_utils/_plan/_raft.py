@@ -1,55 +1,74 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""On which voters RingRift's software runs Raft, which elects a leader besides the coordinator. Pure."""
+"""Decide on which voters to switch off Raft, which elects a second leader in RingRift's orchestrator. Pure."""
 
 from __future__ import annotations
 
 import typing as t
 
 from ...module_utils._cluster import view
+from ...module_utils._observation.shapes import Observation
 from ...module_utils._starts.environment import is_true
-from .._observation import _facts
-from .._observation._facts import Known
+from .._observation import _facts, _presence, _proof
 
 SWITCH = "RINGRIFT_RAFT_ENABLED"
 
 
-def raft_voters(voters: t.Sequence[str], observations: t.Mapping[str, Known]) -> list[str]:
-    """The voters that run Raft. If any of them does, voters that could not be observed count, too."""
-    found = [name for name in voters if name in observations and _runs_raft(observations[name])]
-    return [name for name in voters if name in found or name not in observations] if found else []
+def raft_voters(voters: t.Sequence[str], observations: t.Mapping[str, Observation]) -> list[str]:
+    """Return the voters that run Raft. If any of them does, voters that could not be observed count, too."""
+    running = [name for name in voters if name in observations and runs_raft(observations[name])]
+    return [name for name in voters if name in running or name not in observations] if running else []
 
 
-def _runs_raft(observation: Known) -> bool:
-    """Raft runs in every consensus mode, if its package is installed and it is not switched off."""
+def runs_raft(observation: Observation) -> bool:
+    """Return whether Raft's package is installed and not switched off. The consensus mode makes no difference."""
     orchestrator = _facts.section(observation, "orchestrator")
     installed = _facts.section(orchestrator, "engines").get("pysyncobj")
     enabled = is_true(_facts.section(orchestrator, "modes").get("raft"))
     return _facts.is_field(observation) and bool(installed) and enabled
 
 
+def has_quorum(voters: t.Sequence[str], observations: t.Mapping[str, Observation]) -> bool:
+    """Return whether enough voters are known to run Raft for it to elect a leader."""
+    return sum(name in observations for name in raft_voters(voters, observations)) >= view.majority(voters)
+
+
 def to_switch_off(
     voters: t.Sequence[str],
-    coordinator: str | None,
-    observations: t.Mapping[str, Known],
+    leader: str | None,
+    observations: t.Mapping[str, Observation],
     able: t.Container[str],
     leader_agreed: bool,
+    restarting: t.Container[str | None] = (),
 ) -> list[str]:
-    """The voters on which Raft has to be switched off so that it elects no leader. Empty if this is not possible.
+    """Return the voters on which to switch off Raft so that it elects no leader. Empty if that is not possible.
 
-    Raft needs a majority of its members, so it is switched off on as many as leave it none: first on voters without
-    jobs, and on the coordinator last. If Raft has no majority of today's voters and still elects, its members are
-    others, so it is switched off everywhere. `able`: the nodes that the run may restart.
+    Raft needs a quorum of its members, so it is switched off on just enough voters to leave it none. Its leader comes
+    and goes, so one check with an agreed leader proves nothing. If Raft has no quorum of today's voters and still
+    elects, it counts an older list of members, and is switched off everywhere.
 
-    With a majority, Raft's leader comes and goes: one look with an agreed leader proves nothing.
+    `leader` is the node that should lead. Without one Raft stays on, because it provides the only leader. `able` are
+    the nodes that the run may restart, and `restarting` those that it restarts anyway.
     """
     running, harmless = raft_voters(voters, observations), view.majority(voters) - 1
-    if leader_agreed:
+    named = _presence.named_leaders(_presence.responding_views(observations))
+    elected = {name for name in running if name in named and name != leader and not _is_forced(name, observations)}
+    elects = bool(elected) and not leader_agreed
+    if not elects:
         running = [name for name in running if name in observations]
-    needed = len(running) - harmless if len(running) > harmless or leader_agreed else len(running)
-    ranked = sorted(
-        (name for name in running if name in observations and name in able),
-        key=lambda name: (name == coordinator, any(_facts.section(observations[name], "jobs").values())),
-    )
-    return ranked[: max(0, needed)] if coordinator and len(ranked) >= needed else []
+    needed = len(running) if elects and len(running) <= harmless else len(running) - harmless
+
+    def cost(name: str) -> tuple[bool, ...]:
+        free = name in restarting or _proof.is_down(observations[name])
+        has_jobs = any(_facts.section(observations[name], "jobs").values())
+        return not free, name == leader, has_jobs, name not in elected
+
+    ranked = sorted((name for name in running if name in observations and name in able), key=cost)
+    return ranked[: max(0, needed)] if leader and len(ranked) >= needed else []
+
+
+def _is_forced(name: str, observations: t.Mapping[str, Observation]) -> bool:
+    """Return whether a node leads for another reason than Raft."""
+    observation = observations.get(name)
+    return bool(observation and (observation.get("forced_leader") or _facts.coordinates(observation)))

@@ -85,10 +85,12 @@ class Reach:
         observations: t.Mapping[str, Observation],
         away: t.Collection[str] = (),
         working: t.Collection[str] = (),
+        unresponsive: t.Collection[str] = (),
     ) -> None:
         """`hosts`: the members. `away`: nodes that can't be reached now, but were seen not long ago. `working`: nodes
-        that are in the cluster, as far as anybody can tell.
+        that are in the cluster, as far as anybody can tell. `unresponsive`: voters that the run will not repair.
         """
+        self.unresponsive = frozenset(unresponsive)
         self.hosts, self._away, self._working = hosts, frozenset(away), frozenset(working)
         self._sizes = collections.Counter(map(node_class, hosts.values()))
         self._observations = {name: item for name, item in observations.items() if name in hosts and item}
@@ -136,7 +138,9 @@ class Reach:
         if owner in self._away:
             return AWAY
         others = self._sizes[kind] - bool(owner and owner in self.hosts and node_class(self.hosts[owner]) == kind)
-        return UNREACHED if _proof.is_dead_address(results, others, self._works_at(owner, address)) else UNKNOWN
+        if _proof.is_dead_address(results, others, self._works_at(owner, address)):
+            return UNREACHED
+        return AWAY if owner in self.unresponsive else UNKNOWN
 
     def _works_at(self, name: str | None, address: str) -> bool:
         """Whether a node works, and the address is still its own."""

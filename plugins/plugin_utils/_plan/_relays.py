@@ -248,7 +248,7 @@ def _verdicts(reach: _reach.Reach, host: Host) -> dict[str, str]:
     """`{class: what is known about a relay}`. If no node of that class tried, the other class counts."""
     address = _reach.public_address(host) or ""
     found = {kind: reach.verdict(address, kind, host["name"]) for kind in _reach.CLASSES}
-    if not any(reach.results(address, kind) for kind in _reach.CLASSES):
+    if host["name"] not in reach.unresponsive and not any(reach.results(address, kind) for kind in _reach.CLASSES):
         # A run with a limit looks for no other relay, so none is away.
         found = {kind: _reach.UNKNOWN if verdict == _reach.AWAY else verdict for kind, verdict in found.items()}
     known = next((verdict for verdict in found.values() if verdict != _reach.UNKNOWN), _reach.UNKNOWN)

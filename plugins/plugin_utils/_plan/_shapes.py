@@ -89,6 +89,8 @@ _Classified = t.TypedDict("_Classified", {"class": str})
 class _Optional(t.TypedDict, total=False):
     # Raft is to be switched off.
     without_raft: bool
+    # The node is still configured to lead, although the hosts file prefers another leader.
+    steps_down: bool
 
 
 class Advertised(t.TypedDict):
@@ -115,6 +117,8 @@ class NodePlan(_Classified, PeerLists, Advertised, _Optional):
     seeds_refused: str | None
     # The same before the hosts file had its overlay address. A node that runs with that need not restart.
     before_overlay: list[Advertised]
+    # The same as earlier releases computed it, for each node that may have been the preferred leader then.
+    before_failover: list[Advertised]
 
 
 class ClusterPlan(t.TypedDict):
@@ -128,3 +132,7 @@ class ClusterPlan(t.TypedDict):
     edits: Edits
     # The only node that may start elections.
     coordinator: str | None
+    # With RingRift's orchestrator: the node that should lead, if it runs or the run can start it. It may be unmanaged.
+    leader: str | None
+    # The best replacement for the preferred leader.
+    standby: str | None

@@ -167,6 +167,6 @@ def again(run: t.Mapping[str, t.Any]) -> str:
     playbook = next((playbook for kind, playbook in kinds.items() if run.get(kind)), "stabilize")
     words = ["ansible-playbook", f"ringrift.p2p.{playbook}"]
     words += ["-l", run["limit"]] if run.get("limit") else []
-    for name in ("plan", "survivors", "gone"):
+    for name in ("plan", "survivors", "gone", "leader"):
         words += ["-e", f"p2p_{name}={run[name]}"] if run.get(name) else []
     return shlex.join(words)

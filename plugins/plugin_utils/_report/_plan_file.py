@@ -78,6 +78,7 @@ def build(
                 for key, value in sorted(changes.items())
             ),
             *([f"p2p_voters: {', '.join(judgement['listed'])}"] if judgement.get("listed") else []),
+            *(f"preferred_leader: {name}" for name in filter(None, [judgement.get("preferred_leader")])),
         ],
         "left": judgement["refused"],
         "waves": waves,

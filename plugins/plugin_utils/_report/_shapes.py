@@ -85,6 +85,7 @@ class Run(t.TypedDict):
     # Options for the command that the operator should run next.
     survivors: t.NotRequired[str]
     gone: t.NotRequired[str]
+    leader: t.NotRequired[str]
     given: t.NotRequired[str]
     hosts_file: t.NotRequired[t.Annotated[dict[str, str] | None, "its backup and its digest, for a rollback"]]
     lasting: t.NotRequired[t.Annotated[list[str], "the nodes on which it left something that a rollback takes back"]]

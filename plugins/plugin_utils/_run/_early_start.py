@@ -16,7 +16,7 @@ from . import _listening
 from ._shapes import ClusterWatch, Judgement, Result, Setup
 
 # A run with one of these settings has to know all before its first act.
-_ALL_FIRST = ("p2p_plan", "p2p_gone", "p2p_rotation")
+_ALL_FIRST = ("p2p_plan", "p2p_gone", "p2p_leader", "p2p_rotation")
 
 
 def is_worthwhile(setup: Setup, observed: t.Mapping[str, Result], watch: ClusterWatch | None) -> bool:

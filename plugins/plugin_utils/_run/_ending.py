@@ -14,18 +14,31 @@ from ._shapes import Judgement, Result, Variables
 
 
 def waits_for_cluster(judgement: Judgement, variables: t.Mapping[str, Variables]) -> bool:
-    """Whether the run waits at its end until the cluster is whole.
+    """Return whether the run waits at its end until the cluster is healthy.
 
-    It does not if this can't happen: it was stopped, voters that it may not touch are missing, it restarts no node of a
-    cluster without a majority or leader, or it restored a state without a leader. After a recovery there is soon a
-    majority, so it waits.
+    It only waits for what its own work can bring about. So it does not wait if:
+
+    - it was stopped;
+    - it has no step against a problem with quorum or the leader, or skipped such a step;
+    - voters outside its limit may be the cause;
+    - it restored a state without a leader.
     """
     first: Variables = next(iter(variables.values()), {})
     last = first.get("p2p_wave")
     stays_weak = judgement["weak"] and not judgement["waves"] and not judgement.get("recovering")
-    if first.get("p2p_stopped") or judgement.get("leader_beyond") or stays_weak:
+    beyond_limit = judgement.get("leader_beyond") and not judgement.get("moves_leader")
+    if first.get("p2p_stopped") or beyond_limit or stays_weak or leader_unsolved(judgement, variables):
         return False
-    return not (last and _waves.stop_reason(judgement, last, variables)) and bool(judgement["expects_leader"])
+    expects_leader = judgement["expects_leader"] or judgement.get("moves_leader")
+    return not (last and _waves.stop_reason(judgement, last, variables)) and bool(expects_leader)
+
+
+def leader_unsolved(judgement: Judgement, variables: t.Mapping[str, Variables]) -> bool:
+    """Return whether the run has not done what quorum and a single leader need. A recovery brings quorum back."""
+    if judgement.get("recovering"):
+        return False
+    missed = {*_waves.skipped_for_jobs(judgement, variables), *_waves.failures(_waves.last_wave(variables), variables)}
+    return bool(judgement.get("unsolved")) or not missed.isdisjoint(judgement.get("leader_needs") or ())
 
 
 def restarted(judgement: Judgement) -> set[str]:

@@ -46,6 +46,14 @@ def without_gone_hosts(text: bytes, source: str, settings: Settings) -> _gone.Wi
         raise RunError(f"p2p_gone: {exc}") from exc
 
 
+def with_leader(text: bytes, source: str, leader: str) -> bytes:
+    """Return the hosts file with a new preferred leader. Raises RunError."""
+    try:
+        return _hosts_edit.edit(text, {}, source, leader=leader).content
+    except _hosts_edit.HostsEditError as exc:
+        raise RunError(f"p2p_leader: {exc}") from exc
+
+
 def members(cluster: Cluster) -> list[str]:
     """The nodes that belong to the cluster, in the order of the file."""
     return [name for name, host in cluster["hosts"].items() if host["belongs"]]
@@ -105,9 +113,15 @@ def resolve_names(settings: Settings, text: bytes, source: str) -> dict[str, t.A
         # A mute may outlive its host.
         meant = known.meant(str(mute.get("node") or ""))
         mute.update({"node": meant.name} if meant.name else {})
+    leader = (settings.get("p2p_leader") or "").strip()
+    meant = known.meant(leader)
+    if leader and meant.close:
+        faults.append(f"p2p_leader: {leader} is not a host in {source}. Did you mean {' or '.join(meant.close)}?")
+    elif leader and not (meant.name or re.fullmatch(r"[\w.+@~-]+", leader)):
+        faults.append(f"p2p_leader: expected the name of one node, found {leader!r}")
     if faults:
         raise RunError("\n".join(faults))
-    return {**settings, **found, "p2p_muted_findings": mutes}
+    return {**settings, **found, "p2p_leader": leader and (meant.name or leader), "p2p_muted_findings": mutes}
 
 
 # --- the newest report ---

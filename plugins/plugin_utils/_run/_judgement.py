@@ -19,11 +19,11 @@ from .._diagnosis._shapes import Diagnosis
 from .._hosts_file import _file_findings, _gpu_roles, _hosts_edit, _spelling
 from .._node_files import _cluster_secrets, _firewall, _requested
 from .._observation import _facts, _proof, _status
-from .._plan import _raft, _voter_change, _wave_order
+from .._plan import _raft, _succession, _voter_change, _wave_order
 from .._plan._shapes import ClusterPlan, Edits
-from . import _early_start, _inputs, _node_work, _pause
+from . import _early_start, _failover, _inputs, _node_work, _outlook, _pause
 from ._inputs import RunError
-from ._shapes import ClusterPart, FilePart, Judgement, Result, Settings, VotersPart, WorkPart
+from ._shapes import ClusterPart, FilePart, Judgement, LeaderPart, Result, Settings, VotersPart, WorkPart
 from ._wanted_nodes import FindRelease, SettingsOf, WantedNodes, wanted_nodes
 
 # What later stages need to know about each host.
@@ -118,6 +118,8 @@ class _Judgement:
     def __init__(self, text: bytes, source: str, settings: Settings, scope: t.Sequence[str], inputs: Inputs) -> None:
         self.settings, self.inputs, self.source = settings, inputs, source
         observed = inputs.observed
+        # The new value of `preferred_leader`, if the run changes it.
+        self.new_leader: str | None = None
         self.observations = _inputs.observations(observed)
         # {node: why its answer is not an observation}
         self.invalid: dict[str, str] = {
@@ -164,6 +166,7 @@ class _Judgement:
 
     def judge(self, settings_of: SettingsOf, find_release: FindRelease) -> Judgement:
         """All steps, in order. Raises RunError."""
+        refused_failover = self._change_leader()
         self.plan = self._make_plan()
         self.edits, hosts_content = self._edited_hosts_file()
         wanted = self._wanted_nodes(hosts_content, settings_of, find_release)
@@ -171,6 +174,7 @@ class _Judgement:
         self.change = self._requested_change()
         reachable = list(self.touchable)
         held = _voter_change.refusals(self.change, self.members, self.scope, reachable) if self.change else []
+        held += refused_failover
         self.diagnosis = self._diagnose(wanted.bare, held)
 
         previews: dict[str, Result] = {}
@@ -186,7 +190,10 @@ class _Judgement:
             for name in work.touched
             if name in self.nodes
         }
+        leader_part = self._leader_part(work)
+        rolls_back_to_leader = all(item["back"] is None or item["back"]["leader_agreed"] for item in node_work.values())
         found = {
+            **leader_part,
             **self._cluster_part(),
             **self._voters_part(),
             **self._work_part(work),
@@ -198,7 +205,7 @@ class _Judgement:
             "behind": _cluster_secrets.outdated_nodes(self.members, generations, self.observations),
             "makes_secrets": any(_cluster_secrets.uses_generated(self.nodes[name].settings) for name in work.configure),
             "nodes": node_work,
-            "expects_leader": all(item["back"] is None or item["back"]["leader_agreed"] for item in node_work.values()),
+            "expects_leader": rolls_back_to_leader and not leader_part["moves_leader"],
         }
         if self.inputs.all_files:
             found["wanted"] = {name: _node_work.wanted(node) for name, node in self.nodes.items()}
@@ -211,6 +218,32 @@ class _Judgement:
         )
 
     # --- the steps ---
+
+    def _change_leader(self) -> list[str]:
+        """Apply `p2p_leader` to the hosts file, or return why that is refused. Raises RunError."""
+        leader = self.settings.get("p2p_leader")
+        if not leader or self.inputs.last:
+            return []
+        if self.inputs.previews is not None or self.inputs.recovering:
+            return ["p2p_leader cannot be combined with a rollback or a recovery. Run `stabilize` with it afterwards."]
+        refusals = _failover.refusals(leader, self.cluster, self.observations, self._untouchable())
+        if refusals or leader == self.cluster["preferred_leader"]:
+            return refusals
+        if self.older_file:
+            return [f"{leader} cannot become the leader: the voters have a newer hosts file (HOSTS_FILE_OLDER)."]
+        self.new_leader = leader
+        self.gone = self.gone._replace(text=_inputs.with_leader(self.gone.text, self.source, leader))
+        self.cluster = _inputs.read_cluster(self.gone.text, self.source, self.settings)
+        self.cluster["findings"] += _file_findings.misspelt(self.misspelt, self.source)
+        return []
+
+    def _untouchable(self) -> dict[str, str]:
+        """Return why the run cannot change a member, for each such member."""
+        reasons = {name: f"{name} could not be checked over SSH" for name in self.members if name not in self.touchable}
+        reasons.update((name, f"runs skip {name} ({item['code']})") for name, item in self.left_alone.items())
+        reasons.update((name, f"{name} is in maintenance") for name in self.in_maintenance)
+        reasons.update((name, f"--limit leaves out {name}") for name in self.members if name not in self.scope)
+        return reasons
 
     def _make_plan(self) -> ClusterPlan:
         """The plan. Raises RunError."""
@@ -226,22 +259,36 @@ class _Judgement:
             touch=[name for name in self.scope if name not in {*self.in_maintenance, *self.left_alone}],
             working=self.working,
             away=sorted(away),
+            unresponsive=[name for name in self.inputs.outside if name not in {*answering, *seen_by_others}],
             limited=any(_providers.managed(self.cluster["hosts"][name]) for name in self.voters if name not in chosen),
         )
         plan = _inputs.make_plan(self.cluster, self.observations, settings)
-        for name in self._without_raft(plan["coordinator"]):
+        for name in self._without_raft(plan):
             plan["nodes"][name]["without_raft"] = True
         return plan
 
-    def _without_raft(self, coordinator: str | None) -> list[str]:
-        """The voters on which Raft has to be switched off, because it elects a leader besides the coordinator."""
+    def _without_raft(self, plan: ClusterPlan) -> list[str]:
+        """Return the voters on which Raft has to be switched off, because it elects a second leader."""
         _views, state = _state.views_and_state(
             self.views, self.inputs.leaders, self.members, self.voters, [*self.unreachable]
         )
-        if not state["quorum"]["ok"] or self.inputs.previews is not None:
-            return []
         able = set(self.scope) & set(self.touchable)
-        return _raft.to_switch_off(self.cluster["voters"], coordinator, self.observations, able, state["leader_agreed"])
+        # Raft elects again as soon as the run has started these.
+        starting = {name for name in self.voters if name in able and _proof.is_down(self.observations[name])}
+        has_quorum = len({*state["quorum"]["alive_ids"], *starting}) >= state["quorum"]["majority"]
+        if not has_quorum or self.inputs.previews is not None:
+            return []
+        restarting = {name for name, planned in plan["nodes"].items() if planned.get("steps_down")}
+        restarting.update(filter(None, [self._successor(plan)]))
+        voters, agreed = self.cluster["voters"], state["leader_agreed"]
+        return _raft.to_switch_off(voters, plan["leader"], self.observations, able, agreed, restarting)
+
+    def _successor(self, plan: ClusterPlan) -> str | None:
+        """Return the preferred leader if it is a managed node that has not taken over yet."""
+        name = plan["leader"]
+        if name is None or name != self.cluster["preferred_leader"] or name not in self.observations:
+            return None
+        return None if _succession.has_taken_over(self.observations[name]) else name
 
     def _edited_hosts_file(self) -> tuple[Edits, str]:
         """The corrections of the hosts file, and its new content."""
@@ -329,7 +376,9 @@ class _Judgement:
             new_voters = bool(_voters.other_list(name, observation, self.cluster)) or self._may_miss_a_voter(name)
         # A node that takes no work reads at its next start that it should. Until then, its GPU costs money for nothing.
         idle_gpu = _gpu_roles.should_work(host) and _facts.section(observation, "view").get("capabilities") == []
-        return ["voters"] * new_voters + ["role"] * idle_gpu
+        # It would take the lead again after a reset, until it has restarted with the new file.
+        led = bool(self.plan["nodes"][name].get("steps_down")) and _succession.names_itself(name, observation)
+        return ["voters"] * new_voters + ["role"] * idle_gpu + ["leader"] * led
 
     def _may_miss_a_voter(self, name: str) -> bool:
         """Whether an embedded voter may dial the former address of one that is out. It reads them while it runs."""
@@ -345,7 +394,13 @@ class _Judgement:
     def _repairs(self, refused: dict[str, list[str]]) -> tuple[_node_work.Work, dict[str, list[str]]]:
         """The repairs, and why nodes are left as they are. `refused`: those for which that is known already."""
         refused = {**self._refused_repairs(refused), **self._voters_left_alone(self._to_change())}
-        return self._with_new_files(_node_work.repairs(self.nodes, self.diagnosis, refused)), refused
+        work, successor = _node_work.repairs(self.nodes, self.diagnosis, refused), self._successor(self.plan)
+        if successor in self.diagnosis["work"]["restart"] and successor not in work.restart:
+            # Otherwise no node would lead.
+            why = [f"it keeps leading, because this run does not restart the new leader {successor}"]
+            refused.update((name, why) for name in work.restart if self.plan["nodes"][name].get("steps_down"))
+            work = _node_work.repairs(self.nodes, self.diagnosis, refused)
+        return self._with_new_files(work), refused
 
     def _rollback(
         self, previews: t.Mapping[str, Result]
@@ -408,12 +463,37 @@ class _Judgement:
 
     def _file_part(self) -> FilePart:
         if self.inputs.previews is not None:
-            return {"edits": {}, "misspelt": [], "listed": None}
+            return {"edits": {}, "misspelt": [], "listed": None, "preferred_leader": None}
         return {
             "edits": {**self.gone.edits, **self.edits},
             "misspelt": [item.for_report() for item in self.misspelt] if self.may_edit else [],
             "listed": self.gone.listed,
+            "preferred_leader": self.new_leader,
         }
+
+    def _leader_part(self, work: _node_work.Work) -> LeaderPart:
+        leader, successor = self.plan["leader"], self._successor(self.plan)
+        if self.inputs.previews is not None:
+            return {"leader": None, "successor": None, "moves_leader": False, "leader_needs": [], "unsolved": []}
+        preferred = leader if leader == self.cluster["preferred_leader"] else None
+        needed = _outlook.needed_restarts(self.diagnosis, preferred)
+        return {
+            "leader": preferred,
+            "successor": successor if successor in work.restart else None,
+            "moves_leader": bool(preferred and needed),
+            "leader_needs": needed,
+            "unsolved": _outlook.unsolved(self.diagnosis, needed, work.restart),
+        }
+
+    def _waves(self, work: _node_work.Work, order: _facts.Known) -> list[list[str]]:
+        """Return the order of restarts. A new leader goes first, unless voters have to be started for its guard."""
+        waves = _wave_order.waves(work.restart, self.cluster, self.plan, self.diagnosis["state"], order)
+        successor, down = self._successor(self.plan), set(self.diagnosis["work"]["down"])
+        if successor is None or successor not in work.restart or successor in down:
+            return waves
+        others = list(filter(None, ([name for name in wave if name != successor] for wave in waves)))
+        first = 1 if others and down.intersection(others[0]).intersection(self.voters) else 0
+        return [*others[:first], [successor], *others[first:]]
 
     def _cluster_part(self) -> ClusterPart:
         hosts: t.Mapping[str, t.Mapping[str, t.Any]] = self.cluster["hosts"]
@@ -475,7 +555,7 @@ class _Judgement:
                 and (state["nodes"][name]["connected"] or name in work.restart or self._is_joining(name))
             ],
             "configure": work.configure,
-            "waves": _wave_order.waves(work.restart, self.cluster, self.plan, state, order),
+            "waves": self._waves(work, order),
             "jobs": {name: words for name, words in jobs.items() if name in work.restart},
             "lease": bool(work.configure or work.restart or work.left_paused),
             "left_paused": work.left_paused,
@@ -507,6 +587,7 @@ def without_work(judgement: Judgement) -> Judgement:
         "act": False,
         "lease": False,
         "listed": None,
+        "preferred_leader": None,
     }
 
 

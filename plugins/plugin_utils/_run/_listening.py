@@ -9,7 +9,7 @@ import typing as t
 
 from ...module_utils._cluster.view import LEADER_SECONDS, View
 from .._diagnosis import _state
-from .._observation import _facts, _proof
+from .._observation import _contacts, _facts, _presence, _proof
 from . import _inputs
 from ._shapes import ClusterWatch, Result, Setup
 
@@ -43,8 +43,25 @@ def unheard(
         known |= set(_joining(observed, setup["settings"]["p2p_join_grace"])) - set(setup["voters"])
     own = {*setup["scope"], *setup["voters"]}
     found = [name for name in expected if name in own and name not in known]
+    found += [name for name in _recently_heard(setup, views) if name not in found]
     # Nobody hears itself.
     return found if any(_state.answering(views).keys() - {name} for name in found) else []
+
+
+def _recently_heard(setup: Setup, views: t.Mapping[str, View | None]) -> list[str]:
+    """Return the leaders and unmanaged nodes that do not respond, but sent a heartbeat shortly before the check.
+
+    Only their next heartbeat shows whether they are out of reach or have just died.
+    """
+    responses = list(_state.answering(views).items())
+    names = {*setup["heard"], *setup["leaders_outside"], *_presence.named_leaders(responses)} - set(setup["scope"])
+    recent = []
+    for name in sorted(names):
+        ages = [view["peers"][name].get("quiet_for") for _observer, view in responses if name in view["peers"]]
+        is_recent = any(age is not None and age < _contacts.QUIET for age in ages)
+        if is_recent and _presence.of(name, responses) is _presence.Presence.SILENT:
+            recent.append(name)
+    return recent
 
 
 def claiming(views: t.Mapping[str, View | None]) -> list[str]:
@@ -60,10 +77,12 @@ def cluster_watch(
     views: t.Mapping[str, View | None],
     unheard: t.Sequence[str],
     last: bool = False,
+    leaders_known: bool = False,
 ) -> ClusterWatch | None:
     """How to listen for the `unheard` nodes and to those that lead. None if SSH reaches no node that could ask others.
 
-    `last`: at the end of the run, when nothing is restarted any more.
+    `last`: at the end of the run, when nothing is restarted any more. `leaders_known`: several leaders are no reason
+    to listen for longer.
 
     Raises RunError.
     """
@@ -80,7 +99,7 @@ def cluster_watch(
     _views, state = _state.views_and_state(views, None, setup["expected"], setup["voters"])
     expected, patience = _listening_time(setup, observed, unheard, state["quorum"]["ok"])
     patience = min(patience, MAJORITY_LOOK) if last else patience
-    if len(claiming(views)) > 1:
+    if len(claiming(views)) > 1 and not leaders_known:
         patience = max(patience, LEADERS_LOOK)
     cluster = _inputs.read_cluster(text, source, setup["settings"])
     return {"asked": asked, "others": _inputs.endpoints(others, cluster), "expected": expected, "patience": patience}

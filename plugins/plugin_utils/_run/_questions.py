@@ -12,7 +12,8 @@ from .._base import _providers
 from .._diagnosis import _state
 from .._hosts_file import _spelling
 from .._node_files import _paths
-from .._observation import _observation
+from .._observation import _facts, _observation, _presence
+from .._plan import _raft
 from . import _inputs, _pause
 from ._shapes import Questions, Result, SecondLook, Settings, Setup
 
@@ -45,7 +46,9 @@ def prepare(
     scope = [name for name in scope if name in members and name not in heard]
     voters = [name for name in cluster["voters"] if name in members]
     outside = [name for name in voters if name not in scope and name not in heard]
-    others = _inputs.endpoints([*outside, *heard], cluster)
+    # The present leader and the requested one are asked even if they are outside the limit or not members.
+    leaders = [name for name in (cluster["preferred_leader"], settings.get("p2p_leader")) if name and name not in scope]
+    others = _inputs.endpoints([*outside, *heard, *leaders], cluster)
     return {
         "scope": scope,
         "expected": members,
@@ -55,10 +58,35 @@ def prepare(
         "voters": voters,
         "voters_outside": outside,
         "heard": heard,
+        "leaders_outside": leaders,
         "others": others,
         "askers": ([name for name in voters if name in scope] + scope)[:ASKERS] if others else [],
         "in_maintenance": list(_pause.in_maintenance(cluster, maintenance or {})[0]),
     }
+
+
+def with_asked_voters(observed: t.Mapping[str, Result], asked: t.Sequence[Result]) -> dict[str, Result]:
+    """Return the results of the first check, with the voters that were asked over SSH among the `others` of one node.
+
+    From then on, it makes no difference how a voter outside the limit was asked.
+    """
+    views = {item["item"]: (item.get("observation") or {}).get("view") for item in asked if not item.get("skipped")}
+    holder = next(iter(_inputs.observations(observed)), None)
+    if not holder or not any(views.values()):
+        return dict(observed)
+    observation = observed[holder]["observation"]
+    others = _with_later_views(observation["others"], views)
+    return {**observed, holder: {**observed[holder], "observation": {**observation, "others": others}}}
+
+
+def _with_later_views(
+    first: t.Mapping[str, View | None] | None, later: t.Mapping[str, View | None] | None
+) -> dict[str, View | None]:
+    """Return the views of both checks. What the first one proved about a node stays."""
+    merged = dict(first or {})
+    for name, view in (later or {}).items():
+        merged[name] = _later_view(merged.get(name), view) if view else merged.get(name)
+    return merged
 
 
 def views_outside(
@@ -93,7 +121,10 @@ def with_watch(observed: t.Mapping[str, t.Any], watched: Result | None) -> dict[
             found[name] = {**found[name], "observation": {**first, "view": _later_view(first["view"], view)}}
     own = (found.get(asked) or {}).get("observation")
     if own:
-        parts = {part: {**(own[part] or {}), **(seen[part] or {})} for part in ("others", "unexpected")}
+        parts = {
+            "others": _with_later_views(own["others"], seen["others"]),
+            "unexpected": {**(own["unexpected"] or {}), **(seen["unexpected"] or {})},
+        }
         found[asked] = {**found[asked], "observation": {**own, **parts}}
     return found
 
@@ -117,7 +148,19 @@ def _later_view(first: View | None, later: View) -> View:
 def leader_in_doubt(setup: Setup, views: t.Mapping[str, View | None]) -> bool:
     """Whether the views leave open who leads, so that the cluster has to be watched again."""
     seen, state = _state.views_and_state(views, None, setup["expected"], setup["voters"])
-    return _state.in_doubt(state, seen)
+    return _state.in_doubt(state, seen) and not _stays_without_leader(_state.answering(seen))
+
+
+def _stays_without_leader(views: t.Mapping[str, View]) -> bool:
+    """Return whether no node leads and no election will change that: RingRift's orchestrator does not fail over."""
+    responses = list(views.items())
+    leaders = [_presence.of(name, responses) for name in {*_presence.named_leaders(responses), *views}]
+    return _facts.runs_field({}, views) and not any(presence in _presence.MAY_LEAD for presence in leaders)
+
+
+def raft_explains_leaders(setup: Setup, observed: t.Mapping[str, Result]) -> bool:
+    """Return whether Raft can elect a leader. Watching the leaders for longer would not change the repair then."""
+    return _raft.has_quorum(setup["voters"], _inputs.observations(observed))
 
 
 def second_look(text: bytes, source: str, setup: Setup, views: t.Mapping[str, View | None]) -> SecondLook:

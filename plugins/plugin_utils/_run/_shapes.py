@@ -36,6 +36,8 @@ class Questions(t.TypedDict):
     voters_outside: list[str]
     # Members that only other nodes can ask, such as a Mac behind a router.
     heard: list[str]
+    # The preferred leader and the one in `p2p_leader`, if they are outside the scope.
+    leaders_outside: list[str]
     # {node: its addresses} of those that `askers` ask over HTTP.
     others: dict[str, list[str]]
     askers: list[str]
@@ -218,6 +220,23 @@ class FilePart(t.TypedDict):
     misspelt: list[dict[str, t.Any]]
     # The new content of `p2p_voters`. None: it stays.
     listed: list[str] | None
+    # The new value of `preferred_leader`. None: it stays.
+    preferred_leader: str | None
+
+
+class LeaderPart(t.TypedDict):
+    """Who should lead after the run, and whether the run can achieve that."""
+
+    # The preferred leader of RingRift's orchestrator, if it runs or the run can start it.
+    leader: str | None
+    # The same, if it has to be restarted to take over.
+    successor: str | None
+    # Until the last restart, there may be two leaders or none.
+    moves_leader: bool
+    # The cluster only gets one leader if these nodes are restarted.
+    leader_needs: list[str]
+    # Problems with quorum or the leader for which the run has no step. It does not wait for them to go away.
+    unsolved: list[str]
 
 
 class _Optional(t.TypedDict, total=False):
@@ -235,7 +254,7 @@ class _Optional(t.TypedDict, total=False):
     look_again: bool
 
 
-class Judgement(ClusterPart, VotersPart, WorkPart, FilePart, _Optional):
+class Judgement(ClusterPart, VotersPart, WorkPart, FilePart, LeaderPart, _Optional):
     """The judgement of the cluster, once for all nodes: what was found, and what a run does about it."""
 
     # There is something to do.
@@ -251,7 +270,7 @@ class Judgement(ClusterPart, VotersPart, WorkPart, FilePart, _Optional):
     # A node gets secrets that the run generated.
     makes_secrets: bool
     nodes: dict[str, NodeWork]
-    # Whether there has to be an agreed leader at the end.
+    # Whether there has to be an agreed leader after each restart.
     expects_leader: bool
 
 

@@ -51,8 +51,8 @@ def wanted_nodes(
     paths = _adopted.paths_in_use(cluster["hosts"], observations)
     for name, observation in observations.items():
         host, node_plan = cluster["hosts"][name], plan["nodes"][name]
-        if plan["coordinator"] is None and name in cluster["coordinators"]:
-            # No node becomes coordinator. A declared one stays what it is.
+        if not (plan["coordinator"] or plan["leader"]) and name in cluster["coordinators"]:
+            # No node can lead. A declared one stays what it is.
             node_plan = t.cast(NodePlan, {**node_plan, "coordinator": bool(_facts.coordinates(observation))})
         variables, wrong = settings_of(name, cluster, observation, node_plan)
         for fault in wrong:
@@ -64,6 +64,8 @@ def wanted_nodes(
             if settings["source"] == "present" and not _facts.has_orchestrator(observation):
                 found.bare[name] = settings["path"]
                 continue
+            if node_plan.get("steps_down"):
+                settings["reset_leader"] = True
             settings["unmet"] = _requested.unmet_options(
                 _node_settings.changed_options(variables), settings, observation
             )

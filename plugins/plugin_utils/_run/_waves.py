@@ -144,11 +144,16 @@ def stop_reason(judgement: Judgement, last: WavesSoFar | Variables, variables: t
     The run ends if a voter does not come back, or another node that was connected. Nodes that were out before and stay
     out are reported, and the others are repaired.
     """
-    return str(last["stopped"]) or "; ".join(
+    reason = str(last["stopped"]) or "; ".join(
         why if why.startswith(name) else f"{name}: {why}"
         for name, why in failures(last, variables).items()
         if ends_run(judgement, last, name, variables.get(name) or {})
     )
+    successor = judgement.get("successor")
+    if not reason and successor in {*skipped_for_jobs(judgement, variables), *failures(last, variables)}:
+        # The former leader must not step down now, and Raft must stay on.
+        return f"the new leader {successor} was not restarted"
+    return reason
 
 
 def restart_failure(variables: Variables) -> str | None:

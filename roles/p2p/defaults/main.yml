@@ -33,6 +33,8 @@ p2p_busy_wait: 600
 p2p_lost_after: 86400
 # Machines that are gone for good, as you know and state.
 p2p_gone: []
+# The node that becomes the preferred leader. Give it with -e for one run.
+p2p_leader: ""
 # The voters that are left, for recover.yml.
 p2p_survivors: []
 # Limits of the diagnosis: milliseconds, seconds, used percent (up to 50: least free percent).

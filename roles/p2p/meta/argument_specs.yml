@@ -101,6 +101,12 @@ argument_specs:
         type: list
         elements: str
         default: []
+      p2p_leader:
+        description: >-
+          The node that should lead RingRift's orchestrators. The run writes it to C(preferred_leader) in the hosts file and moves
+          leadership there. Give it with C(-e) for one run.
+        type: str
+        default: ""
       p2p_survivors:
         description: The remaining voters, for C(ringrift.p2p.recover). They are the start of the new list of voters.
         type: list

@@ -20,12 +20,14 @@
         path: "{{ p2p_hosts_file }}"
         edits: "{{ __p2p_judged.edits }}"
         voters: "{{ __p2p_judged.listed | default(omit, true) }}"
+        preferred_leader: "{{ __p2p_judged.preferred_leader | default(omit, true) }}"
         spelling: true
       run_once: true
       ignore_errors: true  # the last task of this block stops the run; a failure of a `run_once` task would end it for all hosts
       register: p2p_hosts_edited
       when: >-
         __p2p_judged.edits | length > 0 or __p2p_judged.misspelt | length > 0 or __p2p_judged.listed | default([], true) | length > 0
+        or __p2p_judged.preferred_leader | default('', true) | length > 0
 
     - name: Restore the hosts file
       ansible.builtin.copy:

@@ -8,12 +8,25 @@
   run_once: true
   register: p2p_end
 
+- name: Make the followers forget former leaders
+  ringrift.p2p.follow_leader:
+    leader: "{{ __p2p_judged.leader }}"
+    port: "{{ p2p_port | default(omit, true) }}"
+  become: true
+  ignore_unreachable: true
+  ignore_errors: true  # the former leader's lease then expires by itself
+  register: p2p_followed
+  when:
+    - not ansible_check_mode
+    - inventory_hostname in p2p_end.followers
+
 - name: Wait until the cluster is healthy
   ringrift.p2p.cluster_health:
     endpoints: "{{ __p2p_judged.endpoints }}"
     voters: "{{ __p2p_judged.voters }}"
     expected: "{{ p2p_end.awaited }}"
     listed: "{{ __p2p_judged.listed_voters }}"
+    leader: "{{ __p2p_judged.leader | default(omit, true) }}"
     window: "{{ p2p_begun.settings.p2p_window }}"
     stable_for: "{{ p2p_begun.settings.p2p_stable_for }}"
     min_connected: "{{ 1 if p2p_rolling_back | default(false) else omit }}"

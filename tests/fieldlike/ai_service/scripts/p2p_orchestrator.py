@@ -214,8 +214,10 @@ class Node:
             and importlib.util.find_spec("pysyncobj") is not None
             and truth(os.environ.get("RINGRIFT_RAFT_ENABLED", "true"))
         )
+        # The preferred leader of the file that it read at its start also takes the lead again after a reset.
+        insists = coordinator or preferred == self.node_id
         self.leadership = leadership.Leadership(
-            self.node_id, self.state, coordinator, RAFT_RECORD if raft else None, voters, time.time(), self.scale
+            self.node_id, self.state, insists, RAFT_RECORD if raft else None, voters, time.time(), self.scale
         )
         idle = (
             self.entry.get("role") == "coordinator"

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.clusters import (
     NODES,
-    all_codes,
     codes,
     diagnose,
     field,
@@ -54,9 +53,17 @@ def test_the_training_pipelines_manager_is_reported_but_not_touched():
     assert "RINGRIFT_P2P_MAX_FAILURES" in result["findings"][0]["remedy"]
 
 
-def test_nodes_that_restart_others_are_reported_with_the_setting_that_stops_them():
-    switched_off = {"pid": 10, "argv": [], "environment": {"RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED": "0"}}
-    changed = {name: field(name, running=switched_off) for name in NODES}
-    assert "REMOTE_HEALER" not in all_codes(diagnose(changed, targets={}))
-    changed["v2"] = field("v2")
-    assert "RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED is not 0 on v2" in str(diagnose(changed, targets={})["findings"])
+def test_each_healer_is_reported_until_its_own_switch_is_off():
+    def healers(*switched_off):
+        running = {"pid": 10, "argv": [], "environment": dict.fromkeys(switched_off, "0")}
+        changed = {name: field(name, running=running) for name in NODES}
+        changed["v1"]["coordinator_environment"] = [{"location": "unit", "line": 1, "value": "true"}]
+        (finding,) = [item for item in diagnose(changed, targets={})["findings"] if item["code"] == "REMOTE_HEALER"]
+        return finding["severity"], finding["evidence"]
+
+    recovery, healing = "RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED", "RINGRIFT_CLUSTER_HEALING_ENABLED"
+    severity, (first, second, third) = healers()
+    assert severity == "low" and f"{recovery}=0" in first and f"on v1; {healing}=0" in second
+    assert "auto-deployer" in third and "no off switch" in third
+    assert healers(recovery) == ("low", [second, third])
+    assert healers(recovery, healing) == ("info", [third])

@@ -491,3 +491,22 @@ def test_a_list_of_voters_from_an_anchor_or_a_missing_one_is_not_edited():
         edit("hosts: {a: {role: x}}\nmore: &names [a]\np2p_voters: *names\n", {}, voters=["b"])
     with pytest.raises(_hosts_edit.HostsEditError, match="p2p_voters"):
         edit("hosts: {a: {role: x}}\n", {}, voters=["a"])
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("preferred_leader: 'mac'  # at home\nhosts: {}\n", "preferred_leader: 'a'  # at home\nhosts: {}\n"),
+        ("hosts: {}\npreferred_leader:", "hosts: {}\npreferred_leader: a"),
+        ("hosts: {}\r\n# end\r\n", "hosts: {}\r\n# end\r\npreferred_leader: a\r\n"),
+        ('{"hosts": {}}', '{"preferred_leader": "a", "hosts": {}}'),
+        ("preferred_leader: a\nhosts: {}\n", "preferred_leader: a\nhosts: {}\n"),
+    ],
+)
+def test_the_preferred_leader_is_set_or_added(before, after):
+    assert edit(before, {}, leader="a").content.decode() == after
+
+
+def test_a_new_preferred_leader_comes_after_the_new_keys_of_the_last_host():
+    edited = edit("hosts:\n  a:\n    role: x\n", {"a": {"status": "ready"}}, leader="a")
+    assert edited.content.decode() == "hosts:\n  a:\n    role: x\n    status: ready\npreferred_leader: a\n"

@@ -178,7 +178,7 @@ def test_without_any_leader_the_unknown_preferred_leader_is_the_cause(observed):
     observed[LEADER]["observation"]["coordinator_environment"] = []
     follow(observed, None)
     judgement = judge(observed, text=f"preferred_leader: my-mac\n{TEXT}")
-    assert judgement["touched"] == [] and command(judgement) == STABILIZE
+    assert judgement["touched"] == [] and command(judgement).startswith(f"{STABILIZE} -e p2p_leader=")
 
 
 # --- voters ---

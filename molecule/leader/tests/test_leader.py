@@ -1,0 +1,236 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A cluster whose preferred leader is an unmanaged Mac gets one leader and keeps one. The tests build on each other."""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+
+sys.path.insert(0, os.path.dirname(os.environ["LAB"]))
+import containers
+import topology
+from typed import run
+
+import inventory
+
+NODES = os.environ["LAB_NODES"].split()
+KNOWN = topology.nodes(topology.load())
+MAC, VAST, LOCKED = topology.MAC, "vast-30274241", "lambda-gh200-5"
+MANAGED = [name for name in NODES if name != MAC]
+VOTERS = [name for name in NODES if KNOWN[name].voter]
+# The stand-in's Raft elects the last voter in the alphabet. The hosts file declares hetzner-cpu1 as a coordinator.
+RAFT_LEADER, STANDBY = max(VOTERS), "hetzner-cpu1"
+STABILIZE = "ansible-playbook playbooks/stabilize.yml"
+DIAGNOSE = "ansible-playbook playbooks/diagnose.yml"
+ORCHESTRATOR = r"python3? scripts/p2p_orchestrator\.py "
+
+
+def pids(names=MANAGED):
+    """Return the process IDs of each node's orchestrators."""
+    tables = {name: containers.execute(name, "ps", "-eo", "pid=,args=").splitlines() for name in names}
+    return {
+        name: [line.split()[0] for line in lines if re.search(ORCHESTRATOR, line)] for name, lines in tables.items()
+    }
+
+
+def restarted(before):
+    return {name for name, now in pids(before).items() if now != before[name]}
+
+
+def health(name):
+    with contextlib.closing(http.client.HTTPConnection(KNOWN[name].public, topology.PORT, timeout=1)) as connection:
+        try:
+            connection.request("GET", "/health")
+            return json.loads(connection.getresponse().read())
+        except (OSError, ValueError, http.client.HTTPException):
+            return {}
+
+
+def leaders():
+    return {name for name in (MAC, *VOTERS) if health(name).get("role") == "leader"}
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + 90
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.3)
+
+
+def findings(done, code):
+    return [item for item in done.report["after"]["findings"] if item["code"] == code]
+
+
+def assert_leads(done, leader):
+    """Check the run's result, then ask the nodes for longer than Raft's leader or a forced one takes to come back."""
+    assert done.status == 0, done.said[-8000:]
+    assert done.report["after"]["leader"] == leader, done.said[-8000:]
+    end = time.monotonic() + 200 * topology.FIELD_SCALE
+    while time.monotonic() < end:
+        assert leaders() == {leader}
+        assert {health(name).get("leader_id") for name in VOTERS} == {leader}
+        time.sleep(0.3)
+
+
+def assert_unchanged_by_another_run(leader):
+    done = run(STABILIZE)
+    assert done.status == 0 and " changed=0 " in done.said, done.said[-8000:]
+    assert done.report["after"]["leader"] == leader
+
+
+def kill_mac():
+    containers.docker("kill", containers.PREFIX + MAC)
+
+
+def start_mac():
+    containers.docker("start", containers.PREFIX + MAC)
+    wait_until(lambda: MAC in leaders())
+
+
+def send_signal(name, signal):
+    containers.execute(name, "kill", f"-{signal}", *pids([name])[name])
+
+
+def test_raft_is_found_in_every_installation_and_the_mac_is_not_blamed():
+    wait_until(lambda: leaders() == {MAC, RAFT_LEADER})
+    done = run(DIAGNOSE)
+    blamed = {item["node"] for item in findings(done, "RAFT_ELECTS")}
+    # Three are only needed if Raft was found on all five voters.
+    assert len(blamed) == 3 and blamed <= set(VOTERS), done.said[-8000:]
+    assert not findings(done, "LEADER_ASTRAY") and done.report["after"]["nodes"][MAC]["findings"] == []
+    (healers,) = findings(done, "REMOTE_HEALER")
+    for words in ("RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED=0", "RINGRIFT_CLUSTER_HEALING_ENABLED=0", "auto-deployer"):
+        assert words in " ".join(healers["evidence"])
+
+
+def test_a_limit_does_not_change_the_view_of_the_voters():
+    hung = ["hetzner-cpu2", "nebius-backbone-1"]
+    for name in hung:
+        send_signal(name, "STOP")
+    try:
+        limited, whole = run(f"{STABILIZE} -l vast --check"), run(DIAGNOSE)
+    finally:
+        for name in hung:
+            send_signal(name, "CONT")
+    assert limited.report["before"]["quorum"] == whole.report["before"]["quorum"], limited.said[-8000:]
+    assert limited.report["before"]["quorum"]["alive"] == 3
+    assert "not reached over SSH" not in json.dumps(limited.report)
+    relays = re.findall(rf"{VAST}\.relay_(?:primary|secondary): (\S+)", limited.said)
+    assert relays and not set(relays) & set(hung), limited.said[-8000:]
+
+
+def test_one_run_leaves_the_mac_as_the_only_leader():
+    wait_until(lambda: all(health(name).get("active_peers") for name in VOTERS))
+    before = pids()
+    done = run(STABILIZE)
+    assert_leads(done, MAC)
+    assert done.report["after"]["connected"] == len(NODES)
+    assert len(restarted(before) & set(VOTERS)) == 3
+    assert_unchanged_by_another_run(MAC)
+
+
+def test_failover_is_refused_while_the_mac_leads():
+    before, hosts_file = pids(), inventory.hosts_file()
+    done = run(f"{STABILIZE} -e p2p_leader={STANDBY}")
+    assert done.status != 0 and f"{MAC} still leads" in " ".join(done.report["problems"]), done.said[-8000:]
+    assert not restarted(before) and inventory.hosts_file() == hosts_file
+
+
+def test_a_hung_voter_that_recovers_during_the_run_is_not_restarted():
+    voter, before = "hetzner-cpu2", pids()
+    send_signal(voter, "STOP")
+    environment = {**os.environ, "ANSIBLE_INVENTORY": os.path.join(inventory.FOLDER, "p2p.yml")}
+    output, planned = "", False
+    try:
+        with subprocess.Popen(
+            STABILIZE.split(),
+            cwd=inventory.ROOT,
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        ) as process:
+            for line in process.stdout:
+                output += line
+                if not planned and re.search(rf"wave \d.* {voter}", line):
+                    planned = True
+                    send_signal(voter, "CONT")
+    finally:
+        send_signal(voter, "CONT")
+    assert planned and process.returncode == 0, output[-8000:]
+    assert not restarted(before), output[-8000:]
+
+
+def test_a_dead_mac_is_the_first_line_and_the_failover_is_next():
+    kill_mac()
+    done = run(DIAGNOSE)
+    assert not done.report["after"]["nodes"][MAC]["connected"]
+    assert f"The leader {MAC} is down." in done.said, done.said[-8000:]
+    assert done.next.startswith(f"ansible-playbook ringrift.p2p.stabilize -e p2p_leader={STANDBY}"), done.said[-8000:]
+
+
+def test_a_run_repairs_the_rest_and_does_not_wait_for_the_dead_mac():
+    containers.execute(LOCKED, "systemctl", "stop", "ringrift-p2p")
+    done = run(STABILIZE)
+    assert done.status != 0 and done.report["after"]["nodes"][LOCKED]["connected"], done.said[-8000:]
+    assert done.said.index("will not wait") < done.said.index("restarting 1 of 1"), done.said[-8000:]
+    assert done.seconds < inventory.FIELD_SETTINGS["p2p_timeout"] / 2, done.said[-8000:]
+    assert f"p2p_leader={STANDBY}" in done.next
+
+
+def test_failover_restarts_only_the_new_leader():
+    before, hosts_file = pids(), inventory.hosts_file()
+    preview = run(f"{STABILIZE} -e p2p_leader={STANDBY} --check --diff")
+    assert f"+preferred_leader: {STANDBY}" in preview.said, preview.said[-8000:]
+    assert not restarted(before) and inventory.hosts_file() == hosts_file
+    assert_leads(run(f"{STABILIZE} -e p2p_leader={STANDBY}"), STANDBY)
+    assert restarted(before) == {STANDBY}
+    assert inventory.hosts_file() == hosts_file.replace(f"preferred_leader: {MAC}", f"preferred_leader: {STANDBY}")
+    assert_unchanged_by_another_run(STANDBY)
+
+
+def test_the_printed_commands_make_the_returned_mac_a_follower():
+    start_mac()
+    done = run(DIAGNOSE)
+    assert [item["node"] for item in findings(done, "LEADER_UNMANAGED")] == [MAC], done.said[-8000:]
+    containers.execute(MAC, "bash", "-c", done.step)
+    wait_until(lambda: {health(name).get("leader_id") for name in (MAC, *VOTERS)} == {STANDBY})
+    assert_leads(run(STABILIZE), STANDBY)
+
+
+def test_leadership_is_handed_back_to_the_mac():
+    before = pids()
+    refused = run(f"{STABILIZE} -e p2p_leader={MAC}")
+    assert refused.status != 0 and not restarted(before), refused.said[-8000:]
+    (commands,) = re.findall(r"then run again: (sed .*)", "\n".join(refused.report["problems"]))
+    containers.execute(MAC, "bash", "-c", commands)
+    wait_until(lambda: MAC in leaders())
+    assert_leads(run(f"{STABILIZE} -e p2p_leader={MAC}"), MAC)
+    assert restarted(before) == {STANDBY}
+    assert_unchanged_by_another_run(MAC)
+
+
+def test_editing_the_preferred_leader_by_hand_works_as_well():
+    kill_mac()
+    new, before = "nebius-backbone-1", pids()
+    text = inventory.hosts_file().replace(f"preferred_leader: {MAC}", f"preferred_leader: {new}")
+    with open(os.path.join(inventory.FOLDER, "distributed_hosts.yaml"), "w", encoding="utf-8") as stream:
+        stream.write(text)
+    assert_leads(run(STABILIZE), new)
+    assert restarted(before) == {new}
+
+
+def test_leadership_moves_between_two_managed_nodes():
+    before = pids()
+    assert_leads(run(f"{STABILIZE} -e p2p_leader={STANDBY}"), STANDBY)
+    assert restarted(before) == {STANDBY, "nebius-backbone-1"}
+    assert_unchanged_by_another_run(STANDBY)

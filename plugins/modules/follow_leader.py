@@ -1,0 +1,90 @@
+#!/usr/bin/python
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: follow_leader
+short_description: Make a follower forget a leader that no longer leads
+version_added: 1.4.0
+description:
+  - A follower of RingRift's orchestrator keeps naming its former leader until that leader's lease expires, which takes
+    more than five minutes. Meanwhile it passes the name on to other nodes.
+  - This module clears the name with C(POST /election/reset) on the node itself, and repeats that until the node follows
+    O(leader). It does not restart the orchestrator, and never resets a node that acts as leader.
+  - This is a step of the playbooks. Its options may change in any release.
+author:
+  - RingRift P2P contributors (@ringrift)
+extends_documentation_fragment:
+  - ringrift.p2p.attributes
+attributes:
+  diff_mode:
+    support: none
+notes:
+  - When to use it. After leadership has moved, on all followers at the same time. C(ringrift.p2p.stabilize) does that.
+  - What it may destroy. Nothing. The node has no leader for a few seconds, until its next heartbeat.
+options:
+  leader:
+    description: The node that should lead.
+    type: str
+    required: true
+  port:
+    description: The orchestrator's port.
+    type: int
+    default: 8770
+  token_file:
+    description: The file with the cluster's token. If it is missing, no token is sent.
+    type: path
+    default: /etc/ringrift/cluster-token
+  timeout:
+    description: The number of seconds after which the module gives up. That is not a failure.
+    type: float
+    default: 60
+seealso:
+  - module: ringrift.p2p.cluster_health
+"""
+
+EXAMPLES = r"""
+- name: Make the followers forget the former leader
+  ringrift.p2p.follow_leader:
+    leader: hetzner-cpu1
+  become: true
+"""
+
+RETURN = r"""
+done:
+  description: What was done, or would be done in check mode.
+  returned: success
+  type: list
+  elements: str
+reason:
+  description: Why the node does not follow O(leader) yet. V(none) if it does.
+  returned: success
+  type: str
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.follower import follow
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "leader": {"type": "str", "required": True},
+            "port": {"type": "int", "default": 8770},
+            "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
+            "timeout": {"type": "float", "default": 60},
+        },
+        supports_check_mode=True,
+    )
+    options = module.params
+    address = f"127.0.0.1:{options['port']}"
+    outcome = follow(address, options["leader"], options["token_file"], options["timeout"], module.check_mode)
+    done = [f"cleared the former leader {name}" for name in outcome.cleared]
+    module.exit_json(changed=bool(done), done=done, reason=outcome.reason)
+
+
+if __name__ == "__main__":
+    main()

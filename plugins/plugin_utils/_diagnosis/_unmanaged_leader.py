@@ -1,0 +1,132 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Report leaders that a run cannot repair, with the commands that an operator needs instead. Pure."""
+
+from __future__ import annotations
+
+import shlex
+
+from ...module_utils._starts.found import COORDINATOR
+from ...module_utils._starts.invocation import DEFAULT_PORT
+from .._base import _providers
+from .._findings import _catalogue, _findings
+from .._findings._findings import Finding
+from .._hosts_file._shapes import Cluster
+from .._observation import _facts, _presence
+from .._observation._presence import Presence
+from .._plan._shapes import ClusterPlan
+from ._shapes import Observations
+
+# RingRift's two installers name the launch agent com.ringrift.p2p and com.ringrift.p2p-orchestrator.
+LAUNCH_AGENT = "~/Library/LaunchAgents/com.ringrift.p2p*.plist"
+STOP_ON_MAC = f"launchctl unload {LAUNCH_AGENT}"
+
+
+def is_mac(name: str, cluster: Cluster) -> bool:
+    """Return whether a node is a Mac, by its entry in the hosts file or else by its name."""
+    host = cluster["hosts"].get(name)
+    return (host["provider"] if host else _providers.of_name(name)) == "mac"
+
+
+def commands_on_mac(name: str, leader: str, cluster: Cluster, observations: Observations) -> str:
+    """Return the shell command that makes the Mac `name` follow `leader`, or lead if it is `leader` itself."""
+    host = cluster["hosts"].get(name)
+    expression = shlex.quote(f"s/^preferred_leader:.*/preferred_leader: {leader}/")
+    # With an empty value, the Mac's role in the hosts file still keeps heavy work off it.
+    value = "true" if leader == name else "''"
+    commands = [
+        f"sed -i.bak {expression} {_folder(host['path'] if host else None)}/config/distributed_hosts.yaml",
+        f"plutil -replace EnvironmentVariables.{COORDINATOR} -string {value} {LAUNCH_AGENT}",
+        STOP_ON_MAC,
+        f"launchctl load {LAUNCH_AGENT}",
+    ]
+    if leader != name:
+        commands.append(_reset_command(name, cluster, observations))
+    return " && ".join(commands)
+
+
+def _folder(path: str | None) -> str:
+    """Return the orchestrator's folder as a shell word."""
+    if not path:
+        return "<ai-service>"
+    path = path.rstrip("/").removesuffix("/ai-service") + "/ai-service"
+    return "~/" + shlex.quote(path[2:]) if path.startswith("~/") else shlex.quote(path)
+
+
+def _reset_command(name: str, cluster: Cluster, observations: Observations) -> str:
+    """Return the command that clears the forced-leader flag as soon as the restarted orchestrator responds."""
+    host = cluster["hosts"].get(name)
+    has_token = any(_facts.section(item, "token").get("fingerprint") for item in observations.values())
+    header = " -H 'Authorization: Bearer <token>'" if has_token else ""
+    url = f"http://127.0.0.1:{host['port'] if host else DEFAULT_PORT}/election/reset"
+    return f"curl -fsS --retry 60 --retry-delay 2 --retry-all-errors -d '{{}}'{header} {url}"
+
+
+def failover_command(node: str | None) -> str:
+    """Return the command that makes a node the leader."""
+    return f"{_catalogue.STABILIZE} -e p2p_leader={shlex.quote(node) if node else '<node>'}"
+
+
+def find(cluster: Cluster, plan: ClusterPlan, observations: Observations) -> list[Finding]:
+    """Return LEADER_DOWN or LEADER_UNMANAGED findings for a cluster of RingRift's orchestrator."""
+    if not _facts.runs_field(observations, {}):
+        return []
+    leader = plan.get("leader")
+    return _second_leaders(leader, cluster, observations) if leader else _missing_leader(cluster, plan, observations)
+
+
+def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observations) -> list[Finding]:
+    """Return a finding if the preferred leader does not lead and the run cannot start it."""
+    name, views = cluster.get("preferred_leader"), _presence.responding_views(observations)
+    # Nodes that receive no heartbeats at all prove nothing about the leader's.
+    witnesses = {observer for observer, view in views if any(peer["moved"] for peer in view["peers"].values())}
+    # A leader whose heartbeats arrive is not down, whatever keeps the run from checking it.
+    if not name or not witnesses or _presence.of(name, views) in _presence.MAY_LEAD:
+        return []
+    still_named = name in _presence.named_leaders(views)
+    if name not in cluster["hosts"] and not still_named and _presence.named_leaders(views):
+        # The name is probably misspelt, which LEADER_UNKNOWN reports.
+        return []
+    standby = plan.get("standby")
+    command, remedy = failover_command(standby), f"Start the orchestrator on {name}, or make another node the leader."
+    if _presence.of(name, views) is Presence.FOLLOWS:
+        headline = f"The preferred leader {name} is running but does not lead."
+        evidence = [f"{name} responds as a follower; it leads only if its own hosts file names it when it starts"]
+        remedy = f"Name {name} as `preferred_leader` in its own hosts file and restart it, or choose another leader."
+        if is_mac(name, cluster):
+            evidence.append(f"to make it lead, run on {name}: {commands_on_mac(name, name, cluster, observations)}")
+    else:
+        headline = f"The leader {name} is down."
+        evidence = [f"{name} does not respond, and none of {len(witnesses)} nodes received a heartbeat from it"]
+        if still_named:
+            evidence.append("nodes still name it as leader, and none takes over by itself")
+    if _providers.managed(cluster["hosts"].get(name)):
+        remedy += f" `stabilize` starts {name} if SSH reaches it, --limit includes it and it is not in maintenance."
+    if standby and any(_facts.section(observations[standby], "jobs").values()):
+        remedy += f" The run waits for the jobs on {standby}; add `-e p2p_busy=restart` to end them instead."
+    finding = _findings.make("LEADER_DOWN", None, evidence, headline=headline, remedy=remedy)
+    return [_findings.for_person(finding, command)]
+
+
+def _second_leaders(leader: str, cluster: Cluster, observations: Observations) -> list[Finding]:
+    """Return a finding for each unmanaged node that leads although `leader` should."""
+    views, findings = _presence.responding_views(observations), []
+    for name in sorted(_presence.named_leaders(views) - {leader}):
+        if _providers.managed(cluster["hosts"].get(name)) or _presence.of(name, views) not in _presence.MAY_LEAD:
+            continue
+        evidence = [f"{name} acts as leader, but {leader} should lead"]
+        if is_mac(name, cluster):
+            remedy = f"To hand leadership to {name}, run `{failover_command(name)}`. "
+            remedy += f"To keep {leader} instead, run this on {name}:"
+            command = commands_on_mac(name, leader, cluster, observations)
+        else:
+            remedy = (
+                f"On {name}, set `preferred_leader: {leader}` in the hosts file, unset {COORDINATOR} and restart the "
+                "orchestrator. Then run this there:"
+            )
+            command = _reset_command(name, cluster, observations)
+        headline = f"{name} acts as a second leader, and has to be changed by hand."
+        finding = _findings.make("LEADER_UNMANAGED", name, evidence, headline=headline, remedy=remedy)
+        findings.append(_findings.for_person(finding, command))
+    return findings

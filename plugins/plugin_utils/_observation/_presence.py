@@ -1,0 +1,55 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide whether a node leads, follows or is silent, even if the run has no SSH access to it. Pure."""
+
+from __future__ import annotations
+
+import enum
+import typing as t
+
+from ...module_utils._cluster.view import View
+from ...module_utils._observation.shapes import Observation
+
+
+class Presence(enum.Enum):
+    """What the cluster knows about a node's orchestrator."""
+
+    # It responds, and acted as leader at some time during the check.
+    LEADS = enum.auto()
+    # It responds, and never acted as leader.
+    FOLLOWS = enum.auto()
+    # It does not respond, but other nodes receive its heartbeats. Its role is unknown.
+    HEARD = enum.auto()
+    # It does not respond, and no node received a heartbeat from it.
+    SILENT = enum.auto()
+
+
+# A preferred leader in one of these states counts as the active leader.
+MAY_LEAD = (Presence.LEADS, Presence.HEARD)
+
+
+def responding_views(observations: t.Mapping[str, Observation]) -> list[tuple[str, View]]:
+    """Return each response with the name of its node, including those that one node collected from others."""
+    views = [(name, item.get("view")) for name, item in observations.items()]
+    for item in observations.values():
+        views += (item.get("others") or {}).items()
+    return [(name, view) for name, view in views if view and view.get("answers")]
+
+
+def of(name: str, views: t.Sequence[tuple[str, View]]) -> Presence:
+    """Return the presence of a node. `views` is the result of `responding_views`."""
+    own = [view for observer, view in views if observer == name]
+    if any("leader" in (view.get("role"), *view.get("roles_seen", ())) for view in own):
+        return Presence.LEADS
+    if own:
+        return Presence.FOLLOWS
+    heard = any(name in view.get("peers", ()) and view["peers"][name]["moved"] for _observer, view in views)
+    return Presence.HEARD if heard else Presence.SILENT
+
+
+def named_leaders(views: t.Sequence[tuple[str, View]]) -> set[str]:
+    """Return the nodes that any node named as leader during the check."""
+    return {
+        name for _observer, view in views for name in (view.get("leader_id"), *view.get("leaders_seen", ())) if name
+    }

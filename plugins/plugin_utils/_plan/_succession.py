@@ -1,0 +1,70 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide which nodes have to take over or give up leadership in RingRift's orchestrator. Pure.
+
+A node makes itself leader if RINGRIFT_IS_COORDINATOR is set, or if its own copy of the hosts file names it as
+`preferred_leader` when it starts. No other node takes over when it dies.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._observation.shapes import Observation
+from .._base import _providers
+from .._hosts_file._shapes import Cluster
+from .._observation import _facts
+from . import _raft, _reach
+
+
+def _acts_as_leader(observation: Observation) -> bool:
+    return _facts.section(observation, "view").get("role") == "leader"
+
+
+def has_taken_over(observation: Observation) -> bool:
+    """Return whether a node leads because it was configured to, and not only for a term of Raft."""
+    return _acts_as_leader(observation) and bool(observation.get("forced_leader") or not _raft.runs_raft(observation))
+
+
+def names_itself(name: str, observation: Observation) -> bool:
+    """Return whether a node's own copy of the hosts file names it as the preferred leader."""
+    return _facts.section(observation, "hosts_file").get("preferred_leader") == name
+
+
+def former_leaders(leader: str, observations: t.Mapping[str, Observation]) -> list[str]:
+    """Return the nodes other than `leader` that are still configured to lead."""
+    return [
+        name
+        for name, item in observations.items()
+        if name != leader
+        and _facts.is_field(item)
+        and (names_itself(name, item) or (_acts_as_leader(item) and item.get("forced_leader")))
+    ]
+
+
+def standby(cluster: Cluster, candidates: t.Mapping[str, Observation], blocked: t.Container[str]) -> str | None:
+    """Return the best node to replace the preferred leader. `blocked` are the nodes that others cannot connect to."""
+    hosts, declared = cluster["hosts"], cluster["coordinators"]
+
+    def drawbacks(name: str) -> tuple[int, ...]:
+        return (
+            not _facts.answers(candidates[name]),
+            name not in cluster["voters"],
+            # Its restart would end them.
+            any(_facts.section(candidates[name], "jobs").values()),
+            declared.index(name) if name in declared else len(declared),
+            # A coordinator takes no work.
+            hosts[name]["discrete_gpu"],
+            _reach.weight("coordinator", name),
+        )
+
+    suitable = [
+        name
+        for name, item in candidates.items()
+        if name != cluster["preferred_leader"]
+        and _facts.is_field(item)
+        and _providers.managed(hosts[name])
+        and not (name in blocked or hosts[name]["gateway_only"] or hosts[name]["ephemeral"])
+    ]
+    return min(suitable, key=drawbacks, default=None)

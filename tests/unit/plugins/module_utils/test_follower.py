@@ -1,0 +1,95 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A follower forgets a former leader, and a short gap without a leader is not a change of leader."""
+
+from __future__ import annotations
+
+import json
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import follower, view
+
+
+@pytest.fixture
+def orchestrator(monkeypatch):
+    """A server that names the first of its `leaders`, and moves on to the next one with each reset."""
+    monkeypatch.setattr(follower, "INTERVAL", 0.01)
+    monkeypatch.setattr(follower, "STABLE_SECONDS", 0.05)
+
+    class Handler(BaseHTTPRequestHandler):
+        def reply(self, status, body):
+            self.send_response(status)
+            self.send_header("Content-Length", str(len(json.dumps(body))))
+            self.end_headers()
+            self.wfile.write(json.dumps(body).encode())
+
+        def do_GET(self):
+            self.reply(200, {"role": server.role, "leader_id": server.leaders[0]})
+
+        def do_POST(self):
+            self.rfile.read(int(self.headers["Content-Length"]))
+            allowed = self.path == "/election/reset" and self.headers["Authorization"] == server.authorization
+            del server.leaders[: int(allowed)]
+            self.reply(200 if allowed else 401, {})
+
+    server = HTTPServer(("127.0.0.1", 0), Handler)
+    server.role, server.authorization, server.address = "follower", None, f"127.0.0.1:{server.server_port}"
+    threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+    yield server
+    server.shutdown()
+    server.server_close()
+
+
+def test_a_former_leader_is_cleared_as_often_as_it_comes_back(orchestrator):
+    orchestrator.leaders = ["old", "old", "older", "new"]
+    assert follower.follow(orchestrator.address, "new", None, 30) == (["old", "older"], None)
+    assert follower.follow(orchestrator.address, "new", None, 30) == ([], None)
+
+
+def test_a_leader_is_never_reset_and_check_mode_resets_nothing(orchestrator):
+    orchestrator.leaders = ["old", "new"]
+    assert follower.follow(orchestrator.address, "new", None, 30, check_mode=True).cleared == ["old"]
+    orchestrator.role = "leader"
+    assert follower.follow(orchestrator.address, "new", None, 30) == ([], "it acts as leader itself")
+    assert orchestrator.leaders == ["old", "new"]
+
+
+def test_the_reset_needs_the_clusters_token(orchestrator, tmp_path):
+    orchestrator.leaders, orchestrator.authorization = ["old", "new"], "Bearer secret"
+    refused = follower.follow(orchestrator.address, "new", str(tmp_path / "token"), 30)
+    assert refused.cleared == [] and "401" in refused.reason
+    (tmp_path / "token").write_text("secret\n")
+    assert follower.follow(orchestrator.address, "new", str(tmp_path / "token"), 30) == (["old"], None)
+
+
+def test_a_node_without_a_leader_is_given_up_after_the_timeout(orchestrator):
+    orchestrator.leaders = [None]
+    assert follower.follow(orchestrator.address, "new", None, 0.05) == ([], "it names no leader")
+
+
+def watched(leaders_of_b, required=None, **status):
+    """Return the state after one round per second. Node a always follows the Mac."""
+    watch = view.Watch("ab", "ab", window=60, required_leader=required)
+    for second, leader in enumerate(leaders_of_b):
+        peers = {name: {"last_heartbeat": 1000.0 + second} for name in ("a", "b", "mac")}
+        nodes = {
+            name: {"time": second, "status": {"role": "follower", "leader_id": named, "peers": peers, **status}}
+            for name, named in (("a", "mac"), ("b", leader))
+        }
+        state = watch.add({"time": float(second), "nodes": nodes})
+    return state
+
+
+def test_only_a_short_gap_in_ringrifts_orchestrator_keeps_the_leader_stable():
+    short = ["mac"] * 5 + [None] * 5 + ["mac"]
+    assert watched(short)["stable_for"] == 9
+    assert watched(short, voting=True)["stable_for"] == 0
+    assert not watched(["mac"] * 5 + [None] * 25)["healthy"]
+
+
+def test_an_agreed_leader_is_not_enough_if_another_one_is_required():
+    assert watched(["mac"] * 3, "mac")["healthy"]
+    assert watched(["mac"] * 3, "a")["reason"] == "mac leads instead of a"

@@ -1,0 +1,332 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A cluster whose preferred leader is an unmanaged Mac: Raft, the Mac's death, failover, its return and hand-back."""
+
+from __future__ import annotations
+
+import itertools
+import re
+import subprocess
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _wanted
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _contacts
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step, _report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _ending, _inputs, _listening, _questions, _waves
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_own_start, test_uncertain_states
+
+MAC, NEW, OTHER, WORKER = "mac-studio", "vultr-1", "nebius-2", "nebius-6"
+VOTERS = test_uncertain_states.VOTERS
+HOSTS = healthy.hosts_file(7) + f"  {MAC}:\n    ssh_host: 192.0.2.90\n    ringrift_path: ~/Ring Rift\n"
+STABILIZE = "ansible-playbook ringrift.p2p.stabilize"
+SWITCH = {"location": "unit", "line": 1, "value": "true", "effective": True}
+
+
+def hosts(leader, more=""):
+    return f"preferred_leader: {leader}\n{more}{HOSTS}"
+
+
+class Cluster:
+    """The observations of a cluster that the Mac leads. Its methods change them."""
+
+    def __init__(self):
+        self.observed = test_own_start.untouched(hosts(MAC))
+        self.mac = self.observed.pop(MAC)["observation"]["view"]
+        self.mac.update(role="leader", roles_seen=["leader"], leader_id=MAC, leaders_seen=[MAC])
+        for seen in self.all():
+            seen.update(coordinator_environment=[], others={MAC: self.mac})
+            seen["view"]["peers"][MAC] = {"moved": True, "silent": False, "quiet_for": 3.0}
+            seen["hosts_file"]["preferred_leader"] = MAC
+        self.follow(MAC)
+
+    def __getitem__(self, name):
+        return self.observed[name]["observation"]
+
+    def all(self):
+        return [item["observation"] for item in self.observed.values() if "observation" in item]
+
+    def follow(self, leader):
+        test_uncertain_states.follow(self.observed, leader)
+        return self
+
+    def mac_died(self, seconds_ago=100.0):
+        for seen in self.all():
+            seen["others"] = {MAC: None}
+            seen["view"]["peers"][MAC] = {"moved": False, "silent": False, "quiet_for": seconds_ago}
+        return self
+
+    def mac_follows(self, leader):
+        self.mac.update(role="follower", roles_seen=["follower"], leader_id=leader, leaders_seen=[leader])
+        return self
+
+    def with_raft(self, names=VOTERS):
+        for name in names:
+            self[name]["orchestrator"].update(engines={"pysyncobj": "0.3.17"}, modes={"raft": "true"})
+        return self
+
+    def taken_over_by(self, name, switch=True):
+        self[name].update(coordinator_environment=[SWITCH] * switch, forced_leader=True)
+        self[name]["hosts_file"]["preferred_leader"] = name
+        return self.follow(name)
+
+    def judge(self, preferred=MAC, leader="", more="", **inputs):
+        observed = _contacts.with_contacts(self.observed, VOTERS)
+        outside = {MAC: self.mac} if self.all()[0]["others"][MAC] else {}
+        settings = {"p2p_leader": leader}
+        return test_uncertain_states.judge(
+            observed, hosts(preferred, more), outside=outside, settings=settings, **inputs
+        )
+
+
+@pytest.fixture
+def cluster():
+    return Cluster()
+
+
+def nodes_with(judgement, code):
+    return {item["node"] for item in judgement["before"]["findings"] if item["code"] == code}
+
+
+def report_of(judgement):
+    return _report.build(judgement["before"], None, {}, {"diagnose_only": True})
+
+
+def written(judgement, name):
+    return "\n".join(str(item.get("content")) for item in judgement["nodes"][name]["files"])
+
+
+def waits(judgement, **variables):
+    return _ending.waits_for_cluster(judgement, dict.fromkeys(judgement["touched"], variables))
+
+
+# --- Raft ---
+
+
+def test_a_cluster_that_the_mac_leads_needs_nothing(cluster):
+    judgement = cluster.judge()
+    assert not judgement["act"] and judgement["before"]["problems"] == []
+
+
+@pytest.mark.parametrize("elected", VOTERS)
+def test_raft_is_switched_off_on_the_voters_and_the_mac_is_not_blamed(cluster, elected):
+    judgement = cluster.with_raft().follow(elected).judge()
+    blamed = nodes_with(judgement, "RAFT_ELECTS")
+    assert len(blamed) == 3 and elected in blamed and not nodes_with(judgement, "LEADER_ASTRAY")
+    assert sorted(judgement["waves"]) == sorted([name] for name in blamed)
+    assert all("RINGRIFT_RAFT_ENABLED=false" in written(judgement, name) for name in blamed)
+    assert waits(judgement) and judgement["leader"] == MAC
+
+
+def test_voters_that_are_down_start_without_raft_even_if_quorum_is_lost(cluster):
+    test_uncertain_states.down(cluster.with_raft().observed, *VOTERS[:3])
+    judgement = cluster.judge()
+    assert nodes_with(judgement, "RAFT_ELECTS") == set(VOTERS[:3]) and judgement["waves"] == [sorted(VOTERS[:3])]
+
+
+@pytest.mark.parametrize("source", ["raft", "switch"])
+def test_the_only_leader_is_not_taken_away_while_the_mac_is_dead(cluster, source):
+    if source == "raft":
+        cluster.with_raft()
+    else:
+        cluster[NEW]["coordinator_environment"] = [SWITCH]
+    assert cluster.mac_died().follow(NEW).judge()["touched"] == []
+
+
+# --- the Mac is dead ---
+
+
+@pytest.mark.parametrize(("seconds", "named"), list(itertools.product([11.0, 100.0, None], [MAC, None])))
+def test_a_dead_mac_is_the_first_line_and_the_failover_is_next(cluster, seconds, named):
+    judgement = cluster.mac_died(seconds).follow(named).judge()
+    report = report_of(judgement)
+    assert MAC not in judgement["before"]["state"]["connected_ids"] and not judgement["act"]
+    assert _headline.lines(report)[0] == f"The leader {MAC} is down."
+    command, _equals, proposed = _next_step.next_step(report).command.partition("=")
+    assert command == f"{STABILIZE} -e p2p_leader" and proposed in VOTERS
+
+
+def test_the_proposed_leader_is_a_voter_without_jobs_that_runs_may_change(cluster):
+    for name in VOTERS[2:]:
+        cluster[name]["jobs"] = {"training": 1}
+    judgement = cluster.mac_died().judge(maintenance={VOTERS[0]: "a new disk"})
+    assert _next_step.next_step(report_of(judgement)).command == f"{STABILIZE} -e p2p_leader={VOTERS[1]}"
+
+
+def test_a_mac_that_only_shows_in_heartbeats_is_not_down(cluster):
+    for seen in cluster.all():
+        seen["others"] = {MAC: None}
+    judgement = cluster.judge()
+    assert judgement["before"]["problems"] == [] and not nodes_with(judgement, "LEADER_DOWN")
+
+
+@pytest.mark.parametrize(("seconds", "awaited"), [(11.0, [MAC]), (100.0, [])])
+def test_only_a_recently_heard_mac_is_listened_for_and_no_election_is_awaited(cluster, seconds, awaited):
+    observed = _contacts.with_contacts(cluster.mac_died(seconds).observed, VOTERS)
+    setup = _questions.prepare(hosts(MAC).encode(), "hosts.yaml", healthy.SETTINGS, list(observed))
+    setup["settings"] = healthy.SETTINGS
+    views = {name: item["observation"]["view"] for name, item in observed.items()}
+    assert _listening.unheard(setup, observed, views, setup["expected"]) == awaited
+    assert not _questions.leader_in_doubt(setup, views)
+
+
+def test_a_run_repairs_the_rest_and_does_not_wait_for_a_dead_mac(cluster):
+    test_uncertain_states.down(cluster.mac_died().observed, WORKER)
+    judgement = cluster.judge()
+    assert judgement["waves"] == [[WORKER]] and "LEADER_DOWN" in judgement["unsolved"][0] and not waits(judgement)
+
+
+def test_a_run_does_not_wait_for_a_leader_after_it_skipped_a_voter_with_raft(cluster):
+    judgement = cluster.with_raft().follow(NEW).judge()
+    assert not waits(judgement, p2p_restarted={"left": True, "left_reason": "1 training job still runs"})
+
+
+# --- failover ---
+
+
+@pytest.mark.parametrize("new", [NEW, WORKER])
+@pytest.mark.parametrize("by_hand", [False, True])
+def test_failover_restarts_only_the_new_leader(cluster, new, by_hand):
+    judgement = cluster.mac_died().judge(new) if by_hand else cluster.mac_died().judge(leader=new)
+    assert judgement["waves"] == [[new]] and judgement["touched"] == [new]
+    assert judgement["preferred_leader"] == (None if by_hand else new)
+    assert f"preferred_leader: {new}\n" in written(judgement, new)
+    assert "RINGRIFT_IS_COORDINATOR=true" in written(judgement, new)
+    assert waits(judgement) and judgement["leader"] == new and judgement["unsolved"] == []
+
+
+def test_the_new_leader_restarts_before_other_nodes(cluster):
+    test_uncertain_states.down(cluster.mac_died().with_raft().observed, WORKER)
+    waves = cluster.judge(leader=NEW)["waves"]
+    assert waves[:2] == [[NEW], [WORKER]] and len(waves) == 4
+
+
+def test_raft_without_a_quorum_causes_no_restart_in_a_failover(cluster):
+    assert cluster.mac_died().with_raft([OTHER]).judge(leader=NEW)["waves"] == [[NEW]]
+
+
+@pytest.mark.parametrize("earlier_release", [False, True])
+@pytest.mark.parametrize("more", ["", f"coordinator_nodes: [{MAC}]\n"])
+def test_a_new_leader_does_not_change_the_generation_of_other_nodes(cluster, earlier_release, more, monkeypatch):
+    def node(preferred):
+        text = hosts(preferred, more)
+        parsed = _inputs.read_cluster(text.encode(), "hosts.yaml", healthy.SETTINGS)
+        observations = {name: cluster[name] for name in cluster.observed}
+        return _plan.plan(parsed, observations)["nodes"][WORKER]
+
+    cluster[WORKER]["written"]["generation"] = f"{_wanted.KIND}0"
+    with monkeypatch.context() as patch:
+        if earlier_release:
+            patch.setattr(_plan._Planner, "_coordinators_for", lambda self, _name: self.cluster["coordinators"])
+        started_with = node(MAC)["hosts_digest"]
+    for preferred in (MAC, NEW):
+        now = node(preferred)
+        assert (now["hosts_digest"] == started_with) or earlier_release
+        assert started_with in [variant["hosts_digest"] for variant in [now, *now["before_failover"]]]
+
+
+@pytest.mark.parametrize("switch", [True, False])
+def test_a_managed_leader_steps_down_after_the_new_one_has_restarted(cluster, switch):
+    judgement = cluster.mac_died().taken_over_by(OTHER, switch).judge(OTHER, leader=NEW)
+    assert judgement["waves"] == [[NEW], [OTHER]] and judgement["nodes"][OTHER]["reset_leader"]
+    assert "RINGRIFT_IS_COORDINATOR=true" not in written(judgement, OTHER)
+    first = _waves.next_wave(judgement, None, {}, None, 0.0, healthy.SETTINGS)
+    assert first["nodes"] == [NEW] and not first["leader_required"]
+    # If jobs keep the new leader from restarting, the former one has to stay.
+    skipped = {NEW: {"p2p_restarted": {"left": True, "left_reason": "1 training job still runs"}}}
+    second = _waves.next_wave(judgement, first, skipped, None, 1.0, healthy.SETTINGS)
+    assert second["nodes"] == [] and f"{NEW} was not restarted" in second["stopped"]
+
+
+def test_the_same_command_again_changes_nothing(cluster):
+    judgement = cluster.mac_died().taken_over_by(NEW).judge(NEW, leader=NEW)
+    assert not judgement["act"] and judgement["before"]["problems"] == []
+
+
+@pytest.mark.parametrize(
+    ("prepare", "leader", "inputs", "reason"),
+    [
+        (lambda cluster: None, NEW, {}, "mac-studio still leads.*launchctl unload"),
+        (Cluster.mac_died, NEW, {"maintenance": {NEW: "a new disk"}}, "is in maintenance"),
+        (lambda cluster: cluster.mac_died().observed.update({NEW: test_uncertain_states.NO_SSH}), NEW, {}, "over SSH"),
+        (lambda cluster: cluster.mac_died().observed.pop(NEW), NEW, {}, "--limit leaves out"),
+        (Cluster.mac_died, "somebody", {}, "not in hosts.yaml"),
+        (Cluster.mac_died, MAC, {}, "does not respond"),
+        (Cluster.mac_died, NEW, {"recovering": True}, "cannot be combined"),
+    ],
+)
+def test_a_failover_that_would_leave_no_leader_or_two_is_refused(cluster, prepare, leader, inputs, reason):
+    prepare(cluster)
+    judgement = cluster.judge(leader=leader, **inputs)
+    assert not judgement["act"] and judgement["preferred_leader"] is None
+    assert re.search(reason, " ".join(judgement["held"]))
+
+
+def test_the_embedded_orchestrator_takes_no_leader():
+    text = healthy.hosts_file(5)
+    observed = healthy.cluster(text)
+    judgement = healthy.judge(text, list(observed), observed, settings={"p2p_leader": NEW})
+    assert not judgement["act"] and "elects its own leader" in judgement["held"][0]
+
+
+def test_the_name_is_checked_before_any_node_is_asked():
+    def resolved(name):
+        return _inputs.resolve_names({**healthy.SETTINGS, "p2p_leader": name}, HOSTS.encode(), "hosts.yaml")[
+            "p2p_leader"
+        ]
+
+    assert (resolved(" Vultr-1"), resolved("")) == (NEW, "")
+    for name in ("vultr-1,nebius-2", "<node>", "vultr-*"):
+        with pytest.raises(_inputs.RunError, match="p2p_leader"):
+            resolved(name)
+
+
+# --- the Mac returns ---
+
+
+def test_a_returned_mac_gets_commands_that_edit_its_own_hosts_file(cluster, tmp_path):
+    judgement = cluster.taken_over_by(NEW).judge(NEW)
+    assert nodes_with(judgement, "LEADER_UNMANAGED") == {MAC} and not judgement["act"]
+    commands = _next_step.next_step(report_of(judgement)).command.split(" && ")
+    assert [command.split()[0] for command in commands] == ["sed", "plutil", "launchctl", "launchctl", "curl"]
+    own = tmp_path / "Ring Rift/ai-service/config/distributed_hosts.yaml"
+    own.parent.mkdir(parents=True)
+    own.write_text(hosts(MAC))
+    subprocess.run(["sh", "-c", commands[0]], env={"HOME": str(tmp_path), "PATH": "/usr/bin:/bin"}, check=True)
+    assert own.read_text() == hosts(NEW)
+
+
+@pytest.mark.parametrize("more", ["", f"coordinator_nodes: [{NEW}]\n"])
+def test_leadership_is_handed_back_to_a_mac_that_leads(cluster, more):
+    judgement = cluster.taken_over_by(NEW).judge(NEW, leader=MAC, more=more)
+    assert judgement["waves"] == [[NEW]] and judgement["preferred_leader"] == MAC
+    assert judgement["nodes"][NEW]["reset_leader"] and "RINGRIFT_IS_COORDINATOR=true" not in written(judgement, NEW)
+
+
+def test_a_mac_that_follows_has_to_be_made_leader_first(cluster):
+    judgement = cluster.taken_over_by(NEW).mac_follows(NEW).judge(NEW, leader=MAC)
+    assert not judgement["act"] and f"preferred_leader: {MAC}/" in judgement["held"][0]
+
+
+# --- --limit ---
+
+
+def test_voters_that_are_asked_over_ssh_count_by_their_recent_heartbeats(cluster):
+    hung, responding = VOTERS[:2], VOTERS[2:]
+    test_uncertain_states.silent(cluster.observed, *hung)
+    for name in responding:
+        for record in cluster[name]["view"]["peers"].values():
+            record.update(moved=False, quiet_for=20.0)
+    asked = [{"item": name, "observation": {"view": cluster[name]["view"]}} for name in VOTERS]
+    cluster[WORKER].update(others=dict.fromkeys(VOTERS))
+    inside = test_uncertain_states.down({WORKER: cluster.observed[WORKER]}, WORKER)
+    inside = _contacts.with_contacts(_questions.with_asked_voters(inside, asked), VOTERS)
+    setup = _questions.prepare(HOSTS.encode(), "hosts.yaml", healthy.SETTINGS, [WORKER])
+    text = HOSTS.replace(f"  {WORKER}:\n", f"  {WORKER}:\n    nat_blocked: true\n")
+    text = text.replace("    p2p_voter: true\n", "    p2p_voter: true\n    relay_capable: true\n")
+    judgement = test_uncertain_states.judge(inside, text, outside=_questions.views_outside(setup, inside, asked))
+    assert judgement["before"]["state"]["quorum"]["alive_ids"] == responding
+    relays = judgement["plan"]["relays"]["assignments"][WORKER]
+    assert len(relays) == 2 and set(relays) <= set(responding)
