@@ -76,6 +76,7 @@ def parse(
     cluster["gpu_edits"] = _gpu_roles.edits(cluster["hosts"], gpu_role)
     findings = _file_findings.find(cluster, tree.node.lines, voter_lines, gpu_role)
     findings += _file_findings.misspelt(misspelt, source) + _file_findings.accepted(faults, source)
+    findings += _file_findings.repeated_names(reader.repeated, source)
     cluster["findings"] = sorted(findings, key=lambda finding: finding["line"])
     return cluster
 
@@ -109,6 +110,8 @@ class _Reader:
     def __init__(self, root: Node) -> None:
         self.root = root
         self.faults: list[Fault] = []
+        # {path of a list: the names that it repeats, with the line of the repetition}
+        self.repeated: dict[str, dict[str, int]] = {}
 
     def add_fault(self, path: str, line: int, message: str) -> None:
         self.faults.append(Fault(path, line, 1, message))
@@ -164,6 +167,8 @@ class _Reader:
         names: dict[str, int] = {}
         for index, item in enumerate(node.items if node else ()):
             if isinstance(item.data, str) and item.data.strip():
+                if item.data.strip() in names:
+                    self.repeated.setdefault(path, {})[item.data.strip()] = item.line
                 names.setdefault(item.data.strip(), item.line)
             else:
                 message = f"expected a host name, found {_values.described(item)}"

@@ -75,6 +75,19 @@ def accepted(faults: t.Iterable[Fault], source: str) -> list[Finding]:
     ]
 
 
+def repeated_names(repeated: t.Mapping[str, t.Mapping[str, int]], source: str) -> list[Finding]:
+    """Return a finding for each name that a list repeats. `repeated` is {path of the list: {name: line}}."""
+    findings = []
+    remedy = "Remove the duplicate, or replace it with the node that you meant."
+    for path, names in repeated.items():
+        # A repeated voter leaves the cluster with one voter fewer than it appears to have.
+        severity = "medium" if path == "p2p_voters" else None
+        for name, line in names.items():
+            summary = f"{name} is listed twice in {path}, but counts only once"
+            findings.append(_finding(source, "FILE_CONTRADICTION", None, line, path, summary, (), remedy, severity))
+    return findings
+
+
 def by_hand(blocked: t.Mapping[str, t.Sequence[str]], edits: Edits) -> list[Finding]:
     """A finding for each host of which the entry can't be edited. `blocked`: the reasons for each of these hosts."""
     return [

@@ -209,3 +209,11 @@ def test_a_gpu_node_marked_as_coordinator_is_reported_with_the_correction():
 def test_findings_are_in_the_order_of_the_file():
     found = findings(SOUND + "  b: {ssh_host: 203.0.113.3, status: odd}\n  a: {ssh_host: 203.0.113.4, status: odd}\n")
     assert [finding["line"] for finding in found] == sorted(finding["line"] for finding in found) and len(found) == 3
+
+
+def test_a_voter_that_is_listed_twice_is_reported():
+    hosts = "".join(f"  {name}:\n    ssh_host: 192.0.2.{number}\n" for number, name in enumerate("abc", 1))
+    cluster = _cluster_file.parse(f"p2p_voters:\n- a\n- a\n- b\nhosts:\n{hosts}", "hosts.yaml")
+    (finding,) = [item for item in cluster["findings"] if "twice" in item["summary"]]
+    assert cluster["voters"] == ["a", "b"] and (finding["line"], finding["severity"]) == (3, "medium")
+    assert finding["summary"].startswith("a is listed twice in p2p_voters")
