@@ -1,5 +1,6 @@
 ---
 # Diagnoses and repairs the cluster. Only changes nodes that need it.
+# --tags locks, seeds, gpu_roles or relays makes only these repairs, and --skip-tags restart restarts nothing.
 - name: Check the inventory
   hosts: localhost
   strategy: linear
@@ -7,6 +8,9 @@
   gather_facts: false
   tasks:
     - name: Fail if the inventory has no cluster
+      # Each repair needs all tasks, so --skip-tags must not skip them. Instead, the diagnosis reads the tags and plans only the chosen repairs.
+      tags: &repairs
+        - "{{ ['locks', 'seeds', 'gpu_roles', 'relays', 'restart'] | reject('in', ansible_skip_tags | default([])) | list }}"
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: preflight
@@ -19,6 +23,7 @@
     __p2p_repair_follows: true
   tasks:
     - name: Observe
+      tags: *repairs
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: observe
@@ -29,10 +34,12 @@
   gather_facts: false
   tasks:
     - name: End here if no worker starts early
+      tags: *repairs
       ansible.builtin.meta: end_play
       when: (p2p_judged | default({})).early | default([]) | length == 0
 
     - name: Start workers that are down, and listen for the others
+      tags: *repairs
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: early_start
@@ -43,10 +50,12 @@
   gather_facts: false
   tasks:
     - name: End here if that was done with the observation
+      tags: *repairs
       ansible.builtin.meta: end_play
       when: (p2p_judged | default({})).early | default([]) | length == 0
 
     - name: Watch who leads
+      tags: *repairs
       block:
         - name: Watch who leads
           ansible.builtin.import_role:
@@ -64,9 +73,11 @@
   gather_facts: false
   tasks:
     - name: End here if this is no rollback
+      tags: *repairs
       ansible.builtin.meta: end_play
       when: not (p2p_rolling_back | default(false))
     - name: Preview the rollback
+      tags: *repairs
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: preview_rollback
@@ -77,6 +88,7 @@
   gather_facts: false
   tasks:
     - name: Diagnose
+      tags: *repairs
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: judge
@@ -87,12 +99,15 @@
   gather_facts: false
   tasks:
     - name: End here if there is no work
+      tags: *repairs
       ansible.builtin.meta: end_play
       when: not p2p_judged.act
     - name: Skip nodes without work
+      tags: *repairs
       ansible.builtin.meta: end_host
       when: inventory_hostname not in p2p_judged.at_work
     - name: Repair
+      tags: *repairs
       block:
         - name: Repair
           ansible.builtin.import_role:
@@ -110,12 +125,15 @@
   gather_facts: false
   tasks:
     - name: End here if there is no work
+      tags: *repairs
       ansible.builtin.meta: end_play
       when: not p2p_judged.act
     - name: Skip nodes without work
+      tags: *repairs
       ansible.builtin.meta: end_host
       when: inventory_hostname not in p2p_judged.at_work
     - name: Restart
+      tags: *repairs
       block:
         - name: Restart
           ansible.builtin.import_role:
@@ -133,9 +151,11 @@
   gather_facts: false
   tasks:
     - name: End here if there is no work
+      tags: *repairs
       ansible.builtin.meta: end_play
       when: not p2p_judged.act
     - name: Verify
+      tags: *repairs
       block:
         - name: Verify
           ansible.builtin.import_role:
@@ -153,6 +173,7 @@
   gather_facts: false
   tasks:
     - name: Report
+      tags: *repairs
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: report

@@ -162,6 +162,7 @@ class _Look:
         variables = _controller.host_variables(self.task_vars, before["touched"])
         judgement = self._judge(
             last=True,
+            selected=before.get("selected"),
             not_started=_waves.not_started(before, variables),
             busy=_waves.skipped_for_jobs(before, variables),
         )

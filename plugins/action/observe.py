@@ -35,7 +35,7 @@ class ActionModule(node_info.ActionModule):
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> Result:
         task_vars = task_vars or {}
         if task_vars["inventory_hostname"] not in _controller.setup(task_vars)["scope"]:
-            return {"changed": False, "skipped": True, "skip_reason": "the run leaves this host alone"}
+            return {"changed": False, "outside_run": True, "msg": "This host is not part of the run."}
         return super().run(tmp, task_vars)
 
     def _ask(self, arguments: Arguments, task_vars: Variables | None) -> Result:

@@ -38,7 +38,7 @@ class FirstLines:
 
     def add(self, node: str, result: Known, now: float) -> None:
         """Record the result of the task that observed a node."""
-        if self._closed or node in self._ignored_nodes or result.get("skipped"):
+        if self._closed or node in self._ignored_nodes or result.get("outside_run"):
             return
         findings = [
             item for item in self._findings(node, result) if not any(_mutes.covers(mute, item) for mute in self._mutes)

@@ -21,7 +21,7 @@ from .._node_files import _cluster_secrets, _firewall, _requested
 from .._observation import _facts, _proof, _status
 from .._plan import _raft, _succession, _voter_change, _wave_order
 from .._plan._shapes import ClusterPlan, Edits
-from . import _early_start, _failover, _inputs, _node_work, _outlook, _pause
+from . import _early_start, _failover, _inputs, _node_work, _outlook, _pause, _tags
 from ._inputs import RunError
 from ._shapes import ClusterPart, FilePart, Judgement, LeaderPart, Result, Settings, VotersPart, WorkPart
 from ._wanted_nodes import FindRelease, SettingsOf, WantedNodes, wanted_nodes
@@ -69,6 +69,8 @@ class Inputs(t.NamedTuple):
     early: bool = False
     # Say what all nodes should have, also those that need nothing.
     all_files: bool = False
+    # The nodes that tags have chosen (`_tags`), once that is decided.
+    selected: t.Sequence[str] | None = None
     # The run is at its end, and corrects nothing any more.
     last: bool = False
     # At the end of a run: what `_waves.not_started` and `_waves.skipped_for_jobs` return.
@@ -86,7 +88,16 @@ def judge(
     find_release: FindRelease,
 ) -> Judgement:
     """The judgement. `text` and `source`: the hosts file and its path. Raises RunError."""
-    return _Judgement(text, source, settings, scope, inputs).judge(settings_of, find_release)
+    choice, selected = _tags.Choice(settings.get(_tags.SETTING)), inputs.selected
+    if not choice.is_partial:
+        return _Judgement(text, source, settings, scope, inputs).judge(settings_of, find_release)
+    if selected is None:
+        whole = _Judgement(text, source, {**settings, _tags.SETTING: None}, scope, inputs)
+        selected = choice.nodes(
+            scope, whole.judge(settings_of, find_release)["before"]["findings"], whole.plan["edits"]
+        )
+    judgement = _Judgement(text, source, settings, selected, inputs).judge(settings_of, find_release)
+    return {**judgement, "selected": list(selected)}
 
 
 def without_judgement(
@@ -138,6 +149,10 @@ class _Judgement:
             raise RunError("\n".join(still_alive))
         self.cluster = _inputs.read_cluster(self.gone.text, source, settings)
         self.cluster["findings"] += _file_findings.misspelt(self.misspelt, source)
+        self.choice = _tags.Choice(settings.get(_tags.SETTING))
+        self.cluster["findings"] = self.choice.file_findings(self.cluster["findings"])
+        if _tags.Repair.OTHER not in self.choice.repairs:
+            self.misspelt = []
         self.members = _inputs.members(self.cluster)
         self.older_file = (
             _files.older_hosts_file(self.observations, self.cluster, *inputs.saved) if inputs.saved else []
@@ -292,7 +307,7 @@ class _Judgement:
 
     def _edited_hosts_file(self) -> tuple[Edits, str]:
         """The corrections of the hosts file, and its new content."""
-        wanted = self.plan["edits"] if self.may_edit else {}
+        wanted = self.choice.edits(self.plan["edits"]) if self.may_edit else {}
         edits, blocked = _hosts_edit.possible(self.gone.text, wanted, self.source)
         self.cluster["findings"] += _file_findings.by_hand(blocked, wanted)
         # A run moves only some clients to other relays. What it leaves to the next one is not missing on any node.
@@ -394,12 +409,13 @@ class _Judgement:
     def _repairs(self, refused: dict[str, list[str]]) -> tuple[_node_work.Work, dict[str, list[str]]]:
         """The repairs, and why nodes are left as they are. `refused`: those for which that is known already."""
         refused = {**self._refused_repairs(refused), **self._voters_left_alone(self._to_change())}
-        work, successor = _node_work.repairs(self.nodes, self.diagnosis, refused), self._successor(self.plan)
+        nodes = {name: node for name, node in self.nodes.items() if name in self.scope or not self.choice.is_partial}
+        work, successor = _node_work.repairs(nodes, self.diagnosis, refused), self._successor(self.plan)
         if successor in self.diagnosis["work"]["restart"] and successor not in work.restart:
             # Otherwise no node would lead.
             why = [f"it keeps leading, because this run does not restart the new leader {successor}"]
             refused.update((name, why) for name in work.restart if self.plan["nodes"][name].get("steps_down"))
-            work = _node_work.repairs(self.nodes, self.diagnosis, refused)
+            work = _node_work.repairs(nodes, self.diagnosis, refused)
         return self._with_new_files(work), refused
 
     def _rollback(

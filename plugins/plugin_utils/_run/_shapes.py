@@ -252,6 +252,8 @@ class _Optional(t.TypedDict, total=False):
     started_early: list[str]
     # At the end of a run: the last look lacks what the run has just seen.
     look_again: bool
+    # The nodes that tags have chosen.
+    selected: list[str]
 
 
 class Judgement(ClusterPart, VotersPart, WorkPart, FilePart, LeaderPart, _Optional):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Diagnose the cluster and plan the work
+- name: Find stale locks, unreachable seeds, wrong GPU roles and missing relays, and plan the repairs
   ringrift.p2p.judge:
     rollback: "{{ p2p_rolling_back | default(false) }}"
     recover: "{{ p2p_recovering | default(false) }}"

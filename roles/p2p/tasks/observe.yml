@@ -2,12 +2,12 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Begin the run
+- name: Read the hosts file and validate the settings
   ringrift.p2p.begin:
   run_once: true
   register: p2p_begun
 
-- name: Observe each node
+- name: Observe each node, with its orchestrator, locks, seeds, relays and GPUs
   ringrift.p2p.observe:
     updates: true
   become: true

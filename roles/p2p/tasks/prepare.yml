@@ -15,7 +15,7 @@
       run_once: true
       when: __p2p_judged.lease
 
-    - name: Correct the hosts file
+    - name: Correct GPU roles, relays and misspelt values in the hosts file
       ringrift.p2p.hosts_file:
         path: "{{ p2p_hosts_file }}"
         edits: "{{ __p2p_judged.edits }}"

@@ -9,7 +9,7 @@
     - p2p_stopped is not defined
     - inventory_hostname in __p2p_judged.evidence
 
-- name: Repair the nodes
+- name: Clear stale locks, and write seeds, relays and startup files
   ansible.builtin.include_tasks: repair_node.yml
   when:
     - p2p_stopped is not defined

@@ -1,0 +1,101 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Turns `--tags` and `--skip-tags` into a choice of repairs. Pure.
+
+Tags can't simply skip tasks here: every repair needs the same diagnosis, leases and verification, and a node's files
+are written as a whole. So the tags choose which nodes a run repairs, and which keys of the hosts file it corrects.
+"""
+
+from __future__ import annotations
+
+import enum
+import typing as t
+
+from .._findings import _catalogue, _findings
+from .._findings._findings import Finding
+from .._plan._shapes import Edits
+
+# The key in a run's settings with the names of the chosen repairs. It is missing if all are chosen.
+SETTING = "p2p_tags"
+
+
+class Repair(enum.Enum):
+    """A kind of repair. The values are the tags, except for OTHER, which only runs without `--tags`."""
+
+    LOCKS = "locks"
+    SEEDS = "seeds"
+    GPU_ROLES = "gpu_roles"
+    RELAYS = "relays"
+    # Pending restarts. Skipping this tag does more: it forbids all restarts, like `orchestrator_restart=false`.
+    RESTART = "restart"
+    OTHER = "other"
+
+
+_BY_FINDING = {
+    "STALE_LOCK": Repair.LOCKS,
+    "SEEDS_OVERLAY_ONLY": Repair.SEEDS,
+    "SEEDS_UNREACHABLE": Repair.SEEDS,
+    "GPU_COORDINATOR": Repair.GPU_ROLES,
+    "COORDINATOR_ENV": Repair.GPU_ROLES,
+    "NAT_WITHOUT_RELAY": Repair.RELAYS,
+    "RESTART_PENDING": Repair.RESTART,
+}
+
+
+def chosen_repairs(run_tags: t.Collection[str], skip_tags: t.Collection[str]) -> list[str] | None:
+    """Return the names of the repairs that the tags choose, or None if that is all of them.
+
+    Tags that are not ours belong to the operator's own playbook, and choose nothing here.
+    """
+    tagged = [repair.value for repair in Repair if repair is not Repair.OTHER]
+    requested = [] if "all" in run_tags else [name for name in tagged if name in run_tags]
+    skipped = [name for name in tagged if name in skip_tags and name != Repair.RESTART.value]
+    if not (requested or skipped):
+        return None
+    return [name for name in requested or [repair.value for repair in Repair] if name not in skipped]
+
+
+def _repair_of_key(key: str) -> Repair:
+    """Return the repair that corrects this key of a host's entry."""
+    if key in ("role", "training_enabled"):
+        return Repair.GPU_ROLES
+    return Repair.RELAYS if "relay" in key or key == "nat_blocked" else Repair.OTHER
+
+
+class Choice:
+    """The repairs that a run makes."""
+
+    def __init__(self, names: t.Iterable[str] | None) -> None:
+        self.repairs = set(Repair) if names is None else set(map(Repair, names))
+        self.is_partial = self.repairs != set(Repair)
+
+    def edits(self, edits: Edits) -> Edits:
+        """Return the chosen corrections of the hosts file."""
+        chosen: Edits = {}
+        for name, values in edits.items():
+            for key, value in values.items():
+                if _repair_of_key(key) in self.repairs:
+                    chosen.setdefault(name, {})[key] = value
+        return chosen
+
+    def file_findings(self, findings: t.Iterable[Finding]) -> list[Finding]:
+        """Return the findings about the hosts file, with those that this run won't correct marked as such."""
+        return [
+            item if _BY_FINDING.get(item["code"], Repair.OTHER) in self.repairs else _findings.without_repair(item)
+            for item in findings
+        ]
+
+    def nodes(self, scope: t.Iterable[str], findings: t.Iterable[Finding], edits: Edits) -> list[str]:
+        """Return the nodes to repair. `findings` and `edits` are those of a run that makes all repairs."""
+        tagged = [(item, _BY_FINDING[item["code"]]) for item in findings if item["code"] in _BY_FINDING]
+        if Repair.OTHER in self.repairs:
+            # Any change of a node's files would also make the repair that the operator has skipped.
+            skipped = {
+                item["node"]
+                for item, repair in tagged
+                if repair not in self.repairs and item["repair"] == _catalogue.CONFIGURE
+            }
+            return [name for name in scope if name not in skipped]
+        chosen = {*self.edits(edits), *(item["node"] for item, repair in tagged if repair in self.repairs)}
+        return [name for name in scope if name in chosen]
