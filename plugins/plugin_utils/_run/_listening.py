@@ -94,7 +94,10 @@ def cluster_watch(
         return None
     asked = next((name for name in able if name in answering), able[0])
     watching = [name for name in answering if name in setup["watch"]]
-    listening = dict.fromkeys([*setup["voters"], *claiming(views), *watching, *unheard])
+    # Asking these again would only add timeouts. Their heartbeats decide.
+    unresponsive = _recently_heard(setup, views)
+    to_ask = [name for name in unheard if name not in unresponsive]
+    listening = dict.fromkeys([*setup["voters"], *claiming(views), *watching, *to_ask])
     others = [name for name in listening if name not in (asked, *down(observed))][:MOST_ASKED]
     _views, state = _state.views_and_state(views, None, setup["expected"], setup["voters"])
     expected, patience = _listening_time(setup, observed, unheard, state["quorum"]["ok"])
