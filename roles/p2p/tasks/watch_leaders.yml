@@ -7,21 +7,21 @@
   ringrift.p2p.decide:
     what: leaders
   run_once: true
-  register: p2p_leaders
+  register: p2p_leadership_check
 
 - name: Watch who leads
   ringrift.p2p.cluster_health:
-    endpoints: "{{ p2p_leaders.endpoints }}"
+    endpoints: "{{ p2p_leadership_check.endpoints }}"
     voters: "{{ p2p_begun.voters }}"
     expected: "{{ p2p_begun.voters }}"
     min_connected: 0
-    window: "{{ p2p_leaders.seconds }}"
-    stable_for: "{{ p2p_leaders.seconds }}"
-    timeout: "{{ p2p_leaders.timeout }}"
-  delegate_to: "{{ p2p_leaders.asked | default(inventory_hostname) }}"
+    window: "{{ p2p_leadership_check.seconds }}"
+    stable_for: "{{ p2p_leadership_check.seconds }}"
+    timeout: "{{ p2p_leadership_check.timeout }}"
+  delegate_to: "{{ p2p_leadership_check.asked | default(inventory_hostname) }}"
   become: true
   run_once: true
   ignore_unreachable: true
   ignore_errors: true  # then the first observation counts
   register: p2p_leaders_again
-  when: p2p_leaders.in_doubt
+  when: p2p_leadership_check.in_doubt

@@ -54,7 +54,7 @@ def test_the_setup_without_a_checkout_works(tmp_path):
     """Its ansible.cfg and inventory file, beside the example's hosts file."""
     text = (ROOT / "docs" / "installing.md").read_text(encoding="utf-8")
     (tmp_path / "ansible.cfg").write_text(re.search(r"```ini\n(.*?)```\n", text, re.DOTALL).group(1))
-    plugin = re.search(r"printf '(.*?)\\n' > cluster.p2p.yml", text).group(1)
+    plugin = re.search(r"echo '(.*?)' > cluster.p2p.yml", text).group(1)
     (tmp_path / "cluster.p2p.yml").write_text(f"{plugin}\n")
     shutil.copy(ROOT / "inventory" / "distributed_hosts.example.yaml", tmp_path / "distributed_hosts.yaml")
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("ANSIBLE_", "P2P_"))}

@@ -6,11 +6,13 @@
 from __future__ import annotations
 
 import itertools
+import pathlib
 import re
 import subprocess
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _wanted
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options, _wanted
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _contacts
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step, _report
@@ -330,3 +332,10 @@ def test_voters_that_are_asked_over_ssh_count_by_their_recent_heartbeats(cluster
     assert judgement["before"]["state"]["quorum"]["alive_ids"] == responding
     relays = judgement["plan"]["relays"]["assignments"][WORKER]
     assert len(relays) == 2 and set(relays) <= set(responding)
+
+
+def test_no_registered_result_is_taken_for_a_misspelt_setting():
+    """A playbook may begin a second run while the results of the first one are still set."""
+    tasks = "".join(path.read_text("utf-8") for path in pathlib.Path(__file__).parents[5].glob("roles/*/tasks/*.yml"))
+    registered = set(re.findall(r"register: (\w+)", tasks))
+    assert len(registered) > 20 and _settings.misspelt(registered, _options.options("p2p")) == {}
