@@ -15,3 +15,4 @@ bugfixes:
   - The command that replaces PyTorch works under uv, conda and ``pip install --user``.
   - New findings name causes that were reported only by their symptoms - ``PORT_TAKEN``, ``START_LIMIT_HIT``, ``STATUS_UNREADABLE``, ``OVERLAY_OFFLINE`` and ``TRAINING_KILLED``. A Tailscale daemon that is slow or uses another socket is no longer reported as not installed.
   - A mute accepts lists of codes and nodes, groups and patterns. An unquoted ``orchestrator_revision`` such as ``1.10`` is rejected, and an update that no node can perform is reported.
+  - A refused ``p2p_gone`` is no longer shown as applied, a voter that is listed twice is reported, and invalid seed settings are reported together with all other errors.

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import os
 import typing as t
@@ -23,6 +24,7 @@ from ..plugin_utils._run import (
     _controller,
     _early_start,
     _ending,
+    _inputs,
     _judgement,
     _questions,
     _recovery,
@@ -77,14 +79,24 @@ class ActionModule(_controller.RunAction):
         try:
             return self._judged(task_vars)
         except Exception as exc:  # the report shows it, and the run changes nothing
-            setup = task_vars["p2p_begun"]
             observed = _controller.first_look(task_vars)
-            unjudged = _judgement.without_judgement(setup["expected"], setup["voters"], observed)
+            unjudged = _judgement.without_judgement(*self._members_and_voters(task_vars), observed)
             early = _controller.early_judgement(task_vars)
             if early:
                 # The run holds leases, and has work to end.
                 unjudged = {**_early_start.merged(early, _early_start.without_early(early, early)), "early": []}
             return {**as_data(unjudged), "failed": True, "msg": str(exc)}
+
+    def _members_and_voters(self, task_vars: Variables) -> tuple[list[str], list[str]]:
+        """Return the nodes for the report of a failed evaluation. It includes those that `p2p_gone` did not remove."""
+        setup = _controller.setup(task_vars)
+        if setup["settings"].get("p2p_gone"):
+            with contextlib.suppress(OSError, _inputs.RunError):
+                source = _controller.hosts_file(self, task_vars)
+                cluster = _inputs.read_cluster(_regular_file.read(source), source, setup["settings"])
+                members = _inputs.members(cluster)
+                return members, [name for name in cluster["voters"] if name in members]
+        return setup["expected"], setup["voters"]
 
     def _judged(self, task_vars: Variables) -> Result:
         _validation, arguments = self.validate_argument_spec(OPTIONS)

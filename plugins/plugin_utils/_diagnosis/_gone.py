@@ -81,5 +81,5 @@ def still_alive(names: t.Iterable[str], observed: t.Container[str], views: Views
         seen_by = [who for who, view in views.items() if view and (view["peers"].get(name) or {}).get("moved")]
         if name in observed or seen_by:
             how = "it was reached just now" if name in observed else f"{seen_by[0]} receives its heartbeats"
-            found.append(f"p2p_gone has {name}, but {how}: remove it from p2p_gone, or terminate the machine first")
+            found.append(f"p2p_gone has {name}, but {how}: remove it from p2p_gone, or terminate the machine first.")
     return found

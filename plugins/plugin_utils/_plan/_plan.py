@@ -61,7 +61,7 @@ class _Settings(t.NamedTuple):
     unresponsive: t.Collection[str] = ()
 
 
-def _checked(settings: Known) -> _Settings:
+def checked_settings(settings: Known) -> _Settings:
     """The settings with their defaults. Their types are right already. Raises PlanError."""
     faults: list[str] = []
     pins: list[Pin] = []
@@ -88,7 +88,7 @@ def plan(
 
     `settings` are the fields of `_Settings`, all optional, with `pinned_seeds` for `pins`. Raises PlanError.
     """
-    return _Planner(cluster, observations or {}, _checked(settings or {})).result()
+    return _Planner(cluster, observations or {}, checked_settings(settings or {})).result()
 
 
 class _Planner:

@@ -98,7 +98,7 @@ def _quorum_facts(picture: Picture) -> t.Iterator[Fact]:
     elif len(leaders) > 2:
         yield Fact(Rank.SPLIT_BRAIN, f"Split brain: {_text.names(leaders, 4)} all act as leader.")
     elif status == "ok" and _picture.leader_is_unknown(picture):
-        yield Fact(Rank.NO_LEADER, f"Cannot verify that {picture['leader']} is still the leader.")
+        yield Fact(Rank.NO_LEADER, f"Cannot verify that {picture['leader'] or 'a node'} is still the leader.")
     elif status == "ok":
         yield Fact(Rank.NO_LEADER, "The voters have not agreed on a leader.")
 

@@ -27,7 +27,7 @@ def disconnected(picture: Picture) -> int:
 def leader_is_unknown(picture: Picture) -> bool:
     """Return whether failed probes, and not a disagreement, are the reason that no leader is confirmed."""
     unverified = quorum_status(picture) == "unknown" or picture["leader"] in picture.get("unknown", ())
-    return unverified and not picture["leader_agreed"]
+    return (unverified or not picture.get("evaluated", True)) and not picture["leader_agreed"]
 
 
 def checked_none(picture: Picture) -> bool:

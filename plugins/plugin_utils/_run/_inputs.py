@@ -82,6 +82,15 @@ def plan_settings(settings: Settings) -> dict[str, t.Any]:
     return {name: settings.get(f"p2p_{name}") for name in PLAN_SETTINGS}
 
 
+def plan_setting_faults(settings: Settings) -> list[str]:
+    """Return the validation errors of the plan's settings, so that they can be reported with all others."""
+    try:
+        _plan.checked_settings(plan_settings(settings))
+    except _plan.PlanError as exc:
+        return [f"p2p_{fault}" for fault in exc.faults]
+    return []
+
+
 def make_plan(cluster: Cluster, observations: Known, settings: Settings) -> ClusterPlan:
     """The plan for the cluster. Raises RunError."""
     try:
@@ -108,11 +117,6 @@ def resolve_names(settings: Settings, text: bytes, source: str) -> dict[str, t.A
                 faults.append(f"{setting}: {name} is no host of {source}; {' or '.join(meant.close)} is probably meant")
             else:
                 found[setting].append(meant.name or name)
-    mutes = [dict(mute) for mute in settings.get("p2p_muted_findings") or ()]
-    for mute in mutes:
-        # A mute may outlive its host.
-        meant = known.meant(str(mute.get("node") or ""))
-        mute.update({"node": meant.name} if meant.name else {})
     leader = (settings.get("p2p_leader") or "").strip()
     meant = known.meant(leader)
     if leader and meant.close:
@@ -121,7 +125,7 @@ def resolve_names(settings: Settings, text: bytes, source: str) -> dict[str, t.A
         faults.append(f"p2p_leader: expected the name of one node, found {leader!r}")
     if faults:
         raise RunError("\n".join(faults))
-    return {**settings, **found, "p2p_leader": leader and (meant.name or leader), "p2p_muted_findings": mutes}
+    return {**settings, **found, "p2p_leader": leader and (meant.name or leader)}
 
 
 # --- the newest report ---

@@ -90,7 +90,14 @@ def judge(
     """The judgement. `text` and `source`: the hosts file and its path. Raises RunError."""
     choice, selected = _tags.Choice(settings.get(_tags.SETTING)), inputs.selected
     if not choice.is_partial:
-        return _Judgement(text, source, settings, scope, inputs).judge(settings_of, find_release)
+        judgement = _Judgement(text, source, settings, scope, inputs).judge(settings_of, find_release)
+    if not (judgement.get("held") and settings.get("p2p_gone")):
+        return judgement
+    # The removal was refused, so the report must show the cluster as it is, with those nodes.
+    actual = _Judgement(text, source, {**settings, "p2p_gone": []}, scope, inputs).judge(settings_of, find_release)
+    before, held = actual["before"], judgement["held"]
+    problems = list(dict.fromkeys([*held, *before["problems"]]))
+    return {**without_work({**actual, "before": {**before, "problems": problems}}), "held": held}
     if selected is None:
         whole = _Judgement(text, source, {**settings, _tags.SETTING: None}, scope, inputs)
         selected = choice.nodes(
@@ -105,7 +112,11 @@ def without_judgement(
 ) -> dict[str, t.Any]:
     """The result if judging failed: no work, and the state of the nodes for the report."""
     views = {name: (item.get("observation") or {}).get("view") for name, item in observed.items()}
-    state = _cluster_view.judge(views, expected, voters)
+    _views, state = _state.views_and_state(views, None, expected, voters)
+    # If only one voter was checked, no other node can confirm it. No work depends on this count.
+    responding = [name for name in voters if state["nodes"][name]["connected"] and state["nodes"][name]["answers"]]
+    alive = {*state["quorum"]["alive_ids"], *(name for name in responding if not _cluster_view.abstains(views[name]))}
+    state["quorum"].update({"alive": len(alive), "ok": len(alive) >= state["quorum"]["majority"]})
     statuses = {name: _status.of_node(name, state, None, views) for name in state["nodes"]}
     nodes = {name: {"connected": statuses[name] == "ok", "status": statuses[name], "findings": ()} for name in expected}
     quorum_status = _status.of_quorum(state, _status.spare_voters(state, voters, statuses, views))

@@ -10,14 +10,11 @@
   run_once: true
   register: p2p_report_written
 
-- name: Print the result, the next step and the path of the report
-  ansible.builtin.debug:
-    msg: "{{ p2p_report_written.lines }}"
+- name: Print the result, and fail if the run did not reach its goal
+  ansible.builtin.assert:
+    that: p2p_report_written.failing | length == 0
+    success_msg: "{{ __p2p_output }}"
+    fail_msg: "{{ __p2p_output + p2p_report_written.failing }}"
   run_once: true
-  when: not p2p_report_written.printed_by_callback
-
-- name: Fail if the run did not reach its goal
-  ansible.builtin.fail:
-    msg: "{{ ['See ' ~ p2p_report_written.path ~ '/report.md'] + p2p_report_written.failing }}"
-  run_once: true
-  when: p2p_report_written.failing | length > 0
+  vars:
+    __p2p_output: "{{ p2p_report_written.printed_by_callback | ternary(['See ' ~ p2p_report_written.path ~ '/report.md'], p2p_report_written.lines) }}"

@@ -51,3 +51,16 @@ def test_each_finding_is_printed_once_and_nothing_is_cut_off(nodes, command):
     pairs = [(code, name) for code, text in findings for name in {*re.findall(r"\b[a-z]+-\d+\b", text)}]
     assert len(pairs) == len(set(pairs))
     assert {("STALE_LOCK", LOCKED[0]), ("SEEDS_OVERLAY_ONLY", WITHOUT_SEEDS[0]), ("CLOCK_SKEW", "nebius-6")} <= {*pairs}
+
+
+def test_a_refused_removal_shows_the_cluster_as_it_is(tmp_path):
+    nodes = fake_nodes.Nodes(tmp_path, 5)
+    done = nodes.run("playbook", "ringrift.p2p.stabilize", "-e", "p2p_gone=vultr-1,nebius-2,lambda-3,hetzner-4")
+    assert done["status"] != 0 and "receives its heartbeats" in done["output"], done["output"]
+    assert "p2p: connected=5/5 quorum=5/5 " in done["output"]
+
+
+def test_all_invalid_settings_are_reported_together(tmp_path):
+    options = "p2p_seeds_count=11 p2p_batch=0"
+    done = fake_nodes.Nodes(tmp_path, 5).run("playbook", "ringrift.p2p.diagnose", "-e", options)
+    assert done["status"] != 0 and "p2p_seeds_count: " in done["output"] and "p2p_batch is 0" in done["output"]

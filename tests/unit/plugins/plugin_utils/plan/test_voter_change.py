@@ -213,3 +213,10 @@ def test_p2p_gone_works_for_a_voter_without_an_entry(observed):
     text = LISTED.replace(f"{VOTERS[4]}]", f"{VOTERS[4]}, old-voter]")
     judgement = judge(observed, text=text, settings={"p2p_gone": ["old-voter"]})
     assert judgement["listed"] == VOTERS and judgement["edits"] == {} and judgement["act"]
+
+
+def test_a_refused_removal_of_a_majority_is_not_shown_as_applied(observed):
+    judgement = judge(without(observed, VOTERS[2:]), text=LISTED, settings={"p2p_gone": list(VOTERS[2:])})
+    after = reported(judgement)["after"]
+    assert judgement["held"] and not judgement["act"]
+    assert after["expected"] == len(observed) and (after["quorum"]["alive"], after["quorum"]["voters"]) == (2, 5)
