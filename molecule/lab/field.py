@@ -103,6 +103,7 @@ def _by_hand(start):
     return result
 
 
+USUAL_STARTS = {**starts.BY_PROVIDER, "mac": starts.launch_agent}
 OTHER_STARTS = {"shell_with_files": _shell_with_files, "by_hand": _by_hand}
 
 
@@ -182,7 +183,7 @@ def files(node, known, hosts_file):
         result.append(File(f"{node.path}/p2p_state/{node.name}_state.db", "no room was left on the device\n"))
     if node.provider != WITHOUT_LSOF:
         result.append(File("/usr/bin/lsof", "#!/bin/sh\nexit 1\n", mode=0o755))
-    own = OTHER_STARTS[STARTS[node.name]] if node.name in STARTS else starts.BY_PROVIDER[node.provider]
+    own = OTHER_STARTS[STARTS[node.name]] if node.name in STARTS else USUAL_STARTS[node.provider]
     # systemd accepts no relative path, so such a start goes through a shell.
     mechanisms = own(start) if start.python.startswith("/") else starts.shell(start)
     if node.name == TWO_MANAGERS:

@@ -186,5 +186,4 @@ BY_PROVIDER = {
     "lambda": drop_in,
     "vast": on_start,
     "runpod": keepalive,
-    "mac": launch_agent,
 }
