@@ -30,6 +30,8 @@ FIRST_SETTINGS = {
     "orchestrator_environment": {"WANDB_API_KEY": SECRET},
 }
 LATER_SETTINGS = {"orchestrator_extra_args": ["--training-only"], "orchestrator_environment": None}
+# 4a573d14 only moves a container for a new variable.
+MOVING_SETTINGS = {**LATER_SETTINGS, "orchestrator_environment": {"CUDA_VISIBLE_DEVICES": "0"}}
 
 
 class Run(NamedTuple):
@@ -46,7 +48,7 @@ RUNS = (
     Run("c23ed4a", {"hetzner-cpu3": {}, "hetzner-cpu1": {}, "vast-30274241": {}}),
     Run("3074bc2", {"nebius-backbone-1": {}, "vultr-a100-20gb": {}, "vast-30274242": {}}),
     Run("30be9b4", dict.fromkeys(("nebius-h100-1", UNDER_SUPERVISORD, MOVED), FIRST_SETTINGS)),
-    Run("4a573d14", {"nebius-l40s-1": FIRST_SETTINGS, MOVED: {**LATER_SETTINGS, "orchestrator_restart_seconds": 5}}),
+    Run("4a573d14", {"nebius-l40s-1": FIRST_SETTINGS, MOVED: MOVING_SETTINGS}),
     Run("3074bc2", {WRITTEN: {}}, killed="written"),
     Run("c23ed4a", {STOPPED: {}}, killed="stopped"),
 )
