@@ -89,8 +89,14 @@ def judge(
 ) -> Judgement:
     """The judgement. `text` and `source`: the hosts file and its path. Raises RunError."""
     choice, selected = _tags.Choice(settings.get(_tags.SETTING)), inputs.selected
-    if not choice.is_partial:
-        judgement = _Judgement(text, source, settings, scope, inputs).judge(settings_of, find_release)
+    if choice.is_partial and selected is None:
+        whole = _Judgement(text, source, {**settings, _tags.SETTING: None}, scope, inputs)
+        findings = whole.judge(settings_of, find_release)["before"]["findings"]
+        selected = choice.nodes(scope, findings, whole.plan["edits"])
+    scope = scope if selected is None else selected
+    judgement = _Judgement(text, source, settings, scope, inputs).judge(settings_of, find_release)
+    if selected is not None:
+        judgement["selected"] = list(selected)
     if not (judgement.get("held") and settings.get("p2p_gone")):
         return judgement
     # The removal was refused, so the report must show the cluster as it is, with those nodes.
@@ -98,13 +104,6 @@ def judge(
     before, held = actual["before"], judgement["held"]
     problems = list(dict.fromkeys([*held, *before["problems"]]))
     return {**without_work({**actual, "before": {**before, "problems": problems}}), "held": held}
-    if selected is None:
-        whole = _Judgement(text, source, {**settings, _tags.SETTING: None}, scope, inputs)
-        selected = choice.nodes(
-            scope, whole.judge(settings_of, find_release)["before"]["findings"], whole.plan["edits"]
-        )
-    judgement = _Judgement(text, source, settings, selected, inputs).judge(settings_of, find_release)
-    return {**judgement, "selected": list(selected)}
 
 
 def without_judgement(
