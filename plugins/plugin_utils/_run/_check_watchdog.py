@@ -20,7 +20,7 @@ from .._report import _channel, _folder, _telling
 
 # With these options, ansible-playbook performs no check.
 DRY_RUN_OPTIONS = ("check", "syntax", "listhosts", "listtasks", "listtags")
-_PLAYBOOK = pathlib.Path(__file__).resolve().parents[3] / "playbooks" / "diagnose.yml"
+_PLAYBOOK = pathlib.Path(__file__).resolve().parents[3] / "playbooks" / "diagnose"
 
 
 def is_check() -> bool:
@@ -29,7 +29,8 @@ def is_check() -> bool:
     if isinstance(playbooks, str) or any(context.CLIARGS.get(option) for option in DRY_RUN_OPTIONS):
         return False
     return any(
-        name.removesuffix(".yml") == "ringrift.p2p.diagnose" or pathlib.Path(name).resolve() == _PLAYBOOK
+        name.removesuffix(".yml") == "ringrift.p2p.diagnose"
+        or pathlib.Path(name).resolve().with_suffix("") == _PLAYBOOK
         for name in playbooks
     )
 

@@ -141,6 +141,7 @@ def given(tmp_path_factory):
             "<url>": str(folder / "software"),
             "<vault-file>": str(folder / "vault.yml"),
             "<node>": "NODE",
+            "<mac>": "A",
             "<survivors>": "A,B",
             "<lost-voters>": "C,D,E",
             "<folder>": str(folder / "software" / "ai-service"),
