@@ -26,8 +26,9 @@ PLAYBOOKS = os.path.join(ROOT, "playbooks")
 CONFIGURATION = os.path.join(inventory.FOLDER, "p2p.yml")
 # Fewer and larger waves, and time for them where the machine has other work, too.
 SETTINGS = "p2p_batch=50 p2p_join_timeout=180"
-# With --small, or where the kernel has no room for all nodes: four voters, a stale lock, and unreachable seeds.
-SMALL = ("hetzner-cpu1", "nebius-backbone-1", "vultr-a100-20gb", "nebius-h100-3", "lambda-gh200-2", "vast-30274241")
+VOTERS = ("hetzner-cpu1", "hetzner-cpu2", "nebius-backbone-1", "nebius-h100-3", "vultr-a100-20gb")
+# With --small, or where the kernel has no room for all nodes: the voters, a stale lock, and unreachable seeds.
+SMALL = (*VOTERS, "lambda-gh200-2", "vast-30274241")
 # The last line of a run, for scripts.
 LAST = re.compile(r"^p2p: .*\bchanged=(\d+) ")
 WHAT_NEXT = f"""\
