@@ -193,17 +193,19 @@ def problems(
     """
     # Missing seeds come first, because they explain other problems of their nodes.
     found = [f"no seeds were written: {without_seeds[name]}" for name in nodes if name in without_seeds]
+    by_node: dict[str | None, list[Finding]] = {}
+    for item in findings:
+        by_node.setdefault(item["node"], []).append(item)
     for name in nodes:
         connected = state["nodes"][name]["connected"]
         own = [
             item
-            for item in findings
-            if item["node"] == name
-            and (not connected if item.get("starting") else item["repairable"] or item.get("missed"))
+            for item in by_node.get(name, ())
+            if (not connected if item.get("starting") else item["repairable"] or item.get("missed"))
         ]
         codes = ", ".join(dict.fromkeys(item["code"] for item in own))
         if not connected:
-            codes = codes or ", ".join(dict.fromkeys(item["code"] for item in findings if item["node"] == name))
+            codes = codes or ", ".join(dict.fromkeys(item["code"] for item in by_node.get(name, ())))
             problem = "is not connected" if statuses[name] == "failed" else "is in an unknown state"
             found.append(f"{name} {problem}" + (f" ({codes})" if codes else ""))
         elif codes:

@@ -38,12 +38,15 @@ def is_out(name: str, state: State) -> bool:
     """Whether a node is proven to take no part: the others answer, and have not heard it for a whole window, or it says
     itself that it hears none of them.
     """
-    node = state["nodes"][name]
-    others = [item for other, item in state["nodes"].items() if other != name]
-    answering = sum(bool(item["answers"]) for item in others)
-    missed = bool(answering) and len(node["missed_by"]) >= min(WITNESSES, answering)
-    hears_nobody = bool(others) and all(name in item["missed_by"] for item in others)
-    return not node["connected"] and (missed or hears_nobody)
+    nodes = state["nodes"]
+    if nodes[name]["connected"]:
+        return False
+    # This runs once per node, so both scans stop at the first node that settles the question.
+    missed_by = nodes[name]["missed_by"]
+    responding = (other for other, item in nodes.items() if other != name and item["answers"])
+    if len(missed_by) >= WITNESSES or (missed_by and all(other in missed_by for other in responding)):
+        return True
+    return len(nodes) > 1 and all(name in item["missed_by"] for other, item in nodes.items() if other != name)
 
 
 def is_hung(name: str, observation: Known, views: t.Mapping[str, Known | None]) -> bool:
