@@ -90,6 +90,7 @@ class ActionModule(_controller.ControllerAction):
             "diagnose_only": diagnose_only,
             "plan_moved": bool(judgement.get("moved")),
             "recovers": recovers,
+            "protects": bool(task_vars.get("p2p_protecting")),
             "refused": bool(judgement["refused"] and judgement["before"]["problems"]) and not judgement["touched"],
             "other_run": (task_vars.get("p2p_lease") or {}).get("other_run") or "",
             # For the command that the operator should run next.

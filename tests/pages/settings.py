@@ -28,14 +28,14 @@ GROUPS = {
     "p2p": {
         "Seeds and relays": "p2p_(pinned_seeds|seeds_|add_relays|relay_)",
         "Machines and voters": "p2p_(providers|gpu_role|gone|lost_after|survivors|leader|maintenance)",
-        "Restarts and jobs": "p2p_(batch|busy|join_|window|answer_limit|stable_for|timeout)",
+        "Restarts and jobs": "p2p_(batch|busy|join_|window|answer_limit|stable_for|timeout|protect)",
         "Pauses, plans and leases": "p2p_(paused?_?|plan|lease_)",
         "Findings and reports": "p2p_(lag_|clock_|disk_|muted_|fail_on|notify|reports_|evidence|run|mask_)",
         "Secrets": "p2p_(secrets_|rotation)",
     },
     "orchestrator": {
         "What runs": "orchestrator_(provider|source|repository|revision|update|verify_tag|local_|shared_|requirement)",
-        "How it runs": "orchestrator_(user|path|port|python|service_manager|on_start|extra_|environment|watchdog)",
+        "How it runs": "orchestrator_(user|path|port|python|service_manager|on_start|extra_|environment|watchdog|hang_)",
         "Restarts": "orchestrator_(restart|stop_|disable_rivals|keep_)",
         "Leaders": "orchestrator_(consensus|reset_leader)",
         "Secrets and protection": "orchestrator_(cluster_token|election_|sandbox|firewall)",

@@ -20,8 +20,8 @@ import typing as t
 
 from . import command, files, procfs
 
-# Receives the output of a restarted program that used to write to a terminal or a pipe.
-FALLBACK_LOG = "/var/log/ringrift/restored.log"
+# Receives the output of a program that has no log file, such as one that used to write to a terminal or a pipe.
+FALLBACK_LOG = "/var/log/ringrift/detached.log"
 _TIMEOUT = 30.0
 # The exit status of `_STARTER` if the program could not be executed.
 _EXEC_FAILED = 71
@@ -214,7 +214,7 @@ def start(launch: Launch) -> None:
     starter, text = [sys.executable, "-I", "-c", _STARTER], json.dumps(specification)
     result = None
     if os.geteuid() == 0 and os.path.isdir("/run/systemd/system"):
-        scope = ["systemd-run", "--scope", "--quiet", "--description=Restored by ringrift.p2p"]
+        scope = ["systemd-run", "--scope", "--quiet", "--description=Started by ringrift.p2p"]
         with contextlib.suppress(OSError):
             result = command.run([*scope, *starter], _TIMEOUT, input_text=text)
     if result is None or result.status not in (0, _EXEC_FAILED):

@@ -300,6 +300,26 @@ class Token(t.TypedDict):
     fingerprint: str | None
 
 
+class Hang(t.TypedDict):
+    """What the keeper saved before it killed a hung orchestrator."""
+
+    time: float
+    # As `ps` prints it, such as T for a stopped process.
+    state: str
+    wait_channel: str
+    silent_seconds: int
+    log: list[str]
+
+
+class Protection(t.TypedDict):
+    # Whether a keeper that detects hangs runs the orchestrator, or a watcher watches one that it did not start.
+    keeper: bool
+    watcher: bool
+    # The limit in the start script. None if the node has none.
+    hang_seconds: int | None
+    last_hang: Hang | None
+
+
 class Observation(t.TypedDict):
     node_id: str
     time: float
@@ -325,6 +345,7 @@ class Observation(t.TypedDict):
     processes: list[ShownProcess]
     rivals: list[Rival]
     service: Service
+    protection: Protection | None
     start_mechanisms: list[StartMechanism]
     next_start: NextStart
     orchestrator: Software

@@ -15,7 +15,7 @@ from .._node import firewall, procfs, records, secrets
 from .._node.files import Files
 from .._release.installed import INTERPRETER_TIMEOUT, REMOTE_TIMEOUT
 from .._service.reported import no_service
-from . import gpus, host, network, process, software, starting
+from . import gpus, host, network, process, protection, software, starting
 from .node import LOCAL_LIMIT, Node, Probe
 from .shapes import Observation
 
@@ -43,6 +43,7 @@ PROBES = (
     Probe("seeds", software.seeds),
     Probe("hosts_file", software.hosts_file),
     Probe("token", process.token),
+    Probe("protection", protection.protection),
 )
 LAST_PROBES = (
     Probe("jobs", network.jobs),
@@ -56,6 +57,7 @@ _WITH = {
     "jobs": "view",
     "next_start": "start_mechanisms",
     "running": "processes",
+    "protection": "service",
     "offered": "orchestrator",
     "written": "files",
 }

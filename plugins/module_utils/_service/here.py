@@ -11,7 +11,7 @@ import typing as t
 from .._node import command, firewall, procfs
 from .._starts import invocation
 from .._starts.actions import start_of
-from . import job_processes, jobs, processes
+from . import job_processes, jobs, keeper, processes
 from .act import EndedStray
 
 # Seconds for a stray orchestrator to stop. It has only just started, so it has nothing to lose, and it blocks the port.
@@ -27,6 +27,8 @@ class Orchestrator(t.NamedTuple):
     ppid: int
     # Whether the service manager started it.
     service: bool
+    # The keeper that runs it, directly or through an adopter.
+    keeper: int | None = None
 
 
 def orchestrators(port: int, service: str) -> list[Orchestrator]:
@@ -34,7 +36,9 @@ def orchestrators(port: int, service: str) -> list[Orchestrator]:
     sockets = set(procfs.listening(port))
     namespace = procfs.pid_namespace()
     return [
-        Orchestrator(process["pid"], process["start_ticks"], process["ppid"], process["service"])
+        Orchestrator(
+            process["pid"], process["start_ticks"], process["ppid"], process["service"], keeper.above(process["ppid"])
+        )
         for process in processes.scan(service=service)
         if process["kind"] == command.ORCHESTRATOR
         and processes.identity_problem(process, namespace) is None
@@ -91,6 +95,7 @@ def generation_of(pid: int) -> str | None:
 
 
 start_ticks = procfs.start_ticks
+stop_watchers = keeper.stop_watchers
 move_jobs_out_of_units = jobs.move_out_of_units
 running_jobs = job_processes.running
 count_running = job_processes.count_running

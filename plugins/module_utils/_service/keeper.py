@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import re
 import typing as t
-from signal import SIGHUP
+from signal import SIGHUP, SIGKILL
 
 from .._node import command, procfs
 
@@ -16,6 +16,9 @@ from .._node import command, procfs
 PROPERTIES = ("MainPID", "FragmentPath", "DropInPaths", "EnvironmentFiles", "ExecStart")
 # After a restart, RingRift's software doesn't know its earlier jobs of this kind, and ends those older than 15 minutes.
 ENDED_LATER = "selfplay"
+# The names of the keeper's processes: the keeper itself, its forks that adopt jobs, and the watcher of an orchestrator
+# that it has not started. Keepers of earlier releases have the name of their interpreter, and detect no hangs.
+MAIN, ADOPTER, WATCHER = "keeper-main", "keeper-copy", "keeper-watch"
 # The start time of a process is less exact than the change time of a file.
 _ROUNDING = 1.0
 
@@ -34,6 +37,28 @@ def can_reload(unit: t.Mapping[str, str], root: str = "/") -> bool | None:
     files += [os.path.dirname(path) for path in files[1:]]
     files += re.findall(r"(/\S+) \(ignore_errors", unit.get("EnvironmentFiles", ""))
     return "/ringrift/keeper" in unit.get("ExecStart", "") and is_newer(process, files, root)
+
+
+def named(name: str, procfs_at: str = "/proc") -> list[procfs.Process]:
+    """Return the keeper's running processes of one name, without those of other containers."""
+    namespace = procfs.pid_namespace(procfs_at)
+    pids = [pid for pid in procfs.pids(procfs_at) if procfs.command_name(pid, procfs_at) == name]
+    processes = filter(None, (procfs.process(pid, procfs_at) for pid in pids))
+    return [process for process in processes if command.is_keeper(process) and process.pid_namespace == namespace]
+
+
+def stop_watchers() -> None:
+    """Stop the watchers, which would start the service as soon as the orchestrator has stopped."""
+    for watcher in named(WATCHER):
+        procfs.signal_process(watcher.pid, watcher.start_ticks, SIGKILL)
+
+
+def above(parent: int, procfs_at: str = "/proc") -> int | None:
+    """Return the PID of the keeper if `parent` is the keeper or one of its adopters."""
+    process = procfs.process(parent, procfs_at)
+    if process is None or not command.is_keeper(process):
+        return None
+    return process.ppid if procfs.command_name(parent, procfs_at) == ADOPTER else parent
 
 
 def restart_orchestrator(keeper: procfs.Process | None) -> None:

@@ -10,11 +10,13 @@ import types
 import typing as t
 
 from .._cluster import http
+from .._generation.entries import GenerationError
 from .._generation.reload import reload
 from .._generation.store import Store
-from .._starts.pausing import Rivals
+from .._starts.pausing import RivalError, Rivals
 from . import here
 from .act import Parameters
+from .manager import ServiceError
 from .on_start import OnStart
 from .original import OriginalStartup
 from .supervisord import Supervisord
@@ -23,6 +25,8 @@ from .voters import Clock
 from .watchdogs import Watchdogs
 
 Manager = t.Union[Systemd, OnStart, Supervisord]
+# What a call on the node may raise. TimeoutError is an OSError.
+NODE_ERRORS = (ServiceError, RivalError, GenerationError, OSError)
 
 
 class LocalNode(t.NamedTuple):

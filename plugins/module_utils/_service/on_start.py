@@ -19,8 +19,6 @@ PROGRAM = reader.OUR_ON_START
 LOG = "/var/log/ringrift/orchestrator.log"
 # Earlier releases ran supervisord with this configuration.
 SUPERVISORD = "/etc/ringrift/supervisord.conf"
-# Processes of the keeper with this name copy what jobs print. They can outlive it.
-_COPYING = "keeper-copy"
 
 
 class Processes(t.NamedTuple):
@@ -44,7 +42,8 @@ def running(program: str = PROGRAM, procfs_at: str = "/proc") -> Processes:
             continue
         script = command.script_of(argv, process.executable)[1]
         if command.is_keeper(process):
-            keepers += [] if procfs.command_name(pid, procfs_at) == _COPYING else [process]
+            is_helper = procfs.command_name(pid, procfs_at) == keeper.ADOPTER or "--watch" in argv
+            keepers += [] if is_helper else [process]
         elif script == program or SUPERVISORD in reported.supervisord_configurations(argv, process.cwd):
             loops.append(process)
     # A second one ends at once.

@@ -11,15 +11,13 @@ import typing as t
 from signal import SIGKILL, SIGTERM
 
 from .._cluster import http, lease
-from .._generation.entries import GenerationError
 from .._node import launch
 from .._starts import rivals
-from .._starts.pausing import RivalError
 from . import here, keeper
 from .act import EndedStray, Failure, Parameters, Running, describe_jobs, empty_result, plan_act, summary
 from .job_processes import Job, count_jobs
-from .local_node import LocalNode
-from .manager import ServiceError, State
+from .local_node import NODE_ERRORS, LocalNode
+from .manager import State
 from .start_watch import StartWatch
 from .voters import RESET, Voters
 from .watchdogs import Action, Change, Survey
@@ -34,8 +32,6 @@ LEASE_WAIT = 300.0
 JOBS_INTERVAL = 5.0
 # How often a call on the node is tried, and the seconds between two tries. A busy machine fails some at random.
 ATTEMPTS, RETRY_DELAY = 3, 1.0
-# What a call on the node may raise. TimeoutError is an OSError.
-NODE_ERRORS = (ServiceError, RivalError, GenerationError, OSError)
 _Value = t.TypeVar("_Value")
 
 
@@ -86,7 +82,7 @@ class Restart:
         state = self.retrying(self.manager.state)
         pid = state.pid or next((process.pid for process in found), None)
         if state.can_reload is not None:
-            pid = next((process.pid for process in found if process.ppid == state.pid), None)
+            pid = next((process.pid for process in found if state.pid in (process.ppid, process.keeper)), None)
             state = state._replace(restarting=pid is None, restarts=None)
         generation = self.node.generation_of(pid) if pid else None
         return state, found, {"pid": pid, "state": state.text, "generation": generation}
@@ -386,9 +382,13 @@ class Restart:
             remaining[state.pid] = ticks
         # The keeper ends its own child.
         keepers_children = {
-            process.pid for process in found if state.can_reload is not None and process.ppid == state.pid
+            process.pid
+            for process in found
+            if state.can_reload is not None and state.pid in (process.ppid, process.keeper)
         }
         others = [pid for pid in remaining if pid != state.pid and pid not in keepers_children]
+        if not self.by_reload:
+            self.retrying(self.node.stop_watchers)
         # Nothing slow may come between this check and the signal, because the voters' answers get old.
         if guarded:
             self.result["guard_age"] = self.voters.refresh_guard()

@@ -12,9 +12,9 @@ from .._generation import store
 from .._node import launch
 from . import here
 from .act import Failure, Parameters, RestoredFiles
-from .local_node import LocalNode
+from .local_node import NODE_ERRORS, LocalNode
 from .manager import State
-from .restart import NODE_ERRORS, POLL, Restart
+from .restart import POLL, Restart
 
 # Takes a step in the history of generations. With True, it only returns what it would do.
 Step = t.Callable[[bool], store.Result]

@@ -15,8 +15,8 @@ import typing as t
 from .._generation import store
 from .._generation.states import Diff
 from .act import NOT_REJOINED, UNTOUCHED, Failure, Fallback, Parameters, Result, last_log_lines
-from .local_node import LocalNode
-from .restart import NODE_ERRORS, POLL, Restart
+from .local_node import NODE_ERRORS, LocalNode
+from .restart import POLL, Restart
 from .restore import SUPERVISOR_TIMEOUT, Restore, Step, responded_before, restored_files
 from .watchdogs import Action, Change
 

@@ -21,8 +21,7 @@ from .._node import files
 from .._observation import table
 from .._service import job_processes, on_start, options
 from .._service.act import Parameters
-from .._service.local_node import LocalNode, local_node
-from .._service.restart import NODE_ERRORS
+from .._service.local_node import NODE_ERRORS, LocalNode, local_node
 from .._service.turn import Turn
 from .._starts import invocation, rivals
 from .._starts.pausing import RivalError

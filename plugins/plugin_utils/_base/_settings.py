@@ -38,13 +38,14 @@ RANGES = {
     "orchestrator_restart_seconds": (0, 3600),
     "orchestrator_stop_seconds": (1, 3600),
     "orchestrator_watchdog_seconds": (1, 3600),
+    "orchestrator_hang_seconds": (0, 86400),
 }
 
 # Seconds; they may be given as 90s, 3 min or 1h30m, too.
 DURATIONS = frozenset(
     "p2p_window p2p_stable_for p2p_timeout p2p_answer_limit p2p_busy_wait p2p_lost_after p2p_lease_seconds "
     "p2p_join_grace p2p_join_timeout p2p_lag_limit_ms p2p_clock_limit orchestrator_restart_seconds "
-    "orchestrator_stop_seconds orchestrator_watchdog_seconds".split()
+    "orchestrator_stop_seconds orchestrator_watchdog_seconds orchestrator_hang_seconds".split()
 )
 IN_MILLISECONDS = ("p2p_lag_limit_ms",)
 _TIME = re.compile(

@@ -33,6 +33,7 @@ from . import (
     _machine,
     _members,
     _overlay,
+    _protection,
     _relays,
     _rivals,
     _seeds,
@@ -156,6 +157,9 @@ class _Diagnosis:
             node["failed_probes"] = _status.failed_probes(self.observed[name])
         if name in self.observed and section(self.observed[name], "service").get("keeps_jobs"):
             node["keeps_jobs"] = True
+        protected = _protection.is_protected(self.working[name]) if name in self.working else None
+        if protected is not None:
+            node["protected"] = protected
         gpus = _gpus.count(self.working[name], self.cluster["hosts"][name]) if name in self.working else None
         if gpus:
             node["gpus"] = gpus
@@ -195,6 +199,7 @@ class _Diagnosis:
             findings += _members.revisions(self.working)
         findings += _healers.find(self.working, cluster) + _relays.nat(plan, cluster)
         findings += _overlay.missing_addresses(plan)
+        findings += _protection.single_leader(observed, cluster, state["leader"] if state["leader_agreed"] else None)
         findings += _members.unlisted(observed, cluster)
         findings += _leader.unknown(observed, cluster)
         findings += _seeds.in_plan(plan) + _relays.shortage(plan)
@@ -266,6 +271,7 @@ class _Diagnosis:
             *_machine.engines(name, observation, cluster.get("protocols") or {}),
             *_overlay.find(name, observation, host, connected),
             *_gpus.find(name, observation, host),
+            *_protection.find(name, observation, connected),
         ]
         unfiltered = (self.settings.get("unfiltered") or {}).get(name)
         if unfiltered:

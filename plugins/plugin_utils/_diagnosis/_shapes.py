@@ -105,6 +105,8 @@ class _NodeDiagnosis(t.TypedDict):
 class NodeDiagnosis(_NodeDiagnosis, total=False):
     # A restart ends no training.
     keeps_jobs: bool
+    # It recovers from a crash and a hang by itself. Missing if that is unknown.
+    protected: bool
     gpus: GpuCount
     acts_as_leader: bool
     # The probes that gave no result. The key is missing if the node was not checked at all.

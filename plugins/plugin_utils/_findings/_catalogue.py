@@ -26,6 +26,7 @@ CAUSE, FAULT, CONSEQUENCE, DIFFERENCE = range(4)
 STABILIZE = "ansible-playbook ringrift.p2p.stabilize"
 STABILIZE_NODE = f"{STABILIZE} -l NODE"
 DIAGNOSE = "ansible-playbook ringrift.p2p.diagnose"
+PROTECT = "ansible-playbook ringrift.p2p.protect"
 RECOVER = "ansible-playbook ringrift.p2p.recover"
 DEPLOY = f"{STABILIZE_NODE} -e orchestrator_source=git -e orchestrator_repository=<url>"
 PING = "ansible NODE -m ping -vvv"
@@ -698,6 +699,29 @@ CATALOGUE: dict[str, Code] = {
         "If a healer starts an orchestrator during a restart, the run stops and reports it. At other times, healers "
         "can restart nodes.",
         first=STABILIZE,
+    ),
+    "HANG_RECOVERED": Code(
+        "low",
+        "The keeper restarted a hung orchestrator in the last 24 hours",
+        "Nothing, if it happened once. The evidence shows what the process was doing.",
+        "Check the node for LOOP_BLOCKED, DISK_LOW and MEMORY_KILLS. If the orchestrator was only slow, raise "
+        "`orchestrator_hang_seconds`.",
+        first=f"{DIAGNOSE} -l NODE",
+    ),
+    "UNPROTECTED": Code(
+        "info",
+        "The node would not recover from every accident by itself",
+        "`protect` gives it the keeper without restarting anything.",
+        "`protect` reports why it skipped the node. Its next restart by a run protects it, too.",
+        first=PROTECT,
+    ),
+    "LEADER_WITHOUT_STANDBY": Code(
+        "info",
+        "The leader is a single point of failure",
+        "RingRift's orchestrator does not fail over. Choose a successor now and give it `role: standby_coordinator`. "
+        f"If the leader dies, run `{STABILIZE} -e p2p_leader=<node>`.",
+        "Schedule `diagnose` with `p2p_notify`, so that you learn of a dead leader at once.",
+        first=DIAGNOSE,
     ),
     "PIPELINE_MANAGER": Code(
         "low",

@@ -28,11 +28,13 @@ ON_START = "/etc/ringrift/on-start"
 UNIT = "/etc/systemd/system/ringrift-p2p.service"
 GUARD_UNIT = "/etc/systemd/system/ringrift-p2p-lock-guard.service"
 ENABLED = "/etc/systemd/system/multi-user.target.wants/ringrift-p2p.service"
+NEEDRESTART, NEEDRESTART_EXCEPTION = "/etc/needrestart/needrestart.conf", "/etc/needrestart/conf.d/ringrift-p2p.conf"
 RUNTIME = "/var/lib/ringrift-p2p/runtime"
 QUARANTINE = "/var/lib/ringrift-p2p/quarantine"
 # Files that some settings need. They are removed when the settings no longer do.
 OPTIONAL = (
     KEEPER,
+    NEEDRESTART_EXCEPTION,
     SUPERVISORD,
     *SUPERVISOR_PROGRAMS,
     SECRETS,
@@ -54,6 +56,7 @@ MANAGED = (
     ON_START,
     UNIT,
     GUARD_UNIT,
+    NEEDRESTART,
     *OPTIONAL,
     _adopted.KEPT_PATH,
     f"{RUNTIME}/current/RELEASE.json",

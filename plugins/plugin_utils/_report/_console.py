@@ -11,7 +11,7 @@ import typing as t
 from ...module_utils._service.act import UNTOUCHED
 from .._base import _text
 from .._observation._facts import Known
-from . import _finding_lines, _gpus, _headline, _layout, _next_step, _picture, _report
+from . import _finding_lines, _gpus, _headline, _layout, _next_step, _picture, _protection, _report
 from ._shapes import Picture, Report
 
 # The terminal shows at most this many kinds of changes or reasons. The report has all.
@@ -305,6 +305,7 @@ def report_lines(
         "before" if verified else "state": _state_lines(report["before"], width),
         "after": _state_lines(report["after"], width) if verified else [],
         "gpus": _gpus.lines(report["after"]),
+        "keeper": _protection.lines(report["after"]),
         "planned" if changes and run.get("check_mode") else "done": (
             [] if run.get("diagnose_only") else changes or ["nothing"]
         ),

@@ -59,7 +59,12 @@ def _step(report: Report) -> Step:
             return now.step_of("NOT_STARTED")
         if after["connected"] < after["expected"]:
             return Step("Check the other nodes", _catalogue.DIAGNOSE)
-        return _by_hand(now.for_people[0]) if now.for_people else Step("nothing")
+        if now.for_people:
+            return _by_hand(now.for_people[0])
+        # After a repair or a rollback, the operator has just chosen what to change.
+        if now.has("UNPROTECTED") and run.get("diagnose_only"):
+            return Step("Let the nodes recover from crashes and hangs by themselves", _catalogue.PROTECT)
+        return Step("nothing")
     # Something keeps every run from its aim.
     if now.has("PAUSED"):
         return now.step_of("PAUSED")
@@ -163,7 +168,7 @@ def _by_hand(group: Group) -> Step:
 
 def again(run: t.Mapping[str, t.Any]) -> str:
     """The command of a run, without check mode."""
-    kinds = {"diagnose_only": "diagnose", "rollback": "rollback", "recovers": "recover"}
+    kinds = {"diagnose_only": "diagnose", "rollback": "rollback", "recovers": "recover", "protects": "protect"}
     playbook = next((playbook for kind, playbook in kinds.items() if run.get(kind)), "stabilize")
     words = ["ansible-playbook", f"ringrift.p2p.{playbook}"]
     words += ["-l", run["limit"]] if run.get("limit") else []

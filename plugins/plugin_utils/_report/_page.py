@@ -18,7 +18,7 @@ import jinja2
 
 from .._base import _text
 from .._findings import _catalogue
-from . import _console, _gpus, _headline, _history, _next_step, _picture, _plan_words, _report, _resolution
+from . import _console, _gpus, _headline, _history, _next_step, _picture, _plan_words, _protection, _report, _resolution
 from ._shapes import NodeSummary, Picture, Plan, Report, Restart
 
 # In larger clusters, the matrix of who reaches whom shows providers.
@@ -99,6 +99,7 @@ def _rendered(name: str, report: Report) -> str:
         pictures=pictures,
         counts=_console.counts,
         gpus={title: _gpus.words(_gpus.count(picture)) for title, picture in pictures.items()},
+        protection=_protection.lines(after),
         groups=_groups(after),
         ended=_groups({**before, "findings": ended}),
         kinds=_report.change_groups(report["changes"]),

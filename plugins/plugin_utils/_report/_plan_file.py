@@ -131,6 +131,8 @@ def _steps(name: str, judgement: Known, seen: Known, wave_of: t.Mapping[str, int
         found += work["dropped"]
         locks = [item["path"] for item in seen.get("locks") or [] if item.get("verdict") == "stale"]
         found += [f"free {_text.names(locks, 4)}"] if work["stale_locks"] and locks else []
+    if work.get("protect"):
+        found.append("let the keeper watch the running orchestrator, without a restart")
     if name in wave_of:
         act = "start" if name in judgement["before"]["work"]["down"] else "restart"
         if work.get("reset_leader"):

@@ -15,7 +15,7 @@ from .._base import _text
 from .._findings import _catalogue, _findings
 from .._observation._facts import Known
 from .._plan import _reach
-from . import _gpus, _history, _picture, _resolution
+from . import _gpus, _history, _picture, _protection, _resolution
 from ._shapes import (
     REPORT_SCHEMA,
     KeptEvidence,
@@ -323,10 +323,11 @@ def machine_line(report: Report, path: str | None = None) -> str:
     leader = after["leader"] if after["leader"] and after["leader_agreed"] else "none"
     changed = 0 if report["run"].get("check_mode") else len(changed_places(report))
     gpus = _gpus.count(after)
+    protected, known = _protection.count(after)
     return (
         f"p2p: connected={after['connected']}/{after['expected']} quorum={quorum['alive']}/{quorum['voters']}"
         f" tolerance={after['tolerance']} leader={leader} findings={len(open_findings(report))}"
         f" changed={changed} gpus={gpus['ready']}/{gpus['total']} report={path or 'none'}"
         f" quorum_status={_picture.quorum_status(after)} unknown_nodes={len(after.get('unknown', ()))}"
-        f" unknown_gpus={gpus.get('unknown', 0)}"
+        f" unknown_gpus={gpus.get('unknown', 0)} protected={protected}/{known}"
     )

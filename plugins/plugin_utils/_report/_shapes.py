@@ -47,6 +47,7 @@ class NodeSummary(t.TypedDict):
     findings: t.Annotated[list[str], "codes"]
     acts_as_leader: t.NotRequired[bool]
     failed_probes: t.NotRequired[t.Annotated[list[str], "probes without a result; missing: the node was not checked"]]
+    protected: t.NotRequired[t.Annotated[bool, "it recovers from a crash and a hang by itself; missing: unknown"]]
     keeps_jobs: t.NotRequired[t.Annotated[bool, "a restart by a run ends no training"]]
     gpus: t.NotRequired[t.Annotated[GpuCount, "missing: it has none, or nothing is known"]]
 
@@ -79,6 +80,7 @@ class Run(t.TypedDict):
     diagnose_only: bool
     plan: t.NotRequired[t.Annotated[str, "path of plan.json"]]
     plan_moved: t.NotRequired[t.Annotated[bool, "the plan that it should follow no longer applied"]]
+    protects: t.NotRequired[bool]
     recovers: t.NotRequired[bool]
     refused: t.NotRequired[t.Annotated[bool, "the run can work on none of the nodes that need it; `problems` says why"]]
     other_run: t.NotRequired[t.Annotated[str, "the run that was at work, so that this one did nothing"]]

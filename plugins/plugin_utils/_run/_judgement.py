@@ -21,7 +21,7 @@ from .._node_files import _cluster_secrets, _firewall, _requested
 from .._observation import _facts, _proof, _status
 from .._plan import _raft, _succession, _voter_change, _wave_order
 from .._plan._shapes import ClusterPlan, Edits
-from . import _early_start, _failover, _inputs, _node_work, _outlook, _pause, _tags
+from . import _early_start, _failover, _inputs, _node_work, _outlook, _pause, _protect, _tags
 from ._inputs import RunError
 from ._shapes import ClusterPart, FilePart, Judgement, LeaderPart, Result, Settings, VotersPart, WorkPart
 from ._wanted_nodes import FindRelease, SettingsOf, WantedNodes, wanted_nodes
@@ -91,8 +91,11 @@ def judge(
     choice, selected = _tags.Choice(settings.get(_tags.SETTING)), inputs.selected
     if choice.is_partial and selected is None:
         whole = _Judgement(text, source, {**settings, _tags.SETTING: None}, scope, inputs)
-        findings = whole.judge(settings_of, find_release)["before"]["findings"]
-        selected = choice.nodes(scope, findings, whole.plan["edits"])
+        diagnosis = whole.judge(settings_of, find_release)["before"]
+        if _protect.is_only_goal(settings):
+            selected = _protect.healthy_nodes(scope, diagnosis)
+        else:
+            selected = choice.nodes(scope, diagnosis["findings"], whole.plan["edits"])
     scope = scope if selected is None else selected
     judgement = _Judgement(text, source, settings, scope, inputs).judge(settings_of, find_release)
     if selected is not None:
@@ -204,7 +207,7 @@ class _Judgement:
 
         previews: dict[str, Result] = {}
         if self.inputs.previews is None:
-            work, refused = self._repairs(wanted.refused)
+            work, refused = self._with_protection(*self._repairs(wanted.refused))
         else:
             work, refused, previews = self._rollback(self.inputs.previews)
 
@@ -418,6 +421,8 @@ class _Judgement:
 
     def _repairs(self, refused: dict[str, list[str]]) -> tuple[_node_work.Work, dict[str, list[str]]]:
         """The repairs, and why nodes are left as they are. `refused`: those for which that is known already."""
+        if _protect.is_only_goal(self.settings):
+            return _node_work.Work([], [], [], {}, [], []), {}
         refused = {**self._refused_repairs(refused), **self._voters_left_alone(self._to_change())}
         nodes = {name: node for name, node in self.nodes.items() if name in self.scope or not self.choice.is_partial}
         work, successor = _node_work.repairs(nodes, self.diagnosis, refused), self._successor(self.plan)
@@ -427,6 +432,23 @@ class _Judgement:
             refused.update((name, why) for name in work.restart if self.plan["nodes"][name].get("steps_down"))
             work = _node_work.repairs(nodes, self.diagnosis, refused)
         return self._with_new_files(work), refused
+
+    def _with_protection(
+        self, work: _node_work.Work, refused: dict[str, list[str]]
+    ) -> tuple[_node_work.Work, dict[str, list[str]]]:
+        """Add the healthy nodes that get the keeper without a restart, and the reasons why others can't."""
+        requested = bool(self.settings.get("p2p_protect"))
+        candidates = {
+            name: self.nodes[name].rewritten(self.plan["nodes"][name])
+            for name in _protect.healthy_nodes(self.scope, self.diagnosis)
+            if name in self.nodes
+            and name not in {*refused, *work.touched}
+            and _protect.needs_protection(self.nodes[name], self.diagnosis["nodes"][name]["findings"], requested)
+        }
+        unleased = self._voters_left_alone(candidates)
+        work, skipped = _protect.with_protection(work, {n: node for n, node in candidates.items() if n not in unleased})
+        self.nodes.update((name, candidates[name]) for name in work.protect)
+        return work, {**refused, **unleased, **skipped}
 
     def _rollback(
         self, previews: t.Mapping[str, Result]

@@ -130,7 +130,14 @@ def with_undo(judgement: Judgement, undo: Undo) -> tuple[Judgement, list[str]]:
     elif undo.hosts_file:
         lines.append(f"back     the hosts file: {undo.hosts_file}")
         judgement = {**judgement, "hosts_back": undo.hosts_file, "act": True}
-    lines += [f"back     {name}: {line}" for name in back for line in undo.previews[name].get("done") or ()]
+    lines += [f"back     {name}: {_planned(undo.previews[name])}" for name in back]
     lines += [f"stays    {name}: {line}" for name, why in undo.refused.items() for line in why]
     lines += [f"runs jobs: {name}: {said}" for name, said in judgement["jobs"].items()]
     return {**judgement, "refused": {**judgement["refused"], **undo.refused}}, lines
+
+
+def _planned(preview: Result) -> str:
+    """Describe a node's rollback as a plan. The run may still be paused, or skip the node."""
+    target = f"generation {preview['generation']}" if preview.get("generation") else "its original files"
+    count = sum(item["action"] != "unchanged" for item in preview.get("files") or ())
+    return f"will return to {target}, which changes {count} {'file' if count == 1 else 'files'}"

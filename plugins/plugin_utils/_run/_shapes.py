@@ -96,6 +96,8 @@ class WayBack(t.TypedDict):
     leader_agreed: bool
     # The node's own start decides whether anything runs.
     as_before: bool
+    # The original orchestrator still runs and has never read the files, as after `protect`. It is not restarted.
+    files_only: bool
 
 
 class Situation(t.TypedDict):
@@ -133,6 +135,8 @@ class _NodeWork(t.TypedDict):
     duplicates: bool
     # The node has a turn in the rolling restart.
     has_turn: bool
+    # A watcher is started for the running orchestrator.
+    protect: bool
     # The only reason for the restart is that the orchestrator did not respond.
     only_unresponsive: bool
     # An orchestrator ran before, so it has to run again after a rollback.

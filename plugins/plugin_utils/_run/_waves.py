@@ -236,6 +236,8 @@ def restarts(variables: t.Mapping[str, Variables]) -> list[Restarted]:
             own = variables.get(name) or {}
             failed = (own.get("p2p_failed") or {}).get("result")
             result = failed or own.get("p2p_restarted") or {}
+            if result.get("touched") is False and not (failed or result.get("left")):
+                continue
             outcome = NodeOutcome.of_host(own)
             found.append(
                 {

@@ -58,15 +58,16 @@ def find_service() -> Service:
     running = list(processes())
     loops = [item for item in running if item.arguments[1:3] == [f"{FOLDER}/on-start", "keep"]]
     programs = (["-I", f"{FOLDER}/keeper"], ["-I", f"{FOLDER}/supervisord"])
-    # The keeper's forks named keeper-copy only pass on what jobs print.
-    parents = [item for item in running if item.arguments[1:3] in programs and item.name != "keeper-copy"]
+    parents = [item for item in running if item.arguments[1:3] in programs and "--watch" not in item.arguments]
     orchestrators = [
         item
         for item in running
         if any(item.parent == parent.pid for parent in parents)
         and any("p2p_orchestrator" in word for word in item.arguments[:4])
     ]
-    return Service([*loops, *parents], min(orchestrators, key=lambda item: item.age, default=None))
+    # The keeper's forks named keeper-copy adopt jobs, and outlive it.
+    supervisors = [*loops, *(item for item in parents if item.name != "keeper-copy")]
+    return Service(supervisors, min(orchestrators, key=lambda item: item.age, default=None))
 
 
 def wait_until(condition: t.Callable[[Service], object], timeout: float) -> bool:

@@ -211,6 +211,14 @@ argument_specs:
         description: systemd restarts the embedded orchestrator if it doesn't respond for this many seconds.
         type: int
         default: 60
+      orchestrator_hang_seconds:
+        description:
+          - The keeper kills and restarts an orchestrator that has not responded at all for this many seconds, and keeps
+            its jobs alive. Time in which the machine is overloaded does not count, and each restart doubles the limit.
+          - V(0) switches this off. So does the file C(/etc/ringrift/maintenance), for as long as it exists on the node.
+        type: int
+        default: 180
+        version_added: 1.4.0
       orchestrator_stale_lock_paths:
         description:
           - Patterns of lock files outside the orchestrator's folder. They replace the built-in ones. Use it if your

@@ -63,6 +63,8 @@ p2p_lease_path: ~/.cache/ringrift-p2p/restart.lease
 p2p_lease_seconds: 3600
 # Keep what the repair of a node would destroy (logs, status, processes, locks) beside the report.
 p2p_evidence: true
+# Whether healthy nodes get the keeper too, without a restart.
+p2p_protect: false
 # Which run bundle.yml packs and rollback.yml takes back (empty: the newest one), and whether it masks addresses.
 p2p_run: ""
 p2p_mask_addresses: false

@@ -185,6 +185,13 @@ argument_specs:
         description: Whether to save the logs and the state of a node before its repair, beside the report.
         type: bool
         default: true
+      p2p_protect:
+        description:
+          - Whether C(stabilize) also gives the keeper to healthy nodes, as C(ringrift.p2p.protect) does. They then recover
+            from crashes and hangs by themselves. They are not restarted for that.
+        type: bool
+        default: false
+        version_added: 1.4.0
       p2p_secrets_file:
         description:
           - The file on the controller with the secrets of the embedded orchestrator. The first run creates it,

@@ -15,7 +15,7 @@ SERVICE = "module_utils/_service/"
 # Calls that send a signal or stop a service, and the files that may contain them.
 STOPPING_CALLS = re.compile(
     r"os\.(kill|killpg)|signal\.pidfd_send_signal|(procfs|processes|node)\.(end|send|signal|signal_process)"
-    r"|.*manager\.(stop|reload)|keeper\.restart_orchestrator|.*\.(terminate|send_signal)|self\._?systemctl"
+    r"|.*\.stop_watchers|.*manager\.(stop|reload)|keeper\.restart_orchestrator|.*\.(terminate|send_signal)|self\._?systemctl"
 )
 MAY_STOP = {
     *(SERVICE + name for name in ("restart", "here", "processes", "keeper", "on_start", "supervisord", "systemd")),
@@ -27,13 +27,13 @@ MAY_STOP = {
 }
 # The code that leads to such calls, and who may import it.
 IMPORTERS = {
-    SERVICE + "restart": {SERVICE + "restore", SERVICE + "turn", "module_utils/_undo/program"},
+    SERVICE + "restart": {SERVICE + "restore", SERVICE + "turn"},
     SERVICE + "restore": {SERVICE + "turn"},
     SERVICE + "turn": {"modules/orchestrator_service", "module_utils/_undo/program"},
     SERVICE + "systemd": {SERVICE + "local_node"},
     SERVICE + "supervisord": {SERVICE + "local_node"},
     "module_utils/_starts/pausing": {
-        *(SERVICE + name for name in ("watchdogs", "local_node", "restart")),
+        *(SERVICE + name for name in ("watchdogs", "local_node")),
         "module_utils/_undo/program",
         # It skips every watchdog on which an orchestrator or a job depends.
         "modules/rival_managers",
@@ -72,7 +72,7 @@ def test_the_repair_stage_runs_no_module_that_can_stop_an_orchestrator():
     """It runs on all nodes at once, before the guard and the job check."""
     steps = [call for call in calls("plugin_utils/_run/_repair_node") if ast.unparse(call.func) == "self.act"]
     harmless = {"orchestrator_bundle", "orchestrator_release", "orchestrator_checkout", "node_config", "stale_locks"}
-    assert {call.args[1].value for call in steps} == {*harmless, "rival_managers"}
+    assert {call.args[1].value for call in steps} == {*harmless, "rival_managers", "orchestrator_watch"}
 
 
 def test_no_task_of_the_collection_stops_anything_by_itself():

@@ -93,6 +93,9 @@ class World:
     def generation_of(self, pid):
         return None
 
+    def stop_watchers(self):
+        pass
+
     def capture(self, pid):
         return None
 

@@ -334,3 +334,12 @@ def test_a_rollback_that_fails_after_the_stop_starts_the_service_again(fault):
     result = turn(node, fault=fault, **RESTORE)
     assert result["failed_at"] == "start" and result["fallback"]["succeeded"]
     assert node.generation == node.serving.generation == "first" and node.serving.in_service
+
+
+def test_a_watcher_does_not_start_the_service_after_a_requested_stop():
+    node = node_with("by hand")
+    simulated.Store(node).present("first")
+    node.has_watcher = True
+    assert "msg" not in turn(node, state="stopped")
+    node.sleep(60)
+    assert node.orchestrators == []

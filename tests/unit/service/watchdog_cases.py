@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Supervisors, keepalives and recorded launches as real processes. `test_watchdogs.py` runs this file as PID 1."""
+"""Supervisors, keepalives and recorded launches as real processes. `test_in_namespace.py` runs this file."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs im
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import parents, pausing, rivals
 from ansible_collections.ringrift.p2p.tests.unit import isolation
 
+TIMEOUT = float(os.environ.get("CASE_TIMEOUT", "60"))
 START = "venv/bin/python p2p_orchestrator.py"
 SLEEPS = "import only_in_venv, time\nprint('started', flush=True)\ntime.sleep(600)\n"
 # Like RingRift's supervisor, it passes SIGTERM on.
@@ -44,7 +45,7 @@ SCRIPTS = {
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory):
-    assert os.getpid() == 1, "run this file through test_watchdogs.py"
+    assert os.environ.get("IN_OWN_PID_NAMESPACE"), "run this file through test_in_namespace.py"
     path = tmp_path_factory.mktemp("node")
     venv.create(path / "venv", symlinks=True)
     next(path.glob("venv/lib/*/site-packages")).joinpath("only_in_venv.py").touch()
@@ -56,12 +57,13 @@ def _fresh_node(folder, tmp_path, monkeypatch):
     monkeypatch.setattr(launch, "FALLBACK_LOG", str(tmp_path / "log" / "restored.log"))
     for name, text in {**SCRIPTS, "own.log": ""}.items():
         (folder / name).write_text(text)
+    before = procfs.pids()
     yield
-    # As PID 1 of its own namespace, this reaches only the processes of the test.
-    with contextlib.suppress(ProcessLookupError, ChildProcessError):
-        os.kill(-1, signal.SIGKILL)
-        while True:
-            os.wait()
+    # A supervisor may start another child until it is killed itself.
+    while remaining := [pid for pid in procfs.pids() if pid not in before and procfs.start_ticks(pid)]:
+        for pid in remaining:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
 
 
 @pytest.fixture
@@ -89,7 +91,7 @@ def running(script):
 
 
 def wait_for(script, other_than=()):
-    deadline = time.monotonic() + 60
+    deadline = time.monotonic() + TIMEOUT
     while not (pids := [pid for pid in running(script) if pid not in other_than]):
         assert time.monotonic() < deadline, f"{script} does not run"
         time.sleep(0.02)
@@ -175,7 +177,8 @@ def test_after_a_reboot_a_paused_keepalive_is_started_and_its_old_pid_gets_no_si
     records.keep_disabled({**records.recorded()[0], "boot_id": "an earlier boot"})
     assert state(keepalive) == "T"
     os.kill(keepalive, signal.SIGKILL)
-    os.waitpid(keepalive, 0)
+    while procfs.start_ticks(keepalive):
+        time.sleep(0.02)
     records.restore(records.recorded()[0])
     assert procfs.environment(wait_for("universal_keepalive.py"))["KEPT"] == "yes"
 
@@ -189,7 +192,7 @@ def test_a_disabled_keepalive_returns_in_its_virtual_environment(folder, watchdo
     assert procfs.start_ticks(keepalive) is None and watchdogs.disable() == []
     (folder / "own.log").write_text("")
     watchdogs.restore(only_supervisors=False)
-    restored, deadline = wait_for("universal_keepalive.py"), time.monotonic() + 60
+    restored, deadline = wait_for("universal_keepalive.py"), time.monotonic() + TIMEOUT
     while not (folder / "own.log").read_text():
         assert time.monotonic() < deadline
         time.sleep(0.02)

@@ -293,7 +293,7 @@ def test_a_run_that_met_another_one_advises_to_wait():
 def test_the_line_for_machines():
     assert _report.machine_line(cases.healthy(), "/r/1") == (
         "p2p: connected=22/22 quorum=5/5 tolerance=2 leader=hetzner-node-0 findings=0 changed=0 gpus=0/0 report=/r/1"
-        " quorum_status=ok unknown_nodes=0 unknown_gpus=0"
+        " quorum_status=ok unknown_nodes=0 unknown_gpus=0 protected=0/0"
     )
     lost = _report.build(cases.diagnosis(22, alive=2), None, {}, cases.RUN)
     assert " quorum=2/5 tolerance=0 leader=none " in _report.machine_line(lost)

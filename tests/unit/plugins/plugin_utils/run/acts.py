@@ -53,6 +53,7 @@ class Node:
                 "ran": True,
                 "rivals": None,
                 "has_turn": True,
+                "protect": False,
                 "leave": [],
                 "overlay": None,
                 "installs": [],

@@ -1,0 +1,45 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Probe whether the keeper protects the orchestrator, and whether it has had to restart it."""
+
+from __future__ import annotations
+
+import json
+import re
+import typing as t
+
+from .._node import secrets
+from .._service import keeper
+from .node import Node
+from .shapes import Hang, Protection
+
+# The keeper writes this below the orchestrator's working directory.
+INCIDENT_FILE = "logs/keeper_incident.json"
+
+
+def protection(node: Node) -> Protection:
+    """Return which of the keeper's processes run, and the last hang."""
+    limit = re.search(r"(?m)^KEEPER_HANG_SECONDS=(\d+)$", node.files.text("/etc/ringrift/start") or "")
+    return {
+        "hang_seconds": int(limit[1]) if limit else None,
+        "keeper": bool(keeper.named(keeper.MAIN, node.procfs)),
+        "watcher": bool(keeper.named(keeper.WATCHER, node.procfs)),
+        "last_hang": _last_hang(node),
+    }
+
+
+def _last_hang(node: Node) -> Hang | None:
+    folders = (node.main.get("cwd") if node.main else None, node.folder, node.path)
+    texts = (node.files.text(f"{folder}/{INCIDENT_FILE}", 65536) for folder in folders if folder)
+    try:
+        stored: dict[str, t.Any] = json.loads(next(filter(None, texts), ""))
+        return {
+            "time": float(stored["time"]),
+            "state": str(stored["state"])[:1],
+            "wait_channel": secrets.text(str(stored["wait_channel"]))[:80],
+            "silent_seconds": int(stored["silent_seconds"]),
+            "log": [secrets.text(str(line))[:300] for line in stored["log"]][-20:],
+        }
+    except (ValueError, KeyError, TypeError, OverflowError):
+        return None

@@ -1,0 +1,82 @@
+#!/usr/bin/python
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: orchestrator_watch
+short_description: "Step of the playbooks: watch a running orchestrator, and take over when it hangs or exits"
+version_added: 1.4.0
+description:
+  - This is a step of the role P(ringrift.p2p.p2p#role). It is of no use by itself, and may change in any release.
+  - Starts the keeper as a watcher of an orchestrator that it has not started. The node's files must be in place.
+  - The watcher exits once the keeper runs the orchestrator, or when the files are rolled back.
+author:
+  - RingRift P2P contributors (@ringrift)
+extends_documentation_fragment:
+  - ringrift.p2p.attributes
+attributes:
+  diff_mode:
+    support: none
+  platform:
+    platforms: linux
+notes:
+  - When to use it. Never directly; C(ringrift.p2p.protect) calls it.
+  - What it may destroy. Nothing. Later, the watcher kills an orchestrator that has not responded for minutes.
+options:
+  name:
+    description: The name of the systemd unit or the supervisord program.
+    type: str
+    default: ringrift-p2p
+  manager:
+    description: The service manager that will run the orchestrator.
+    type: str
+    choices: [systemd, on_start, supervisord]
+    required: true
+  supervisor_command:
+    description: The command, as a list, that runs C(supervisorctl) for the right instance.
+    type: list
+    elements: str
+    default: []
+  port:
+    description: The HTTP port of the orchestrator.
+    type: int
+    default: 8770
+"""
+
+EXAMPLES = r"""
+- name: Watch the orchestrator
+  ringrift.p2p.orchestrator_watch:
+    manager: systemd
+"""
+
+RETURN = r"""
+done:
+  description: What was done, or would be done in check mode.
+  returned: success
+  type: list
+  elements: str
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import options
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import NODE_ERRORS, local_node
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.protect import protect
+
+
+def main() -> None:
+    """Run the module."""
+    specification = {name: options.ARGUMENTS[name] for name in ("name", "manager", "supervisor_command", "port")}
+    module = AnsibleModule(argument_spec=specification, supports_check_mode=True)
+    parameters = options.with_defaults(**module.params)
+    try:
+        done = protect(parameters, local_node(parameters), module.check_mode)
+    except NODE_ERRORS as error:
+        module.fail_json(msg=f"The orchestrator can't be watched: {error}.")
+    module.exit_json(changed=bool(done), done=done)
+
+
+if __name__ == "__main__":
+    main()

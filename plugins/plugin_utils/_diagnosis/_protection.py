@@ -1,0 +1,82 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which accidents a node would not survive without an operator. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._observation.shapes import Observation
+from .._base import _text
+from .._findings import _findings
+from .._findings._findings import Finding
+from .._hosts_file._shapes import Cluster
+from .._observation import _facts
+
+# A hang is reported for this many seconds.
+HANG_REPORTED_FOR = 86400.0
+_STATES = {"T": "stopped by a signal", "D": "waiting for a disk or a device", "R": "running", "S": "sleeping"}
+
+
+def is_protected(observation: Observation) -> bool | None:
+    """Return whether the node recovers from a crash and a hang by itself, or None if that is unknown."""
+    protection = observation.get("protection")
+    if protection is None:
+        return None
+    # The collection's unit for the embedded orchestrator has systemd's watchdog instead of a keeper.
+    has_watchdog = not _facts.is_field(observation) and observation["service"]["watchdog"]
+    return protection["keeper"] or protection["watcher"] or bool(has_watchdog and observation["running"]["generation"])
+
+
+def find(node: str, observation: Observation, connected: bool) -> list[Finding]:
+    """Return the last hang of a node, and what a connected node would not survive."""
+    protection = observation.get("protection")
+    if protection is None:
+        return []
+    findings = []
+    hang = protection["last_hang"]
+    if hang and observation["time"] - hang["time"] <= HANG_REPORTED_FOR:
+        ago = _text.duration(max(0.0, observation["time"] - hang["time"]))
+        state = _STATES.get(hang["state"], f"in state {hang['state']}")
+        channel = f" in {hang['wait_channel']}" if hang["wait_channel"].strip("0") else ""
+        evidence = [f"{ago} ago, it had not responded for {hang['silent_seconds']} s; it was {state}{channel}"]
+        findings.append(
+            _findings.make("HANG_RECOVERED", node, [*evidence, *(f"log: {line}" for line in hang["log"][-3:])])
+        )
+    if connected and not is_protected(observation):
+        findings.append(
+            _findings.make(
+                "UNPROTECTED", node, [f"it would not survive {accident}" for accident in _exposure(observation)]
+            )
+        )
+    return findings
+
+
+def _exposure(observation: Observation) -> list[str]:
+    service = observation["service"]
+    has_watchdog = any(rival["active"] for rival in observation["rivals"])
+    accidents = ["a hang: nothing on the node restarts a frozen orchestrator"]
+    if observation["running"]["generation"]:
+        return accidents
+    if service["active"]:
+        accidents.append("repeated crashes, if its service gives up after a few starts")
+    elif not has_watchdog:
+        accidents.append("a crash: nothing on the node restarts the orchestrator")
+    if not (observation["next_start"]["kind"] or has_watchdog):
+        accidents.append("a reboot: nothing starts the orchestrator")
+    accidents.append("a stale lock, which blocks its next start")
+    return accidents
+
+
+def single_leader(observations: t.Mapping[str, Observation], cluster: Cluster, leader: str | None) -> list[Finding]:
+    """Return a finding if RingRift's software has one leader and no host that is meant to replace it."""
+    checked = [item for item in observations.values() if is_protected(item) is not None]
+    has_standby = any(
+        host["role"] == "standby_coordinator" and host["belongs"] and name != leader
+        for name, host in cluster["hosts"].items()
+    )
+    if not leader or has_standby or not any(map(_facts.is_field, checked)):
+        return []
+    evidence = [f"{leader} leads, and no host has the role standby_coordinator"]
+    return [_findings.make("LEADER_WITHOUT_STANDBY", None, evidence)]

@@ -1,0 +1,60 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which healthy nodes get the keeper without a restart. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._node_files import _requested, _wanted
+from .._observation._facts import Known
+from . import _tags
+from ._node_work import Work
+from ._shapes import Settings
+
+# The settings of the playbook `protect`: it protects, and chooses no repair.
+ONLY_PROTECT: Settings = {"p2p_protect": True, _tags.SETTING: []}
+
+
+def is_only_goal(settings: Settings) -> bool:
+    """Return whether a run protects nodes and does nothing else."""
+    return all(settings.get(name) == value for name, value in ONLY_PROTECT.items())
+
+
+def obstacle(node: _wanted.Node) -> str | None:
+    """Return why a node can't be protected without a restart. `node` has all its files rewritten."""
+    requested = _requested.requested_changes(node)
+    if not node.has_keeper or node.embedded:
+        return "the keeper can't run its orchestrator"
+    if node.observation["running"]["generation"] not in (None, node.generation["generation"]):
+        return "its files were written by an earlier release or with other settings"
+    # An untested setting would only take effect after a crash, when nobody is there to roll it back.
+    return f"a requested change needs a restart first ({', '.join(requested)})" if requested else None
+
+
+def needs_protection(node: _wanted.Node, findings: t.Container[str], requested: bool) -> bool:
+    """Return whether a node should get the keeper, or another hang limit. Neither needs a restart."""
+    protection = node.observation.get("protection")
+    has_other_limit = bool(protection and protection["hang_seconds"] not in (None, node.settings["hang_seconds"]))
+    return has_other_limit or (requested and "UNPROTECTED" in findings)
+
+
+def with_protection(work: Work, candidates: t.Mapping[str, _wanted.Node]) -> tuple[Work, dict[str, list[str]]]:
+    """Add the candidates, whose files are all rewritten, to the work. Also return why some of them are skipped."""
+    chosen, skipped = [], {}
+    for name, node in candidates.items():
+        reasons = [*node.refusals(), *filter(None, [obstacle(node)])]
+        if reasons:
+            skipped[name] = [f"it can't be protected without a restart: {reason}" for reason in reasons]
+        else:
+            chosen.append(name)
+    configure, touched = sorted({*work.configure, *chosen}), sorted({*work.touched, *chosen})
+    return work._replace(configure=configure, touched=touched, protect=chosen), skipped
+
+
+def healthy_nodes(scope: t.Iterable[str], diagnosis: Known) -> list[str]:
+    """Return the connected nodes that need no repair. A run that only protects is limited to them."""
+    needs_repair = {*diagnosis["work"]["configure"], *diagnosis["work"]["restart"]}
+    connected = diagnosis["state"]["connected_ids"]
+    return [name for name in scope if name in connected and name not in needs_repair]

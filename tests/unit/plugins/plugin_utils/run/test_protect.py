@@ -1,0 +1,146 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Healthy nodes get the keeper without a restart, and reports show which nodes lack it."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import options, protect
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _console, _next_step, _page, _report
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, report_cases
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_own_start as own
+
+UNPROTECTED = {"keeper": False, "watcher": False, "hang_seconds": None, "last_hang": None}
+WATCHED = {**UNPROTECTED, "watcher": True, "hang_seconds": 180}
+PROTECT_ONLY = {"p2p_protect": True, "p2p_tags": []}
+
+
+@pytest.fixture
+def observed():
+    cluster = own.untouched(own.TEXT)
+    for item in cluster.values():
+        item["observation"]["protection"] = dict(UNPROTECTED)
+    return cluster
+
+
+def judge(observed, settings=None, **given):
+    with pytest.MonkeyPatch.context() as patch:
+        for name, value in (settings or {}).items():
+            patch.setitem(healthy.SETTINGS, name, value)
+        return own.judge(observed, **given)
+
+
+def findings(judgement, code):
+    return {item["node"]: item["evidence"] for item in judgement["before"]["findings"] if item["code"] == code}
+
+
+def report_of(judgement, **run):
+    return _report.build(judgement["before"], None, {}, {**report_cases.RUN, **run}, cluster=judgement["cluster"])
+
+
+def test_without_the_setting_healthy_nodes_are_only_reported(observed):
+    judgement = judge(observed)
+    assert not judgement["act"] and judgement["before"]["healthy"]
+    assert findings(judgement, "UNPROTECTED").keys() == observed.keys()
+
+
+@pytest.mark.parametrize("settings", [{"p2p_protect": True}, PROTECT_ONLY])
+def test_every_healthy_node_gets_the_keeper_and_none_restarts(observed, settings):
+    judgement = judge(observed, settings)
+    assert judgement["configure"] == sorted(observed) and judgement["waves"] == [] and judgement["evidence"] == []
+    for work in judgement["nodes"].values():
+        files = {item["path"]: item.get("content", "") for item in work["files"]}
+        assert work["protect"] and work["rivals"] is None and _paths.KEEPER in files
+        assert all(text in files[_paths.START] for text in ("lock_guard.pyz", "KEEPER_HANG_SECONDS=180", "--peers"))
+
+
+@pytest.mark.parametrize(("settings", "waves"), [({"p2p_protect": True}, [[own.WORKER]]), (PROTECT_ONLY, [])])
+def test_only_stabilize_also_repairs_a_node_that_is_down(observed, settings, waves):
+    seen = observed[own.WORKER]["observation"]
+    seen.update(processes=[], health=None)
+    seen["view"].update(answers=False, peers={})
+    judgement = judge(observed, settings)
+    assert judgement["waves"] == waves and (own.WORKER in judgement["touched"]) == bool(waves)
+    assert [name for name, work in judgement["nodes"].items() if work["protect"]] == sorted({*observed} - {own.WORKER})
+
+
+def test_a_protected_node_is_not_changed_again_unless_its_hang_limit_changes(observed):
+    for item in observed.values():
+        item["observation"]["protection"] = dict(WATCHED)
+    assert not judge(observed, PROTECT_ONLY)["act"]
+    judgement = judge(observed, hang_seconds=0)
+    assert judgement["configure"] == sorted(observed) and judgement["waves"] == []
+
+
+def test_a_setting_that_needs_a_restart_is_not_left_for_an_unattended_recovery(observed):
+    assert not judge(observed, PROTECT_ONLY, extra_args=["--training-only"])["configure"]
+
+
+def test_needrestart_only_gets_an_exception_where_it_is_installed(observed):
+    observed[own.WORKER]["observation"]["files"][_paths.NEEDRESTART] = {"exists": True}
+    nodes = judge(observed, PROTECT_ONLY)["nodes"]
+    excepted = [name for name, work in nodes.items() if _paths.NEEDRESTART_EXCEPTION in str(work["files"])]
+    assert excepted == [own.WORKER]
+
+
+def test_the_finding_lists_what_each_node_would_not_survive(observed):
+    by_hand = observed[own.WORKER]["observation"]
+    by_hand["service"].update(active=False, installed=False)
+    by_hand["next_start"].update(kind=None)
+    observed[own.VOTER]["observation"]["next_start"].update(kind="unit")
+    evidence = findings(judge(observed), "UNPROTECTED")
+    accidents = ("a hang", "a crash", "a reboot", "repeated crashes", "a stale lock")
+    assert [word in str(evidence[own.WORKER]) for word in accidents] == [True, True, True, False, True]
+    assert [word in str(evidence[own.VOTER]) for word in accidents] == [True, False, False, True, True]
+
+
+def test_reports_count_protected_nodes_and_diagnose_recommends_protect(observed):
+    observed[own.WORKER]["observation"]["protection"] = WATCHED
+    observed[own.VOTER]["observation"]["protection"] = None
+    report = report_of(judge(observed), diagnose_only=True)
+    lines = _console.report_lines(report)
+    for text in ("\n".join(lines), _page.as_html(report), _page.as_markdown(report)):
+        assert "protected 1 of 8 nodes" in text and f"from the next start of {own.WORKER}" in text
+    assert lines[-1].endswith(" protected=1/8")
+    assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.protect"
+
+
+@pytest.mark.parametrize(("age", "reported"), [(600, True), (90_000, False)])
+def test_a_recent_hang_is_reported_with_its_cause(observed, age, reported):
+    seen = observed[own.WORKER]["observation"]
+    hang = {"time": seen["time"] - age, "state": "D", "wait_channel": "io_schedule", "silent_seconds": 181}
+    seen["protection"] = {**WATCHED, "last_hang": {**hang, "log": ["saving peers"]}}
+    evidence = str(findings(judge(observed), "HANG_RECOVERED"))
+    assert all(text in evidence for text in ("181 s", "waiting for a disk", "io_schedule", "saving peers")) == reported
+
+
+def test_a_leader_without_a_standby_is_a_single_point_of_failure(observed):
+    assert own.LEADER in str(findings(judge(observed), "LEADER_WITHOUT_STANDBY"))
+    head, name, tail = own.TEXT.partition(f"  {own.VOTER}:\n")
+    lines = [line for line in tail.split("\n") if "role:" in line]
+    text = head + name + tail.replace(lines[0], b"    role: standby_coordinator", 1)
+    assert not findings(own.judge(observed, text), "LEADER_WITHOUT_STANDBY")
+
+
+def test_the_watcher_starts_after_the_files_are_written():
+    node = acts.Node()
+    node.repair(protect=True, service=acts.SERVICE)
+    assert node.calls == ["node_config", "orchestrator_watch"]
+
+
+@pytest.mark.parametrize(
+    ("manager", "active", "command"),
+    [
+        ("systemd", True, ""),
+        ("systemd", False, "systemctl start --no-block ringrift-p2p"),
+        ("on_start", True, ""),
+        ("on_start", False, "/etc/ringrift/on-start"),
+        ("supervisord", True, "ctl update ringrift-p2p"),
+    ],
+)
+def test_the_watcher_only_starts_a_service_that_would_not_start_by_itself(manager, active, command):
+    parameters = options.with_defaults(manager=manager, supervisor_command=["ctl"])
+    assert protect.takeover_command(parameters, active) == command.split()

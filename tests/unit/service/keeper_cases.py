@@ -1,0 +1,298 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Accidents on a node with the real keeper and real processes. `test_in_namespace.py` runs this file as PID 1.
+
+The keeper runs in a fork of the test, with shorter intervals.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import socket
+import subprocess
+import sys
+import time
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
+from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
+
+# Like RingRift's, it kills orphaned jobs when it starts and its own jobs when it stops. SIGUSR1 hangs it, SIGUSR2
+# starts a training that prints to a pipe, and SIGQUIT makes it close that pipe.
+ORCHESTRATOR = """
+import os, signal, socket, subprocess, sys, time
+for name in filter(str.isdigit, os.listdir("/proc")):
+    try:
+        words, parent = open(f"/proc/{name}/cmdline").read(), open(f"/proc/{name}/stat").read().split()[3]
+    except OSError:
+        continue
+    if parent == "1" and "train.py" in words:
+        os.kill(int(name), signal.SIGKILL)
+jobs = []
+def stop(*_signal):
+    for job in jobs:
+        job.kill()
+    open("stopped gracefully", "w")
+    sys.exit(0)
+signal.signal(signal.SIGTERM, stop)
+signal.signal(signal.SIGINT, lambda *_: sys.exit(3))
+signal.signal(signal.SIGUSR1, lambda *_: time.sleep(1000))
+signal.signal(signal.SIGUSR2, lambda *_: jobs.append(subprocess.Popen([sys.executable, "-S", "train.py"], stdout=-1)))
+signal.signal(signal.SIGQUIT, lambda *_: jobs[-1].stdout.close())
+server = socket.create_server(("127.0.0.1", int(sys.argv[2])))
+print("listening", file=sys.stderr, flush=True)
+with open("starts", "a") as stream:
+    print(os.getpid(), os.environ.get("STARTED_BY"), file=stream)
+while True:
+    with server.accept()[0] as connection:
+        try:
+            if connection.recv(99):
+                connection.sendall(b"HTTP/1.0 200 OK\\r\\n\\r\\n")
+                open("probed", "w").write(str(os.getpid()))
+        except OSError:
+            pass
+"""
+# It only prints once the file `print` exists.
+TRAINING = """
+import os, time
+open("job", "w").write(f"{os.getpid()}\\n")
+while True:
+    if os.path.exists("print"):
+        os.write(1, b"step " * 1000)
+    time.sleep(0.005)
+"""
+FAST = {"PAUSE": 0.2, "TICK": 0.05, "PIPE_TICK": 0.05, "PROBE_INTERVAL": 0.1, "PROBE_TIMEOUT": 0.5}
+TIMEOUT = float(os.environ.get("CASE_TIMEOUT", "60"))
+
+
+def until(condition):
+    deadline = time.monotonic() + TIMEOUT
+    while not (result := condition()):
+        assert time.monotonic() < deadline
+        time.sleep(0.01)
+    return result
+
+
+def text(name):
+    return pathlib.Path(name).read_text() if os.path.exists(name) else ""
+
+
+def orchestrator(number):
+    """Wait for the orchestrator of this start, counted from 1, and return its PID."""
+    return int(until(lambda: text("starts").split("\n")[number - 1 : -1])[0].split()[0])
+
+
+def is_running(pid):
+    return procfs.start_ticks(pid) is not None
+
+
+def start_job(parent):
+    os.kill(parent, signal.SIGUSR2)
+    return int(until(lambda: text("job").endswith("\n") and text("job")))
+
+
+def keeps_printing(job):
+    """Return whether a job prints more than a pipe holds."""
+    size = os.path.getsize("log")
+    pathlib.Path("print").touch()
+    until(lambda: os.path.getsize("log") > size + 100_000 or not is_running(job))
+    return is_running(job)
+
+
+def exit_status(pid):
+    return os.waitstatus_to_exitcode(until(lambda: (result := os.waitpid(pid, os.WNOHANG))[0] and result)[1])
+
+
+class Node:
+    def __init__(self, folder):
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            self.port = server.getsockname()[1]
+        self.script = str(folder / "start")
+        self.write_script(hang_seconds=0)
+
+    def write_script(self, hang_seconds):
+        start = f"exec {sys.executable} -S p2p_orchestrator.py --port {self.port}"
+        pathlib.Path(self.script).write_text(
+            f"#!/bin/sh\nKEEPER_HANG_SECONDS={hang_seconds}\nexport STARTED_BY=keeper\n{start}\n"
+        )
+        os.chmod(self.script, 0o755)
+
+    def start(self, function=keeper.keep, *arguments, **constants):
+        """Run a mode of the keeper in a child process, and return its PID."""
+        pid = os.fork()
+        if pid:
+            return pid
+        status = 99
+        try:
+            for descriptor in (1, 2):
+                os.dup2(os.open("log", os.O_WRONLY | os.O_APPEND | os.O_CREAT), descriptor)
+            vars(keeper).update({**FAST, "is_overloaded": lambda: False, **constants})
+            status = function(self.script, *arguments)
+        except SystemExit as stop:
+            status = stop.code
+        finally:
+            os._exit(status)
+
+    def start_by_hand(self):
+        process = subprocess.Popen([sys.executable, "-S", "p2p_orchestrator.py", "--port", str(self.port)])
+        until(lambda: f"{process.pid} " in text("starts"))
+        return process.pid
+
+
+@pytest.fixture
+def node(tmp_path, monkeypatch):
+    assert os.environ.get("IN_OWN_PID_NAMESPACE"), "run this file through test_in_namespace.py"
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "p2p_orchestrator.py").write_text(ORCHESTRATOR)
+    (tmp_path / "train.py").write_text(TRAINING)
+    yield Node(tmp_path)
+    for pid in procfs.pids():
+        process = procfs.process(pid)
+        if process and process.cwd == str(tmp_path) and pid != os.getpid():
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+
+
+@pytest.mark.parametrize("pipe_tick", [0.05, 1000], ids=["known job", "job that has just started"])
+@pytest.mark.parametrize("accident", ["crash", "reload", "restart of the service", "killed keeper"])
+def test_a_training_survives(node, accident, pipe_tick):
+    service = node.start(PIPE_TICK=pipe_tick)
+    job = start_job(orchestrator(1))
+    if accident == "crash":
+        os.kill(orchestrator(1), signal.SIGKILL)
+    elif accident == "reload":
+        os.kill(service, signal.SIGHUP)
+    else:
+        os.kill(service, signal.SIGKILL if accident == "killed keeper" else signal.SIGTERM)
+        assert exit_status(service) == (-9 if accident == "killed keeper" else 0)
+        until(lambda: not is_running(orchestrator(1)))
+        node.start()
+    orchestrator(2)
+    adopter = procfs.stat(job).ppid
+    assert keeps_printing(job) and procfs.command_name(adopter) == "keeper-copy"
+    os.kill(job, signal.SIGKILL)
+    until(lambda: not is_running(adopter))
+
+
+def test_the_pipe_of_a_job_has_a_second_reader_only_while_the_orchestrator_reads_it(node):
+    node.start()
+    job = start_job(orchestrator(1))
+    pipe = procfs.descriptor_target(job, 1)
+    until(lambda: pipe in procfs.open_files(procfs.stat(orchestrator(1)).ppid))
+    os.kill(orchestrator(1), signal.SIGQUIT)
+    until(lambda: pipe not in procfs.open_files(procfs.stat(orchestrator(1)).ppid))
+
+
+@pytest.mark.parametrize("frozen", [False, True])
+def test_without_jobs_a_stop_is_graceful(node, frozen):
+    service = node.start()
+    if frozen:
+        os.kill(orchestrator(1), signal.SIGSTOP)
+    orchestrator(1)
+    assert procfs.command_name(service) == "keeper-main"
+    os.kill(service, signal.SIGTERM)
+    assert exit_status(service) == 0 and os.path.exists("stopped gracefully")
+
+
+@pytest.mark.parametrize(("number", "status"), [(signal.SIGINT, 3), (signal.SIGKILL, 137)])
+def test_without_jobs_the_keeper_exits_with_its_orchestrator(node, number, status):
+    service = node.start()
+    os.kill(orchestrator(1), number)
+    assert exit_status(service) == status
+
+
+def test_the_keeper_stays_for_the_jobs_of_an_earlier_orchestrator(node):
+    node.start()
+    job = start_job(orchestrator(1))
+    for number in (1, 2):
+        os.kill(orchestrator(number), signal.SIGKILL)
+    assert orchestrator(3) and is_running(job)
+
+
+def test_a_killed_adopter_takes_its_orchestrator_along(node):
+    service = node.start()
+    os.kill(procfs.stat(orchestrator(1)).ppid, signal.SIGKILL)
+    assert exit_status(service) == 137
+    until(lambda: not is_running(orchestrator(1)))
+
+
+def test_a_start_script_that_cannot_run_is_reported(node):
+    os.chmod(node.script, 0o644)
+    assert exit_status(node.start()) == 127 and "can't be started" in text("log")
+
+
+@pytest.mark.parametrize(("number", "state"), [(signal.SIGUSR1, "S"), (signal.SIGSTOP, "T")], ids=["hung", "frozen"])
+def test_a_hung_orchestrator_is_restarted_with_its_job_alive_and_its_state_saved(node, number, state):
+    node.write_script(hang_seconds=1)
+    service = node.start()
+    job = start_job(orchestrator(1))
+    until(lambda: text("probed"))
+    time.sleep(0.2)
+    os.kill(orchestrator(1), number)
+    orchestrator(2)
+    incident = json.loads(text(keeper.INCIDENT_FILE))
+    assert (incident["format"], incident["state"], incident["log"][0]) == (1, state, "listening")
+    assert incident["silent_seconds"] >= 1 and incident["time"] <= time.time() and "wait_channel" in incident
+    assert os.stat(keeper.INCIDENT_FILE).st_mode & 0o777 == 0o600
+    assert keeps_printing(job) and is_running(service) and f"killing orchestrator {orchestrator(1)}" in text("log")
+
+
+def test_the_keeper_waits_for_an_orchestrator_that_it_did_not_start(node):
+    node.write_script(hang_seconds=600)
+    other = node.start_by_hand()
+    node.start()
+    until(lambda: text("probed") == str(other))
+    assert text("log").count(f"orchestrator {other} holds the port") == 1 and "Traceback" not in text("log")
+    os.kill(other, signal.SIGKILL)
+    assert f"{orchestrator(2)} keeper\n" in text("starts")
+
+
+def test_a_stop_of_the_keeper_leaves_an_orchestrator_alone_that_it_did_not_start(node):
+    other, service = node.start_by_hand(), node.start()
+    until(lambda: "holds the port" in text("log"))
+    os.kill(service, signal.SIGTERM)
+    assert exit_status(service) == 0 and is_running(other)
+
+
+def test_another_program_on_the_port_does_not_make_the_keeper_wait(node):
+    with socket.create_server(("127.0.0.1", node.port)):
+        assert exit_status(node.start()) == 1
+
+
+@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGSTOP], ids=["crash", "frozen"])
+def test_the_watcher_starts_the_service_once_the_orchestrator_is_gone(node, number):
+    node.write_script(hang_seconds=1)
+    other = node.start_by_hand()
+    watcher = node.start(keeper.watch, "sh", "-c", "echo started >>takeover", PAUSE=100)
+    until(lambda: text("probed"))
+    time.sleep(0.2)
+    assert procfs.command_name(watcher) == "keeper-watch" and not text("takeover")
+    os.kill(other, number)
+    until(lambda: text("takeover"))
+    time.sleep(0.2)
+    assert text("takeover") == "started\n" and not is_running(other)
+    node.start()
+    assert exit_status(watcher) == 0
+
+
+def test_the_watcher_exits_when_the_files_are_rolled_back(node):
+    other, watcher = node.start_by_hand(), node.start(keeper.watch)
+    os.unlink(node.script)
+    assert exit_status(watcher) == 0 and is_running(other)
+
+
+def test_in_a_container_there_is_one_keeper_with_the_containers_variables_and_a_bounded_log(node, monkeypatch):
+    monkeypatch.setenv("OF_THE_SSH_SESSION", "yes")
+    pathlib.Path("log").write_bytes(b"old\n" * 1000 + b"last\n")
+    settings = {"__file__": node.script, "LOG_LIMIT": 2000, "LOG_KEPT": 9}
+    node.start(keeper.keep, "root", **settings)
+    environment = procfs.environment(orchestrator(1))
+    assert "OF_THE_SSH_SESSION" not in environment and environment["IN_OWN_PID_NAMESPACE"]
+    assert [environment[name] for name in ("HOME", "USER", "LOGNAME")] == ["/root", "root", "root"]
+    assert exit_status(node.start(keeper.keep, "root", **settings)) == keeper.ALREADY_RUNNING
+    until(lambda: 0 < os.path.getsize("log") < 100)
