@@ -24,7 +24,7 @@ MUTATIONS ?= 100000
 SECONDS_OF_ATTACK ?= 60
 
 .DEFAULT_GOAL := help
-.PHONY: help setup host demo demo-down lint sanity sanity-quick unit unit-quick unit-slow unit-user explore attack matrix matrix-short molecule test test-all docs docsite unit-controller check-run images bench chaos chaos-short model regressions build clean
+.PHONY: help setup host demo demo-down lint sanity sanity-quick unit unit-quick unit-slow unit-user explore attack matrix matrix-short molecule test test-all docs docsite unit-controller check-run images bench chaos chaos-short model faults safety power-cuts mutation regressions build clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -140,8 +140,21 @@ model: setup ## every order of events in a small world, over the real guard, lea
 	$(BIN)/python tests/model/explore.py --voters 3 --workers 0 --faults 1 --runs 2 --replaced 1 --seconds 600
 	$(BIN)/python tests/model/mutants.py
 
-regressions: setup ## the mending of each past defect undone in a copy of the tree: its test must fail there; some five minutes
-	$(BIN)/python tests/regressions/run.py
+faults: setup ## the whole fault matrix: every call of a restart fails, times out or loses its connection on a simulated node; minutes
+	PYTHONPATH=playbooks/collections $(BIN)/python -m ansible_collections.ringrift.p2p.tests.safety.fault_matrix
+
+safety: setup ## every startup method with every operation in the lab (root, tmux); an hour; OPTIONS="--methods cron" chooses
+	$(LAB) host
+	$(BIN)/python tests/safety/lab_matrix.py $(OPTIONS)
+
+power-cuts: setup ## repair, reboot, power cuts and rollback on a virtual machine (root, qemu-system-x86, qemu-utils, mmdebstrap)
+	$(BIN)/python -m pytest --exitfirst --verbose tests/safety/power_cuts.py
+
+mutation: setup ## mutation testing of the safety code with mutmut (root); OPTIONS="gate keeper" chooses
+	$(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt mutmut==3.10.0
+	$(BIN)/python tests/mutation/run.py $(OPTIONS)
+
+regressions: mutation ## the same as mutation
 
 build: setup ## the collection's archive
 	$(BIN)/ansible-galaxy collection build --force

@@ -98,7 +98,7 @@ TEST_ALL = Run(
         make("sanity", r"Running sanity test", 20),
         scenario("nat", 5, 6),
         make("matrix-short", r"ansible-core \S+ +passed", 2)._replace(apart=True),
-        make("regressions", r"found again", len(list(ROOT.glob("tests/regressions/*.patch"))))._replace(apart=True),
+        make("faults", PASSED, 20000),
         scenario("seeds", 6, 6),
         scenario("default", 7, 51),
         scenario("roles", 8, 3),

@@ -180,7 +180,13 @@ class Run:
     def roll_back(self):
         generations = [name for name, _proved in self.node.generations]
         expected = generations[-2] if len(generations) > 1 else None
-        back = {"generation": generations[-1], "expected": expected, "run": None, "state": "restarted"}
+        back = {
+            "generation": generations[-1],
+            "expected": expected,
+            "run": None,
+            "state": "restarted",
+            "files_only": False,
+        }
         return self._play(None, {**back, "as_before": expected is None}, "pause")
 
     def undo(self):
@@ -193,7 +199,7 @@ class Run:
     def _play(self, generation, back, watchdogs):
         """Run the stages in the order of the playbook."""
         work = {
-            **dict.fromkeys(("overlay", "fetches", "stale_locks", "writable_by", "keep", "situation")),
+            **dict.fromkeys(("overlay", "fetches", "stale_locks", "protect", "writable_by", "keep", "situation")),
             **{"installs": [], "files": [], "remove": [], "leave": [], "duplicates": False, "keeps_files": False},
             **{"generation": generation, "back": back, "state": "started", "ran": True, "has_turn": True},
             "rivals": watchdogs if self.node.watchdogs else None,

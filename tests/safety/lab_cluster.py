@@ -35,7 +35,7 @@ import inventory
 
 WORK = Path(inventory.WORK) / "safety"
 SITE_PACKAGES = f"{PATH}/venv/lib/python3.11/site-packages"
-SCALE = 0.05
+SCALE = 0.08
 # Makes the orchestrator's folder a checkout whose remote is one commit ahead.
 SETUP = f"""
 set -e

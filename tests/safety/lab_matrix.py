@@ -28,7 +28,7 @@ COORDINATOR_FLAG = "echo RINGRIFT_IS_COORDINATOR=true >.env.local"
 UNDO = "python3 -I /etc/ringrift/undo.pyz --now"
 RECOVERY_SECONDS = 90
 # Startup methods per cluster. The heartbeats of a cluster grow with the square of its size.
-GROUP_SIZE = 4
+GROUP_SIZE = 6
 
 
 class Operation(t.NamedTuple):
@@ -37,7 +37,7 @@ class Operation(t.NamedTuple):
     name: str
     playbook: str | None
     variables: dict
-    # What runs afterwards: `ours`, `original`, or `previous` if the operation has to fail.
+    # What runs afterwards: `ours`, `original`, `previous` if the operation has to fail, or the `same` process.
     result: str
     prepare: str = ""
     # Whether it begins on nodes that run under the keeper, which is the same for most startup methods.
@@ -58,6 +58,8 @@ OPERATIONS = (
     Operation("rollback", "rollback", {}, "original"),
     Operation("disable watchdogs", "stabilize", {**CHANGED, "orchestrator_disable_rivals": True}, "ours"),
     Operation("rollback of disabled watchdogs", "rollback", {}, "original"),
+    Operation("protect", "protect", {}, "same"),
+    Operation("rollback of protect", "rollback", {}, "same"),
     Operation("update", "stabilize", {"orchestrator_update": True}, "ours"),
     Operation("rollback of an update", "rollback", {}, "original"),
 )
@@ -73,6 +75,7 @@ class Observation(t.NamedTuple):
     job: int | None
     watchdogs: list
     files: dict
+    is_watched: bool
 
     @property
     def generation(self):
@@ -102,7 +105,9 @@ def observe(node, nodes):
             {(*item["argv"], item["uid"]) for item in working if marker and marker in " ".join(item["argv"])}
         )
     job = next((item["pid"] for item in processes if "train-model" in item["argv"]), None)
-    return Observation(node.responds(), orchestrators[0] if orchestrators else None, job, watchdogs, seen["files"])
+    is_watched = any("--watch" in item["argv"] for item in processes)
+    orchestrator = orchestrators[0] if orchestrators else None
+    return Observation(node.responds(), orchestrator, job, watchdogs, seen["files"], is_watched)
 
 
 def harm(node, operation, original, before, after, report, may_kill_job):
@@ -122,7 +127,7 @@ def harm(node, operation, original, before, after, report, may_kill_job):
     for path, text in original.files.items():
         # While the collection's start is in use, it edits on-start scripts and supervisord, and disables watchdogs.
         is_own_unit = "ringrift-p2p.service" in path
-        if after.files[path] != text and (is_own_unit or not after.generation):
+        if after.files[path] != text and (is_own_unit or not (after.generation or after.is_watched)):
             yield f"{path} was changed"
     restarted = (before.orchestrator or {}).get("pid") != (after.orchestrator or {}).get("pid")
     outcomes = [item["outcome"] for item in report.get("restarts", []) if item["node"] == node.name]
@@ -134,7 +139,11 @@ def harm(node, operation, original, before, after, report, may_kill_job):
 
 def incomplete(node, operation, original, before, after, report):
     """Yield what an operation has failed to do. Refusing to act is not a pass."""
-    if (before.orchestrator or {}).get("pid") == (after.orchestrator or {}).get("pid"):
+    is_same = (before.orchestrator or {}).get("pid") == (after.orchestrator or {}).get("pid")
+    if operation.result == "same":
+        yield from [] if is_same else ["the orchestrator was restarted"]
+        yield from [] if after.is_watched == (operation.playbook == "protect") else [f"watched: {after.is_watched}"]
+    elif is_same:
         yield "the orchestrator was not restarted"
     elif operation.result == "ours" and not after.generation:
         yield "the orchestrator does not run with the collection's files"
@@ -178,7 +187,8 @@ class Matrix:
         first = before = self.observe(nodes)
         violations = {node: [] if first[node].job or not node.has_job else ["its job did not start"] for node in nodes}
         # Jobs are protected at first. The nodes that were skipped for them follow in a second run that may kill them.
-        for may_kill_job in (False, True) if operation.playbook else (True,):
+        passes = (False,) if operation.result == "same" else (False, True) if operation.playbook else (True,)
+        for may_kill_job in passes:
             with lab_cluster.VoterWatch([node for node in self.nodes if node.voter]) as watch:
                 report = self.run(operation, list(before), may_kill_job)
             self.wait_for(before, 10)
@@ -192,7 +202,7 @@ class Matrix:
                 states = (self.original[node], before[node], after[node], report)
                 violations[node] += harm(node, operation, *states, may_kill_job)
                 violations[node] += ["it was down together with another voter"] * (node.name in watch.down_together)
-                if may_kill_job or node not in skipped:
+                if may_kill_job == passes[-1] or node not in skipped:
                     violations[node] += incomplete(node, operation, *states)
             before = skipped
             if not before:
@@ -221,6 +231,20 @@ class Matrix:
                 node.run(f"kill -KILL {seen.orchestrator['pid']}")
         self.wait_for(nodes)
         self.count("crash afterwards", {node: [] if node.responds() else ["nothing restarts it"] for node in nodes})
+
+    def accidents_while_protected(self):
+        """Crash one node of each startup method and freeze the other. Only the watcher can bring all of them back."""
+        self.run(Operation("protect", "protect", {"orchestrator_hang_seconds": 20}, "same"), self.subjects, False)
+        before = self.observe(self.subjects)
+        # The watcher has to see a response first.
+        time.sleep(12)
+        for node, seen in before.items():
+            node.run(f"kill -{'STOP' if node.has_job else 'KILL'} {(seen.orchestrator or {}).get('pid')}", check=False)
+        time.sleep(1)
+        self.wait_for(self.subjects, 240)
+        self.count(
+            "accident while protected", {node: [] if node.responds() else ["it is still down"] for node in before}
+        )
 
     def count(self, operation, violations):
         for node, failures in violations.items():
@@ -260,6 +284,8 @@ def main():
                     matrix.play(operation)
             if layout == "workers":
                 matrix.crash()
+            if layout == "workers" and "protect" in names:
+                matrix.accidents_while_protected()
         finally:
             if not options.keep:
                 containers.remove()

@@ -70,6 +70,8 @@ class SimulatedNode:
         self.generations, self.undone = [], None
         self.service_active, self.service_generation, self.recorded_startup = False, None, None
         self.peers_down, self.frozen = set(), False
+        # After `protect`, a watcher starts the service when no orchestrator runs.
+        self.has_watcher = False
         # What an observer has seen.
         self.stops = 0
         supervisor = next((watchdog for watchdog in self.watchdogs if watchdog.supervises), None)
@@ -149,6 +151,8 @@ class SimulatedNode:
         for watchdog in self.watchdogs:
             if watchdog.state == "active" and (watchdog.kind != "cron" or cron_is_due):
                 self.spawn(None, watchdog.pid if watchdog.supervises else INIT)
+        if self.has_watcher and self.generation and not self.orchestrators:
+            self.start_service()
         self._keep_service_running()
 
 
@@ -228,6 +232,9 @@ class Processes(Part):
 
     def count_running(self, jobs):
         return sum(job.pid in [alive.pid for alive in self.node.jobs] for job in jobs)
+
+    def stop_watchers(self):
+        self.node.has_watcher = False
 
     def has_firewall(self):
         return True
