@@ -40,7 +40,7 @@ $(VENV)/.ready: requirements.txt constraints.txt
 host: setup ## Docker on this machine, installed and started where it is missing (root)
 	$(LAB) host
 
-demo: setup ## diagnose and repair 22 nodes in Docker, 9 of them disconnected; OPTIONS=--small uses 6 nodes
+demo: setup ## diagnose and repair 22 nodes in Docker, 9 of them disconnected; OPTIONS=--small uses 7 nodes
 	$(LAB) host
 	$(BIN)/python molecule/lab/demo.py $(OPTIONS)
 

@@ -71,12 +71,15 @@ def _exposure(observation: Observation) -> list[str]:
 
 def single_leader(observations: t.Mapping[str, Observation], cluster: Cluster, leader: str | None) -> list[Finding]:
     """Return a finding if RingRift's software has one leader and no host that is meant to replace it."""
-    checked = [item for item in observations.values() if is_protected(item) is not None]
+    if not leader or not any(
+        _facts.is_field(item) and is_protected(item) is not None for item in observations.values()
+    ):
+        return []
     has_standby = any(
         host["role"] == "standby_coordinator" and host["belongs"] and name != leader
         for name, host in cluster["hosts"].items()
     )
-    if not leader or has_standby or not any(map(_facts.is_field, checked)):
+    if has_standby:
         return []
     evidence = [f"{leader} leads, and no host has the role standby_coordinator"]
     return [_findings.make("LEADER_WITHOUT_STANDBY", None, evidence)]

@@ -121,7 +121,7 @@ def test_a_leader_without_a_standby_is_a_single_point_of_failure(observed):
     assert own.LEADER in str(findings(judge(observed), "LEADER_WITHOUT_STANDBY"))
     head, name, tail = own.TEXT.partition(f"  {own.VOTER}:\n")
     lines = [line for line in tail.split("\n") if "role:" in line]
-    text = head + name + tail.replace(lines[0], b"    role: standby_coordinator", 1)
+    text = head + name + tail.replace(lines[0], "    role: standby_coordinator", 1)
     assert not findings(own.judge(observed, text), "LEADER_WITHOUT_STANDBY")
 
 
