@@ -758,3 +758,149 @@ releases:
     - speed.yml
     - upgrades.yml
     release_date: '2026-12-25'
+  1.4.0:
+    changes:
+      bugfixes:
+      - A GPU counts as ready only if the driver and the node's PyTorch can both use
+        it (``TORCH_INCOMPATIBLE``). The command that replaces PyTorch works under
+        uv, conda and ``pip install --user``, and commands in ``report.md`` are no
+        longer HTML-escaped.
+      - A ``status`` that means that a machine is gone, such as ``decommissioned``
+        or ``sold``, excludes the host with a warning.
+      - A check that stops before its report, for example on a YAML error in ``group_vars``,
+        sends an alert. A login page or an error from the webhook no longer counts
+        as delivered, and the service's reason is shown.
+      - A container that an earlier release set up now gets a changed ``p2p_public_port``,
+        and loses arguments and secret variables that you removed.
+      - A leader that has just died is no longer reported as connected.
+      - A node that you name as ``preferred_leader`` now gets the hosts file and restarts
+        first. Other nodes are no longer restarted for that change.
+      - A node whose restart fails always runs its previous orchestrator again, even
+        if that was started by hand or ``systemctl`` fails. ``undo.pyz`` no longer
+        stops a node that it can't restore.
+      - A power cut can no longer leave a release with empty files, or a unit without
+        the programs that it starts.
+      - A process that was in the middle of ``exec`` was read as having no command
+        line and no environment. Nodes now wait until the new program is loaded.
+      - A run no longer waits for a leader or for quorum if it has no step that could
+        bring them about. It says so before it starts.
+      - A run that starts outside the project folder links ``reports/latest`` in its
+        working folder to the report.
+      - A slow ``systemctl`` no longer makes a run overwrite the node's own unit.
+        A node is skipped if it is unknown how its orchestrator runs.
+      - An alert resolves only when a check has seen the problem gone. Messages say
+        ``resolved:`` instead of ``over:``.
+      - An unquoted ``orchestrator_revision`` such as ``1.10`` is rejected. A voter
+        that is listed twice and an update that no node can perform are reported.
+        A refused ``p2p_gone`` is no longer shown as applied.
+      - On a Mac with a locale other than English, ``stabilize`` could not acquire
+        its lease and repaired nothing.
+      - Options and secrets that an earlier release added are no longer saved as the
+        node's own command. Where that has happened, ``stabilize`` corrects ``/etc/ringrift/command``.
+        It restarts the orchestrator only if that runs with a saved port, or with
+        an option that you no longer ask for.
+      - PySyncObj and PyTorch are found if the orchestrator was started with a relative
+        path to its interpreter, or if they are installed in ``~/.local``.
+      - Raft is now also switched off if the preferred leader is an unmanaged machine.
+        That machine is no longer blamed with ``LEADER_ASTRAY``.
+      - Reports list killed jobs, edited source files and the evidence of nodes that
+        started early. They only say ``rolled back`` if the previous orchestrator
+        runs again.
+      - The inventory plugin raises the limit on open files. With the default of macOS,
+        runs crashed at about 35 nodes.
+      - The stage ``wanted`` no longer fails while a node is unreachable.
+      - Variables such as ``dry_run`` and ``p2p_hosts`` only cause a warning in your
+        own playbooks, in ``diagnose`` and with ``--check``.
+      - Voters that respond late restart one at a time, and a hung node that has recovered
+        is not restarted.
+      - Watchdogs are no longer terminated on all nodes at once, which stopped their
+        orchestrators and jobs. They are suspended one node at a time, after the quorum
+        guard and the job check. ``rival_managers`` skips a watchdog on which an orchestrator
+        or a job depends, and lists it in ``deferred``.
+      - What could not be checked is reported as unknown (``QUORUM_UNKNOWN``, ``GPU_UNKNOWN``),
+        no longer as down or not installed. An orchestrator that fails every probe
+        is a high-severity finding.
+      - While an unmanaged preferred leader leads, declared coordinators lose ``RINGRIFT_IS_COORDINATOR``,
+        which made them a second leader. While it is down, the node that leads instead
+        keeps the variable.
+      - With ``--limit``, voters are counted as they are without it, and a voter that
+        does not respond is not chosen as a relay.
+      - 'With ``become_method: su``, ``~`` in ``ringrift_path`` now means the home
+        of the user who logged in.'
+      - '``.DS_Store`` and ``._*`` files in ``orchestrator_local_path`` are ignored.
+        A folder that was deployed with such files is deployed once more, without
+        them.'
+      - '``/etc/ringrift/supervisorctl`` keeps working in containers that have moved
+        from supervisord to the keeper.'
+      - '``ssh_host`` may be an SSH command with any options, such as ``-o`` or ``-J``.
+        A warning names those that are not applied.'
+      minor_changes:
+      - A mute accepts lists of codes and nodes, inventory groups and patterns. The
+        webhook file may contain comments and ``NAME=``.
+      - A supervisor that runs the orchestrator, such as ``p2p_supervisor.py`` or
+        a shell loop, is replaced during that node's restart. A rollback starts it
+        again with its original interpreter, user and environment.
+      - No action plugin returns ``skipped`` any more, which ansible-core deprecates.
+        In check mode, ``node_evidence`` reports ``ok`` with an empty ``path``.
+      - The first line of a result, a report or an alert states the most severe fact,
+        such as a lost quorum or two leaders.
+      - The keeper restarts an orchestrator that has not responded for ``orchestrator_hang_seconds``,
+        and saves what shows the cause. It waits while another orchestrator holds
+        the port, and runs the lock guard before every start.
+      - The manual has a reference for the keys of ``distributed_hosts.yaml``, a ``requirements.yml``
+        example, and the list of tested systems.
+      - The new finding ``LEADER_DOWN`` reports a dead preferred leader and proposes
+        a replacement. ``LEADER_UNMANAGED`` prints the commands for a Mac that acts
+        as a second leader.
+      - The new findings ``PORT_TAKEN``, ``START_LIMIT_HIT``, ``STATUS_UNREADABLE``,
+        ``OVERLAY_OFFLINE`` and ``TRAINING_KILLED`` name causes that were reported
+        only by their symptoms, or not at all.
+      - The new playbook ``ringrift.p2p.protect``, or ``p2p_protect=true``, lets healthy
+        nodes recover from crashes and hangs without restarting them. Reports count
+        the protected nodes, and the summary line ends with ``protected=``.
+      - The summary line ends with the new keys ``quorum_status``, ``unknown_nodes``
+        and ``unknown_gpus``. Nodes and quorum have a ``status`` in ``report.json``.
+      - The terminal output wraps instead of cutting lines, explains each finding
+        before its evidence, and prints each finding once.
+      - Trainings under the keeper survive ``systemctl restart`` and ``systemctl stop``,
+        and the unit is excluded from ``needrestart``.
+      - With another stdout callback, a task prints the result and the next step.
+        They are also published as the statistic ``p2p_summary``.
+      - '``REMOTE_HEALER`` lists all three healers of RingRift''s orchestrator, each
+        with its off switch if it has one.'
+      - '``hosts_file`` has the new option ``preferred_leader``, and ``cluster_health``
+        the new option ``leader``.'
+      - '``make demo`` works for any user who may use Docker, and where the host has
+        no route to the containers, as with Docker Desktop.'
+      - '``stabilize -e p2p_leader=<node>`` replaces a dead leader, or hands leadership
+        back to an unmanaged one such as a Mac. It sets ``preferred_leader``, restarts
+        only the new and the former leader, and verifies the result.'
+      - '``stabilize`` supports ``--skip-tags restart``, and ``--tags`` with ``locks``,
+        ``seeds``, ``gpu_roles``, ``relays`` and ``restart`` to choose repairs.'
+      - orchestrator_service - add the options ``watchdogs``, ``end_duplicates``,
+        ``unless_responding``, ``restore`` and ``on_failure``. A restart and its fallback
+        are now one call on the node, so they survive a lost SSH connection.
+      release_summary: A repair no longer stops a healthy orchestrator or a job through
+        its watchdog. A cluster that is led by an unmanaged machine gets one leader,
+        and one command replaces a dead leader. The new playbook ``protect`` lets
+        nodes recover from crashes and hangs by themselves.
+    fragments:
+    - 1.4.0.yml
+    - accuracy.yml
+    - demo-and-manual.yml
+    - exec-race.yml
+    - leader.yml
+    - macos-controller.yml
+    - protection.yml
+    - safe-restarts.yml
+    - tags.yml
+    - upgrades-from-1.2.0.yml
+    modules:
+    - description: Make a follower forget a leader that no longer leads
+      name: follow_leader
+      namespace: ''
+    - description: 'Step of the playbooks: watch a running orchestrator, and take
+        over when it hangs or exits'
+      name: orchestrator_watch
+      namespace: ''
+    release_date: '2026-12-26'

@@ -35,8 +35,8 @@ GROUPS = {
     },
     "orchestrator": {
         "What runs": "orchestrator_(provider|source|repository|revision|update|verify_tag|local_|shared_|requirement)",
-        "How it runs": "orchestrator_(user|path|port|python|service_manager|on_start|extra_|environment|watchdog|hang_)",
-        "Restarts": "orchestrator_(restart|stop_|disable_rivals|keep_)",
+        "How it runs": "orchestrator_(user|path|port|python|service_manager|on_start|extra_|environment|watchdog)",
+        "Restarts": "orchestrator_(restart|stop_|disable_rivals|keep_|hang_)",
         "Leaders": "orchestrator_(consensus|reset_leader)",
         "Secrets and protection": "orchestrator_(cluster_token|election_|sandbox|firewall)",
         "Files and locks": "orchestrator_(hosts_content|cache_dir|stale_lock_)",
