@@ -144,6 +144,8 @@ def given(tmp_path_factory):
             "<mac>": "A",
             "<survivors>": "A,B",
             "<lost-voters>": "C,D,E",
+            "<voter>,<voter>": "D,E",
+            "<reason>": "WHY",
             "<folder>": str(folder / "software" / "ai-service"),
             "FOLDER": str(folder / "software" / "ai-service"),
             "VAULT": str(folder / "vault.yml"),
