@@ -387,11 +387,12 @@ class Restart:
             if state.can_reload is not None and state.pid in (process.ppid, process.keeper)
         }
         others = [pid for pid in remaining if pid != state.pid and pid not in keepers_children]
-        if not self.by_reload:
-            self.retrying(self.node.stop_watchers)
         # Nothing slow may come between this check and the signal, because the voters' answers get old.
         if guarded:
             self.result["guard_age"] = self.voters.refresh_guard()
+        # This only reads /proc. It follows the guard so that a node whose restart is refused stays protected.
+        if not self.by_reload:
+            self.node.stop_watchers()
         began = self.clock.now()
         self.result["touched"] = True
         for pid in others:

@@ -36,6 +36,8 @@ PAUSE = 10
 TICK, PIPE_TICK = 5.0, 1.0
 # Seconds between two health probes, and how long each waits for its response.
 PROBE_INTERVAL, PROBE_TIMEOUT = 15.0, 50.0
+# This many probes stay open after their timeout, because a late response still counts.
+LATE_PROBES = 8
 # A restart needs this many failed probes in a row, and an orchestrator that has responded before or is this old.
 MIN_FAILURES, START_GRACE = 3, 300.0
 # Each restart doubles the time limit, up to this many seconds. It is reset after as long without a restart.
@@ -112,25 +114,46 @@ def port_in(text: bytes) -> int:
     return int([b"8770", *re.findall(rb"--port[\s=\0]+(\d+)", text)][-1])
 
 
-def is_orchestrator(pid: int, port: int) -> bool:
-    """Return whether a process is an orchestrator for this port."""
+def is_orchestrator(pid: int, port: int | None = None) -> bool:
+    """Return whether a process is an orchestrator, and for this port if one is given."""
     command = read(f"/proc/{pid}/cmdline")
-    script = rb"[^\0]*python[^/\0]*\0(-[^\0]*\0)*[^\0]*p2p_orchestrator(\.py)?\0"
-    return re.match(script, command) is not None and port_in(command) == port
+    script = rb"[^\0]*python[^/\0]*\0(-[WX]\0[^\0]*\0|-[^\0]*\0)*[^\0]*p2p_orchestrator(\.py)?\0"
+    return re.match(script, command) is not None and port in (None, port_in(command))
+
+
+def own_pids() -> list[int]:
+    """Return the PIDs of this node's processes. Those in other containers belong to other nodes."""
+    return [pid for pid in all_pids() if not re.search(rb"NSpid:\s*\d+[ \t]+\d", read(f"/proc/{pid}/status"))]
 
 
 def find_orchestrator(port: int) -> int | None:
-    """Return an orchestrator that no current keeper has started, or None.
-
-    Forks of an orchestrator have its command line. Processes in other containers belong to other nodes.
-    """
-    for pid in all_pids():
+    """Return an orchestrator that no current keeper has started, or None. Its forks have the same command line."""
+    for pid in own_pids():
         parent = state_and_parent(pid)[1]
         if is_orchestrator(pid, port) and not is_orchestrator(parent, port) and name_of(parent) != ADOPTER_NAME:
-            namespaces = re.search(rb"NSpid:\s*\d+[ \t]+\d", read(f"/proc/{pid}/status"))
-            if namespaces is None:
-                return pid
+            return pid
     return None
+
+
+def listens_nowhere(pid: int) -> bool:
+    """Return whether a process is an orchestrator that is proven to have no listening socket."""
+    rows = [line.split() for name in ("tcp", "tcp6") for line in read(f"/proc/{pid}/net/{name}").splitlines()]
+    listening = {f"socket:[{row[9].decode()}]" for row in rows if len(row) > 9 and row[3] == b"0A"}
+    try:
+        files = {os.readlink(f"/proc/{pid}/fd/{number}") for number in os.listdir(f"/proc/{pid}/fd")}
+    except OSError:
+        return False
+    return bool(rows) and is_orchestrator(pid) and listening.isdisjoint(files)
+
+
+def is_port_taken(port: int) -> bool:
+    """Return whether anything listens on a port."""
+    try:
+        socket.create_connection(("127.0.0.1", port), 1.0).close()
+    except OSError as error:
+        # The queue of a hung process fills up, so only a refusal proves that the port is free.
+        return not isinstance(error, ConnectionRefusedError)
+    return True
 
 
 def is_overloaded() -> bool:
@@ -159,9 +182,9 @@ class HangDetector:
         """Note a response. One is enough to start counting again."""
         self.has_responded, self.silent_seconds, self.failures = True, 0.0, 0
 
-    def failed(self, refused: bool, frozen: bool) -> None:
+    def failed(self, refused: bool, cannot_serve: bool) -> None:
         """Note a failed probe. An orchestrator that has never accepted one may listen on another address."""
-        if self.has_responded or frozen or not refused:
+        if self.has_responded or cannot_serve or not refused:
             self.failures += 1
 
     def is_hung(self, now: float, hang_seconds: float, excused: bool) -> bool:
@@ -187,7 +210,8 @@ class HealthWatch:
         self._start_script, self._detector = start_script, HangDetector()
         self._pid: int | None = None
         self._probe: socket.socket | None = None
-        self._probe_began = 0.0
+        self._late_probes: list[socket.socket] = []
+        self._port, self._probe_began = 0, 0.0
 
     def settings(self) -> tuple[int, float]:
         """Return the port and the time limit. The start script has both, and a run may replace it at any time."""
@@ -201,30 +225,34 @@ class HealthWatch:
         port, hang_seconds = self.settings()
         if pid != self._pid:
             self._close_probe()
-            self._pid, self._probe_began = pid, now - PROBE_INTERVAL
+            self._keep_late_probes([])
+            # A process keeps its port, even if a run writes another one for the next start.
+            self._pid, self._port, self._probe_began = pid, port, now - PROBE_INTERVAL
             detector.reset(now)
         state = state_and_parent(pid)[0]
         if hang_seconds:
-            self._advance_probe(port, now, state == "T")
+            self._advance_probe(pid, now, state == "T")
+            self._read_late_probes()
         in_maintenance = os.path.exists(os.path.join(os.path.dirname(self._start_script), MAINTENANCE_FILE))
         # Load does not explain a stopped process. State t means that a debugger is attached.
         excused = in_maintenance or state == "t" or (state != "T" and is_overloaded())
         if not detector.is_hung(now, hang_seconds, excused):
             return False
         log(f"killing orchestrator {pid}: no response for {detector.silent_seconds:.0f} s (state {state})")
-        save_incident(pid, state, detector.silent_seconds)
+        with contextlib.suppress(OSError):
+            save_incident(pid, state, detector.silent_seconds)
         with contextlib.suppress(OSError):
             os.kill(pid, signal.SIGKILL)
         detector.restarted(now)
         self._pid = None
         return True
 
-    def _advance_probe(self, port: int, now: float, frozen: bool) -> None:
+    def _advance_probe(self, pid: int, now: float, frozen: bool) -> None:
         try:
             if self._probe is None:
                 if now - self._probe_began >= PROBE_INTERVAL:
                     self._probe_began = now
-                    self._probe = socket.create_connection(("127.0.0.1", port), 1.0)
+                    self._probe = socket.create_connection(("127.0.0.1", self._port), 1.0)
                     self._probe.sendall(b"GET /health HTTP/1.0\r\n\r\n")
                 return
             if select.select([self._probe], [], [], 0)[0]:
@@ -234,10 +262,26 @@ class HealthWatch:
             elif now - self._probe_began < PROBE_TIMEOUT:
                 return
             else:
+                self._late_probes.append(self._probe)
+                self._probe = None
                 raise TimeoutError
         except OSError as error:
-            self._detector.failed(isinstance(error, ConnectionRefusedError), frozen)
+            refused = isinstance(error, ConnectionRefusedError)
+            self._detector.failed(refused, frozen or (refused and listens_nowhere(pid)))
         self._close_probe()
+
+    def _read_late_probes(self) -> None:
+        ready = select.select(self._late_probes, [], [], 0)[0]
+        for probe in ready:
+            with contextlib.suppress(OSError):
+                if probe.recv(65536):
+                    self._detector.responded()
+        self._keep_late_probes([probe for probe in self._late_probes if probe not in ready][-LATE_PROBES:])
+
+    def _keep_late_probes(self, kept: list[socket.socket]) -> None:
+        for probe in set(self._late_probes).difference(kept):
+            probe.close()
+        self._late_probes = kept
 
     def _close_probe(self) -> None:
         if self._probe:
@@ -371,8 +415,13 @@ def adopt(start_script: str, reports: int, keeper: int) -> None:
             for name in pipes.keys() - still_read:
                 os.close(pipes.pop(name))
     # A job that has started since the last search needs a reader before its next print.
-    for job in children(os.getpid()):
+    jobs = children(os.getpid())
+    for job in jobs:
         hold_pipes(job, pipes, readers_only=False)
+    # In `train | tee`, the output belongs to the second job.
+    for job in jobs:
+        with contextlib.suppress(OSError, KeyError):
+            os.close(pipes.pop(os.readlink(f"/proc/{job}/fd/0")))
     with contextlib.suppress(OSError):
         os.write(reports, f"{status} {int(has_others)}\n".encode())
         os.kill(keeper, signal.SIGCHLD)
@@ -385,11 +434,11 @@ def copy_output(pipes: list[int]) -> None:
         if not pipes:
             signal.sigtimedwait(SIGNALS, TICK)
         for pipe in select.select(pipes, [], [], TICK)[0] if pipes else ():
-            text = os.read(pipe, 65536)
-            if not text:
-                pipes.remove(pipe)
-            # A log that can't be written kills no job.
+            # Another reader may have been faster, and the log may be full. Neither must kill a job.
             with contextlib.suppress(OSError):
+                text = os.read(pipe, 65536)
+                if not text:
+                    pipes.remove(pipe)
                 os.write(1, text)
 
 
@@ -475,16 +524,9 @@ def shorten_log() -> None:
 
 def port_owner(port: int, known: int | None) -> int | None:
     """Return an orchestrator that something else has started and that holds the port, or None."""
-    if known and is_orchestrator(known, port):
+    if known and is_orchestrator(known):
         return known
-    try:
-        socket.create_connection(("127.0.0.1", port), 1.0).close()
-    except ConnectionRefusedError:
-        return None
-    except OSError:
-        # The queue of a hung process fills up.
-        pass
-    return find_orchestrator(port)
+    return find_orchestrator(port) if is_port_taken(port) else None
 
 
 def keep(start_script: str, user: str | None = None) -> int:
@@ -545,16 +587,20 @@ def watch(start_script: str, *takeover: str) -> int:
     pid: int | None = None
     while os.path.exists(start_script):
         port = health.settings()[0]
-        if not (pid and is_orchestrator(pid, port)):
-            if any(name_of(other) == KEEPER_NAME and state_and_parent(other)[0] != "Z" for other in all_pids()):
+        if not (pid and is_orchestrator(pid)):
+            if any(name_of(other) == KEEPER_NAME and state_and_parent(other)[0] != "Z" for other in own_pids()):
                 break
             pid = find_orchestrator(port)
         if pid:
             health.check(pid)
-        elif takeover and time.monotonic() >= next_takeover:
+        # Whatever holds the port may be an orchestrator with an unusual command line.
+        elif takeover and time.monotonic() >= next_takeover and not is_port_taken(port):
             log("no orchestrator runs; starting the service")
-            os.posix_spawnp(takeover[0], takeover, os.environ)
             next_takeover = time.monotonic() + 6 * PAUSE
+            try:
+                os.posix_spawnp(takeover[0], takeover, os.environ)
+            except OSError as error:
+                log(f"{takeover[0]} can't be started: {error}")
         reap(None)
         time.sleep(TICK)
     return 0

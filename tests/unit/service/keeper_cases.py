@@ -296,3 +296,62 @@ def test_in_a_container_there_is_one_keeper_with_the_containers_variables_and_a_
     assert [environment[name] for name in ("HOME", "USER", "LOGNAME")] == ["/root", "root", "root"]
     assert exit_status(node.start(keeper.keep, "root", **settings)) == keeper.ALREADY_RUNNING
     until(lambda: 0 < os.path.getsize("log") < 100)
+
+
+def test_an_orchestrator_that_hangs_before_it_listens_is_restarted(node):
+    pathlib.Path("p2p_orchestrator.py").write_text("import time; time.sleep(1000)")
+    node.write_script(hang_seconds=0.5)
+    node.start(START_GRACE=0.5)
+    until(lambda: "killing orchestrator" in text("log"))
+
+
+def test_an_orchestrator_that_listens_on_another_address_is_not_restarted(node):
+    pathlib.Path("p2p_orchestrator.py").write_text(ORCHESTRATOR.replace("127.0.0.1", "127.0.0.2"))
+    node.write_script(hang_seconds=0.5)
+    node.start(START_GRACE=TIMEOUT / 30)
+    first = orchestrator(1)
+    time.sleep(TIMEOUT / 30 + 1.5)
+    assert is_running(first) and not keeper.listens_nowhere(first)
+
+
+def test_the_watcher_does_not_take_over_while_anything_holds_the_port(node):
+    pathlib.Path("renamed.py").write_text(ORCHESTRATOR)
+    subprocess.Popen([sys.executable, "-S", "renamed.py", "--port", str(node.port)])
+    other = orchestrator(1)
+    node.start(keeper.watch, "sh", "-c", "echo started >>takeover")
+    time.sleep(0.5)
+    assert not text("takeover")
+    os.kill(other, signal.SIGKILL)
+    until(lambda: text("takeover"))
+
+
+def test_the_watcher_keeps_its_orchestrator_when_a_run_writes_another_port(node):
+    node.write_script(hang_seconds=0.5)
+    other = node.start_by_hand()
+    node.start(keeper.watch, "sh", "-c", "echo started >>takeover")
+    until(lambda: text("probed"))
+    node.port = 1
+    node.write_script(hang_seconds=0.5)
+    time.sleep(1.5)
+    assert is_running(other) and not text("takeover")
+
+
+def test_the_watcher_tries_again_if_its_command_cannot_be_started(node):
+    watcher = node.start(keeper.watch, "no-such-program", PAUSE=0.01)
+    until(lambda: text("log").count("can't be started") > 1)
+    assert is_running(watcher)
+
+
+def test_the_output_of_a_pipeline_of_jobs_reaches_its_reader(node):
+    pipeline = "subprocess.Popen(['cat'], stdin=jobs[-1].stdout, stdout=open('piped', 'w'))"
+    pathlib.Path("p2p_orchestrator.py").write_text(ORCHESTRATOR.replace("jobs[-1].stdout.close()", pipeline))
+    node.start()
+    job = start_job(orchestrator(1))
+    os.kill(orchestrator(1), signal.SIGQUIT)
+    until(lambda: len(keeper.children(orchestrator(1))) == 2)
+    time.sleep(0.2)
+    os.kill(orchestrator(1), signal.SIGKILL)
+    orchestrator(2)
+    pathlib.Path("print").touch()
+    until(lambda: os.path.getsize("piped") > 200_000)
+    assert is_running(job) and "step" not in text("log")

@@ -163,7 +163,7 @@ def watched(tmp_path, monkeypatch):
     watched.server.close()
 
 
-@pytest.mark.parametrize("delay", [0, 30, 45])
+@pytest.mark.parametrize("delay", [0, 30, 45, 60, 150])
 def test_slow_responses_cause_no_restart_in_an_hour(watched, delay):
     assert watched.run(3600, delay) is None and watched.killed == []
 
@@ -201,3 +201,30 @@ def test_maintenance_excuses_even_a_frozen_orchestrator(watched, tmp_path):
 def test_without_a_limit_nothing_is_probed(watched, line):
     watched.script.write_text(watched.script.read_text().replace("KEEPER_HANG_SECONDS=180", line))
     assert watched.run(600) is None and watched.probes == 4
+
+
+def test_a_new_port_in_the_start_script_does_not_apply_to_the_running_orchestrator(watched):
+    watched.script.write_text("KEEPER_HANG_SECONDS=180\nexec x --port 1\n")
+    assert watched.run(3600, delay=0) is None and watched.probes > 200
+
+
+def test_a_hung_orchestrator_is_killed_even_if_its_state_cannot_be_saved(watched, monkeypatch):
+    def out_of_memory(*_arguments):
+        raise OSError(12, "Cannot allocate memory")
+
+    monkeypatch.setattr(keeper, "save_incident", out_of_memory)
+    assert watched.run(600) and watched.killed == [(7, keeper.signal.SIGKILL)]
+
+
+@pytest.mark.parametrize(
+    ("arguments", "expected"),
+    [
+        ("scripts/p2p_orchestrator.py", True),
+        ("-u -X faulthandler -W ignore scripts/p2p_orchestrator.py", True),
+        ("-m scripts.p2p_orchestrator", True),
+        ("watchdog.py scripts/p2p_orchestrator.py", False),
+    ],
+)
+def test_an_orchestrator_is_recognized_behind_interpreter_options(monkeypatch, arguments, expected):
+    monkeypatch.setattr(keeper, "read", lambda path: f"venv/bin/python {arguments} ".replace(" ", "\0").encode())
+    assert keeper.is_orchestrator(7, 8770) == expected
