@@ -63,7 +63,7 @@ def _exposure(observation: Observation) -> list[str]:
         accidents.append("repeated crashes, if its service gives up after a few starts")
     elif not has_watchdog:
         accidents.append("a crash: nothing on the node restarts the orchestrator")
-    if not (observation["next_start"]["kind"] or has_watchdog):
+    if not (observation["next_start"]["kind"] or has_watchdog or (service["active"] and service["enabled"])):
         accidents.append("a reboot: nothing starts the orchestrator")
     accidents.append("a stale lock, which blocks its next start")
     return accidents

@@ -99,7 +99,8 @@ def hosts_file(count: int, voters: int = 5, plain=healthy.hosts_file) -> str:
     lines = plain(count, voters).splitlines()
     places = [number for number, line in enumerate(lines) if re.fullmatch(r"  \S+:", line)]
     for place, name in zip(places, NAMES):
-        lines[place] = f"  {name}:\n    provider: {lines[place].strip().partition('-')[0]}"
+        provider = (name if "-" in name else lines[place].strip()).partition("-")[0]
+        lines[place] = f"  {name}:\n    provider: {provider}"
     return "\n".join(lines) + "\n"
 
 
@@ -150,6 +151,7 @@ def given(tmp_path_factory):
             "FOLDER": str(folder / "software" / "ai-service"),
             "VAULT": str(folder / "vault.yml"),
             "ID": "latest",
+            "playbooks": str(ROOT / "playbooks"),
             # The reader's own address.
             "p2p_notify=true": f"p2p_notify={server.address}",
         }
@@ -162,7 +164,7 @@ def test_it_runs_as_printed(cluster, given, command):
     program, *words = shlex.split(command)
     gone = re.search(r"p2p_gone=(\S+)", command)
     nodes = cluster(tuple(gone.group(1).split(",")) if gone else ())
-    playbook = words[0].rpartition(".")[2]
+    playbook = re.split("[./]", words[0].removesuffix(".yml"))[-1]
     if program == "ansible-playbook" and playbook not in LOOKING and "--check" not in words:
         # A rotation changes secrets that lie in a file; these nodes have theirs from variables.
         words.append("--syntax-check" if playbook == "rotate" else "--check")

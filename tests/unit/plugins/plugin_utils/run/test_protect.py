@@ -97,6 +97,13 @@ def test_the_finding_lists_what_each_node_would_not_survive(observed):
     assert [word in str(evidence[own.VOTER]) for word in accidents] == [True, False, False, True, True]
 
 
+@pytest.mark.parametrize("enabled", [True, False])
+def test_an_enabled_unit_that_starts_a_supervisor_survives_a_reboot(observed, enabled):
+    observed[own.WORKER]["observation"]["service"].update(active=True, enabled=enabled)
+    observed[own.WORKER]["observation"]["next_start"].update(kind=None)
+    assert ("a reboot" in str(findings(judge(observed), "UNPROTECTED")[own.WORKER])) != enabled
+
+
 def test_reports_count_protected_nodes_and_diagnose_recommends_protect(observed):
     observed[own.WORKER]["observation"]["protection"] = WATCHED
     observed[own.VOTER]["observation"]["protection"] = None
