@@ -71,6 +71,9 @@ def read_starts(node: Node) -> None:
             "directory": chosen.start.directory,
             "ringrift_path": given,
         }
+    elif services.runs_or_starts(unit := units.get(f"{node.service}.service", {})):
+        # The unit starts a supervisor, whose orchestrator is unknown while none runs. Its user stays the same.
+        node.next_start["user"] = unit.get("User") or "root"
     if found.errors:
         node.errors["start_mechanisms"] = "; ".join(found.errors)
     for mechanism in found.mechanisms:

@@ -21,7 +21,14 @@ import xmlrpc.server
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import files as _node_files
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import secrets
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import host, node, process, software, table
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import (
+    host,
+    node,
+    process,
+    software,
+    starting,
+    table,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import reported
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import identity as _identity
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, rivals
@@ -693,3 +700,16 @@ def test_all_probes_judge_the_same_state(tmp_path: pathlib.Path) -> None:
     (tmp_path / "a").write_text("second")
     (tmp_path / "b").touch()
     assert (files.text("/a"), files.exists("/b"), files.names("/")) == ("first", False, ["a"])
+
+
+@pytest.mark.parametrize(
+    ("unit", "user"),
+    [({"ActiveState": "active"}, "root"), ({"UnitFileState": "enabled", "User": "ubuntu"}, "ubuntu"), ({}, None)],
+)
+def test_a_unit_that_starts_a_supervisor_decides_the_user_while_no_orchestrator_runs(tmp_path, monkeypatch, unit, user):
+    (tmp_path / "run/systemd/system").mkdir(parents=True)
+    values = {"ExecStart": "{ path=/usr/bin/python3 ; argv[]=/usr/bin/python3 scripts/p2p_supervisor.py ; }", **unit}
+    monkeypatch.setattr(reported, "systemd_units", lambda names: {"ringrift-p2p.service": values})
+    probe = node.Node({"node_id": "a"}, _node_files.Files(str(tmp_path)))
+    starting.read_starts(probe)
+    assert (probe.next_start["kind"], probe.next_start["user"]) == (None, user)
