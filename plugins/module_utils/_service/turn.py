@@ -165,10 +165,12 @@ class Turn:
         restart, local, previous = self._restart, self._local, self._restart.previous
         if previous is None or not restart.responded or self._responds():
             return
-        with contextlib.suppress(*NODE_ERRORS):
+        try:
             supervisors = restart.retrying(lambda: local.watchdogs.restore(only_supervisors=True))[0]
             restart.note_watchdogs(supervisors)
             local.clock.sleep(SUPERVISOR_TIMEOUT if supervisors else 0.0)
+        except NODE_ERRORS as error:
+            self.result["done"].append(f"could not start the previous supervisor again: {error}")
         if self._responds():
             return
         with contextlib.suppress(*NODE_ERRORS):
