@@ -31,6 +31,7 @@ FAILURE = re.compile(r"^[│ ]*((?:E  |FAILED |ERROR |fatal: |msg: |stderr: ).+)
 SHOWN_FAILURES = 12
 # Processes of its own, for a part that is `apart`.
 APART = ("unshare", "--pid", "--fork", "--kill-child", "--mount-proc")
+NICE = ("nice", "-n", "19")
 # Tools that a machine of the gate may lack; what is shown with them is shown without them, too.
 MAY_LACK = ("chromium", "ssh-keygen", "Java", "localedef")
 
@@ -47,6 +48,8 @@ class Part(NamedTuple):
     proof: str
     least: int = 1
     apart: bool = False
+    # A part that keeps no time runs with the lowest priority.
+    in_background: bool = False
 
 
 def make(name: str, proof: str, least: int = 1, *words: str) -> Part:
@@ -59,7 +62,7 @@ def scenario(name: str, lab: int, least: int) -> Part:
 
 
 class Run(NamedTuple):
-    """What one call runs: parts that go two at a time, the longest first, and then others alone, one after the other.
+    """What one call runs: parts that go `at_a_time`, the longest first, and then others alone, one after the other.
 
     The summary says where all of it took longer than `limit` seconds on two cores.
     """
@@ -67,6 +70,7 @@ class Run(NamedTuple):
     side_by_side: tuple[Part, ...]
     alone: tuple[Part, ...]
     limit: int
+    at_a_time: int = 2
 
     @property
     def parts(self) -> tuple[Part, ...]:
@@ -74,17 +78,19 @@ class Run(NamedTuple):
         return (*self.side_by_side, *self.alone)
 
 
-SANITY_QUICK = make("sanity-quick", r"Running sanity test", 20)
+SANITY_QUICK = make("sanity-quick", r"Running sanity test", 20)._replace(in_background=True)
 # Each scenario has a lab of its own beside the others.
 TEST = Run(
     (
         scenario("quick", 1, 4),
         make("unit-quick", PASSED, 2500)._replace(apart=True),
         SANITY_QUICK,
-        make("lint", r"Passed: 0 failure"),
+        make("lint", r"Passed: 0 failure")._replace(in_background=True),
     ),
     (),
     10 * 60,
+    # The linters use the processor while the tests wait.
+    at_a_time=4,
 )
 # Alone are real processes that have to keep time, and observers that count tenths of seconds. The chaos test is last:
 # its lab stays up, for whoever wants to look.
@@ -141,7 +147,7 @@ def run(part: Part) -> tuple[bool, float]:
     begun = time.monotonic()
     with open(log, "wb") as stream:
         status = subprocess.run(
-            [*(APART if part.apart else ()), *part.command],
+            [*(NICE if part.in_background else ()), *(APART if part.apart else ()), *part.command],
             cwd=ROOT,
             stdin=subprocess.DEVNULL,
             stdout=stream,
@@ -183,7 +189,7 @@ def main(wanted: Run) -> int:
     results: dict[str, tuple[bool, float]] = {}
 
     begun = time.monotonic()
-    for parts, at_a_time in ((wanted.side_by_side, 2), (wanted.alone, 1)):
+    for parts, at_a_time in ((wanted.side_by_side, wanted.at_a_time), (wanted.alone, 1)):
         with ThreadPoolExecutor(at_a_time) as pool:
             results.update(zip((part.name for part in parts), pool.map(run, parts)))
     lines, good = summary(wanted, results, time.monotonic() - begun)

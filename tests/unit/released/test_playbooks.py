@@ -15,6 +15,8 @@ from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES, s
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
+pytestmark = pytest.mark.slow
+
 RELEASED = fake_nodes.ROOT / "tests" / "released"
 # Any test may ask for the playbooks of another release.
 FIRST = RELEASES[0]
