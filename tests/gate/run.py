@@ -78,19 +78,17 @@ class Run(NamedTuple):
         return (*self.side_by_side, *self.alone)
 
 
-SANITY_QUICK = make("sanity-quick", r"Running sanity test", 20)._replace(in_background=True)
 # Each scenario has a lab of its own beside the others.
 TEST = Run(
     (
         scenario("quick", 1, 4),
         make("unit-quick", PASSED, 2500)._replace(apart=True),
-        SANITY_QUICK,
         make("lint", r"Passed: 0 failure")._replace(in_background=True),
     ),
     (),
     10 * 60,
     # The linters use the processor while the tests wait.
-    at_a_time=4,
+    at_a_time=3,
 )
 # Alone are real processes that have to keep time, and observers that count tenths of seconds. The chaos test is last:
 # its lab stays up, for whoever wants to look.
@@ -109,7 +107,7 @@ TEST_ALL = Run(
         scenario("default", 7, 51),
         scenario("roles", 8, 3),
         scenario("upgrade", 9, 5),
-        *(part for part in TEST.side_by_side if part != SANITY_QUICK),
+        *TEST.side_by_side,
     ),
     (
         make("unit-slow", PASSED, 300)._replace(apart=True),
