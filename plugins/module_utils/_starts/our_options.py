@@ -73,7 +73,7 @@ def names(arguments: t.Iterable[object]) -> set[str]:
 
 
 def in_saved_command(script: str, overridden: t.Container[str] = ()) -> tuple[str, Parts] | None:
-    """Find a whole command of ours that an earlier release has saved as the node's own, in `/etc/ringrift/command`.
+    """Find a managed command that an earlier release saved as the original one, in `/etc/ringrift/command`.
 
     Returns the text of the script up to the arguments, and the arguments, or None if there is no such command.
     """

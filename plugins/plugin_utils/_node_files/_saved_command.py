@@ -36,7 +36,7 @@ def running_parts(node: Node) -> our_options.Parts | None:
 
 
 def _saved_parts(node: Node) -> our_options.Parts | None:
-    """Return the parts of the saved command with which the orchestrator runs, if that is a whole command of ours."""
+    """Return the parts of the saved command with which the orchestrator runs, if that is a managed command."""
     running = running_parts(node)
     saved = our_options.split(running.own) if running else None
     was_managed = _paths.NODE_CONF in section(section(node.observation, "written"), "files")
@@ -44,7 +44,7 @@ def _saved_parts(node: Node) -> our_options.Parts | None:
 
 
 def has_saved_port(node: Node) -> bool:
-    """Return whether the running `--advertise-port` is one of ours that only looks like the node's own."""
+    """Return whether the running `--advertise-port` was added by an earlier release, not by the operator."""
     saved = _saved_parts(node)
     return saved is not None and _adopted.ADVERTISE_PORT in (*saved.own, *saved.added)
 
