@@ -355,6 +355,9 @@ class Original(Part):
     def launch(self, orchestrator):
         self.node.spawn(launch.environment(orchestrator).get(here.GENERATION), INIT)
 
+    def launch_directly(self, orchestrator):
+        self.launch(orchestrator)
+
     def run_script(self, path):
         self.node.spawn(None, INIT)
 

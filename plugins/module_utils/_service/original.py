@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import os
 import subprocess
@@ -70,6 +71,33 @@ class OriginalStartup:
     def launch(self, orchestrator: launch.Launch) -> None:
         """Start an orchestrator outside any service manager."""
         launch.start(orchestrator)
+
+    def launch_directly(self, orchestrator: launch.Launch) -> None:
+        """Start an orchestrator as a child of this process, without its log files, limits or a systemd scope.
+
+        This is the last resort if `launch` fails. It needs no helper program, so it has no timeout either.
+        """
+
+        def become_user() -> None:
+            if os.geteuid() == 0:
+                os.setgroups(orchestrator["groups"])
+                os.setgid(orchestrator["gid"])
+                os.setuid(orchestrator["uid"])
+
+        try:
+            subprocess.Popen(
+                launch.arguments(orchestrator),
+                cwd=orchestrator["cwd"],
+                env=launch.environment(orchestrator),
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+                start_new_session=True,
+                # Python 3.8 has no other way to change the user.
+                preexec_fn=become_user,
+            )
+        except subprocess.SubprocessError as error:
+            raise OSError(errno.EPERM, f"it can't run as user {orchestrator['uid']}") from error
 
     def run_script(self, path: str) -> None:
         """Run an on-start script in a session of its own, without waiting for it."""

@@ -173,9 +173,15 @@ class Turn:
             self.result["done"].append(f"could not start the previous supervisor again: {error}")
         if self._responds():
             return
-        with contextlib.suppress(*NODE_ERRORS):
-            restart.retrying(lambda: local.original.launch(previous))
-            self.result["done"].append("started the previous orchestrator's command outside any service manager")
+        for start, limitation in ((local.original.launch, ""), (local.original.launch_directly, ", without a log")):
+            try:
+                restart.retrying(functools.partial(start, previous))
+            except NODE_ERRORS as error:
+                self.result["done"].append(f"could not start the previous orchestrator's command{limitation}: {error}")
+            else:
+                line = f"started the previous orchestrator's command outside any service manager{limitation}"
+                self.result["done"].append(line)
+                return
 
     def _is_running(self) -> bool:
         """Return whether an orchestrator runs. If that is unknown, it does."""

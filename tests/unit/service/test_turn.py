@@ -15,8 +15,10 @@ from ansible_collections.ringrift.p2p.tests.safety.fault_matrix import (
     KEEPS_FAILING,
     STARTUP_METHODS,
     TIMES_OUT,
+    Cell,
     Fault,
     Run,
+    play,
 )
 from ansible_collections.ringrift.p2p.tests.safety.simulated_node import CRASHES, INIT, NEVER_JOINS, SimulatedNode
 
@@ -334,6 +336,15 @@ def test_a_rollback_that_fails_after_the_stop_starts_the_service_again(fault):
     result = turn(node, fault=fault, **RESTORE)
     assert result["failed_at"] == "start" and result["fallback"]["succeeded"]
     assert node.generation == node.serving.generation == "first" and node.serving.in_service
+
+
+@pytest.mark.parametrize("method", ["by hand", "on-start script"])
+def test_the_previous_command_is_started_directly_if_its_usual_start_keeps_failing(method):
+    cell = Cell(method, "setting that prevents startup", None, Fault("Original.launch", 1, KEEPS_FAILING))
+    run, violations = play(cell)
+    assert violations == [] and run.node.serving.generation is None
+    assert "could not start the previous orchestrator's command: injected failure" in run.lines
+    assert "started the previous orchestrator's command outside any service manager, without a log" in run.lines
 
 
 def test_a_watcher_does_not_start_the_service_after_a_requested_stop():

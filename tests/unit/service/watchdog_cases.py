@@ -314,6 +314,19 @@ def test_a_daemon_that_has_changed_its_directory_starts_in_the_original_one(fold
     assert wait_for("universal_keepalive.py", [first])
 
 
+def test_a_direct_launch_needs_no_helper_program(folder, tmp_path, monkeypatch):
+    first = start(folder, START)
+    recorded, original = launch.capture(first), OriginalStartup(str(tmp_path), "ringrift-p2p")
+    os.kill(first, signal.SIGKILL)
+    monkeypatch.setattr("sys.executable", "/bin/false")
+    with pytest.raises(OSError):
+        original.launch(recorded)
+    original.launch_directly(recorded)
+    restored = wait_for("p2p_orchestrator.py", [first])
+    assert launch.capture(restored) == {**recorded, "outputs": [os.devnull, os.devnull]}
+    assert os.getsid(restored) == restored
+
+
 def test_a_start_that_fails_is_an_error(folder, tmp_path):
     recorded = launch.capture(start(folder, START))
     (tmp_path / "venv/bin").mkdir(parents=True)
