@@ -24,7 +24,7 @@ MUTATIONS ?= 100000
 SECONDS_OF_ATTACK ?= 60
 
 .DEFAULT_GOAL := help
-.PHONY: help setup host demo demo-down lint sanity sanity-quick unit unit-quick unit-slow unit-user explore attack matrix matrix-short molecule test test-all docs docsite unit-controller check-run images bench chaos chaos-short model faults safety power-cuts mutation regressions build clean
+.PHONY: help setup host demo demo-down lint sanity sanity-quick unit unit-quick unit-slow unit-user explore attack matrix matrix-short molecule test test-all docs docsite unit-controller check-run images bench chaos chaos-short model faults safety drill overload power-cuts mutation regressions build clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -146,6 +146,13 @@ faults: setup ## the whole fault matrix: every call of a restart fails, times ou
 safety: setup ## every startup method with every operation in the lab (root, tmux); an hour; OPTIONS="--methods cron" chooses
 	$(LAB) host
 	$(BIN)/python tests/safety/lab_matrix.py $(OPTIONS)
+
+drill: setup ## twelve accidents on unprotected and protected nodes in the lab (root, tmux); 20 minutes, writes docs/measured.md
+	$(LAB) host
+	$(BIN)/python tests/safety/drill.py
+
+overload: setup ## the keeper and a slow orchestrator at a load of 50 (root); 70 minutes, writes docs/measured.md
+	PYTHONPATH=playbooks/collections unshare --pid --fork --kill-child --mount-proc $(BIN)/python tests/safety/overload.py
 
 power-cuts: setup ## repair, reboot, power cuts and rollback on a virtual machine (root, qemu-system-x86, qemu-utils, mmdebstrap)
 	$(BIN)/python -m pytest --exitfirst --verbose tests/safety/power_cuts.py

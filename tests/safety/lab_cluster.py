@@ -80,6 +80,8 @@ class Node(t.NamedTuple):
     voter: bool
     has_job: bool
     public: str
+    # The factor by which the stand-in multiplies all of RingRift's intervals.
+    scale: float = SCALE
     overlay = ""
     has_gpu = inbound_blocked = False
     user, home = "root", "/root"
@@ -90,15 +92,15 @@ class Node(t.NamedTuple):
 
     def run(self, script, user="root", check=True):
         """Run a shell script in the orchestrator's folder."""
-        variables = [f"--env=RINGRIFT_FIELDLIKE_SCALE={SCALE}", f"--user={user}", f"--workdir={PATH}"]
+        variables = [f"--env=RINGRIFT_FIELDLIKE_SCALE={self.scale}", f"--user={user}", f"--workdir={PATH}"]
         return containers.docker(
             "exec", *variables, containers.PREFIX + self.name, "bash", "-c", script, check=check, timeout=600
         )
 
-    def responds(self):
+    def responds(self, timeout=20):
         try:
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
-                f"http://{self.public}:8770/health", timeout=20
+                f"http://{self.public}:8770/health", timeout=timeout
             ):
                 return True
         except OSError:
@@ -181,9 +183,8 @@ def create(nodes):
         containers.docker("start", containers.PREFIX + node.name)
         node.run(f"chown -R {user}: {PATH}/..; [ {user} = ubuntu ] || chown root: /home/ubuntu")
         node.run(SETUP, user)
-        settings = (
-            f"import os; os.environ.update(RINGRIFT_FIELDLIKE_SCALE='{SCALE}', RINGRIFT_FIELDLIKE_NEWER_SECONDS='1e9')"
-        )
+        variables = f"RINGRIFT_FIELDLIKE_SCALE='{node.scale}', RINGRIFT_FIELDLIKE_NEWER_SECONDS='1e9'"
+        settings = f"import os; os.environ.update({variables})"
         packages = {"only_in_venv.py": JOB_HOOK, "lab.pth": f"{PATH}\nimport only_in_venv\n{settings}\n"}
         later = [archive.File(f"{SITE_PACKAGES}/{name}", text, owner=user) for name, text in packages.items()]
         later += [
@@ -197,10 +198,10 @@ def create(nodes):
         node.run(command, user)
 
     containers.everywhere(start, nodes)
-    return _write_inventory(hosts_file)
+    return _write_inventory(hosts_file, nodes[0].scale)
 
 
-def _write_inventory(hosts_file):
+def _write_inventory(hosts_file, scale):
     shutil.rmtree(WORK, ignore_errors=True)
     (WORK / "group_vars").mkdir(parents=True)
     (WORK / "distributed_hosts.yaml").write_text(hosts_file)
@@ -209,7 +210,7 @@ def _write_inventory(hosts_file):
         "ansible_ssh_private_key_file": inventory.KEY,
         "ansible_ssh_common_args": "-o UserKnownHostsFile=/dev/null -o StrictHostKeyChecking=no",
         "p2p_pinned_seeds": [],
-        "p2p_window": round(330 * SCALE),
+        "p2p_window": round(330 * scale),
         "p2p_stable_for": 2,
         "p2p_join_grace": 1,
         "p2p_join_timeout": 90,
