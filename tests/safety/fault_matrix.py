@@ -65,7 +65,7 @@ FAILS, TIMES_OUT, KEEPS_FAILING, LOST_BEFORE, LOST_AFTER = (
     "connection lost after it",
 )
 # These calls report errors in their result.
-NEVER_RAISE = {"generation_of", "start_ticks", "signal", "end", "count_running", "has_firewall"}
+NEVER_RAISE = {"generation_of", "start_ticks", "signal", "stop_stray", "count_running", "has_firewall"}
 # Polling repeats a call many times. Faults are injected into this many of its repetitions.
 REPETITIONS = 12
 SETTLE_SECONDS = 2 * simulated.CRON_SECONDS
@@ -192,7 +192,7 @@ class Run:
     def undo(self):
         parameters = self.parameters(state="restarted", voters=[], endpoints={}, busy="restart", watchdogs="pause")
         with contextlib.redirect_stdout(io.StringIO()) as output:
-            self.status = Undo(parameters, self.local_node()).do()
+            self.status = Undo(parameters, self.local_node()).apply()
         self.lines = output.getvalue().splitlines()
         return self
 
@@ -271,7 +271,7 @@ def _nothing_is_harmed(cell, run, before):
     is_replaced = node.generation is not None or any(process.in_service for process in node.orchestrators)
     for watchdog in node.watchdogs:
         may_be_disabled = cell.operation == "disable watchdogs" or (watchdog.supervises and is_replaced)
-        is_reported = any("could not" in line or "by hand" in line for line in run.lines)
+        is_reported = any("could not" in line or "by hand" in line or "manual steps" in line for line in run.lines)
         if watchdog.state != "active" and not ((watchdog.state == "disabled" and may_be_disabled) or is_reported):
             yield f"{watchdog.name} is {watchdog.state} afterwards"
 

@@ -217,7 +217,7 @@ class Processes(Part):
         if self._find(pid):
             (self.node.kill if number == signal.SIGKILL else self.node.terminate)(self._find(pid))
 
-    def end(self, stray):
+    def stop_stray(self, stray):
         if self._find(stray.pid):
             self.node.terminate(self._find(stray.pid))
             self.node.kill(self._find(stray.pid))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A start, stop or restart of the orchestrator as data: its options, its result and its messages. Pure."""
+"""The options, the result and the messages of a start, stop or restart. This module has no side effects."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .manager import reasons
 
 
 class RestoreOptions(t.TypedDict):
-    """Which files a rollback restores, as the options of the same names of `node_config`."""
+    """The files that a rollback restores. `node_config` has options of the same names."""
 
     generation: str | None
     run: str | None
@@ -65,7 +65,7 @@ class Parameters(t.TypedDict):
 
 
 class Guard(t.TypedDict):
-    """What the other voters said before a stop."""
+    """The guard's verdict, and the responses of the other voters on which it rests."""
 
     required: bool
     asked: list[str]
@@ -78,7 +78,7 @@ class Guard(t.TypedDict):
 
 
 class Handover(t.TypedDict, total=False):
-    """The handover of the leadership. Empty if none was tried."""
+    """The leadership transfer. It is empty if none was attempted."""
 
     supported: bool
     leader: str | None
@@ -86,17 +86,17 @@ class Handover(t.TypedDict, total=False):
 
 
 class EndedStray(t.TypedDict):
-    """An orchestrator that something else had started beside the service's."""
+    """An orchestrator that another program had started in addition to the service's."""
 
     pid: int
-    # The name of a program.
+    # This is the name of its parent program.
     started_by: str
     ended: bool
     error: str | None
 
 
 class Running(t.TypedDict):
-    """The orchestrator before or after the act."""
+    """The orchestrator before or after the operation."""
 
     pid: int | None
     state: str
@@ -114,7 +114,7 @@ class WatchdogChange(t.TypedDict):
 
 
 class RestoredFiles(t.TypedDict):
-    """A step back or forward in the node's generations."""
+    """A change from one of the node's generations to another."""
 
     changed: bool
     # None stands for the original files.
@@ -123,7 +123,7 @@ class RestoredFiles(t.TypedDict):
 
 
 class Fallback(t.TypedDict):
-    """The attempt to bring back what ran before a failed start."""
+    """The attempt to restore the orchestrator that ran before a failed start."""
 
     # None if the files could not be restored.
     files: RestoredFiles | None
@@ -159,14 +159,14 @@ class Result(t.TypedDict):
     fallback: Fallback | None
 
 
-# After a failure at one of these steps, the node is as it was.
+# After a failure at one of these steps, the node is unchanged.
 UNTOUCHED = ("parameters", "lease", "guard", "jobs", "leader", "startup")
-# After a failure at one of these, the node runs nothing, or something that has not joined the cluster.
+# After a failure at one of these, the node runs no orchestrator, or one that has not joined the cluster.
 NOT_REJOINED = ("start", "generation", "join")
 
 
 class Failure(Exception):
-    """The act failed at this step. The message says why."""
+    """An operation has failed at `step`. The message gives the reason."""
 
     def __init__(self, step: str, message: str) -> None:
         super().__init__(message)
@@ -174,30 +174,32 @@ class Failure(Exception):
 
 
 def empty_result() -> Result:
-    """The result before anything is known or done."""
+    """Return the result of an operation that has not begun."""
     return {**unknown(Result), "guard": {**unknown(Guard), "allowed": True}, "handover": {}, "jobs_ended": 0}
 
 
 def parameter_faults(parameters: Parameters) -> list[str]:
-    """Everything that is wrong with the parameters."""
-    faults = http.endpoint_faults(parameters["endpoints"])
+    """Return all validation errors of the parameters."""
+    errors = http.endpoint_faults(parameters["endpoints"])
     numbers = t.cast(t.Mapping[str, float], parameters)
     positive = ("window", "interval", "stop_timeout", "start_timeout", "request_timeout", "guard_age")
-    faults += [f"{name} must be above 0" for name in positive if numbers[name] <= 0]
-    faults += [f"{name} must not be negative" for name in ("join_timeout", "busy_wait") if numbers[name] < 0]
+    errors += [f"{name} must be above 0" for name in positive if numbers[name] <= 0]
+    errors += [f"{name} must not be negative" for name in ("join_timeout", "busy_wait") if numbers[name] < 0]
     if parameters["interval"] > parameters["window"] / 2:
-        faults.append("interval must be at most half of window, as one sample proves nothing")
+        errors.append("interval must be at most half of window, because the guard needs two samples")
     if parameters["guard_timeout"] is not None and parameters["guard_timeout"] < parameters["window"]:
-        faults.append("guard_timeout must be at least window")
+        errors.append("guard_timeout must be at least window")
     if parameters["manager"] == "supervisord" and not parameters["supervisor_command"]:
-        faults.append("supervisor_command is required with manager 'supervisord'")
+        errors.append("supervisor_command is required with manager 'supervisord'")
     if parameters["restore"] is not None and parameters["state"] != "restarted":
-        faults.append("restore requires state 'restarted'")
-    return faults
+        errors.append("restore requires state 'restarted'")
+    return errors
 
 
-def plan_act(state: str, running: bool, generation: str | None, expected_generation: str | None) -> tuple[bool, bool]:
-    """Whether to stop and whether to start the orchestrator."""
+def plan_stop_and_start(
+    state: str, running: bool, generation: str | None, expected_generation: str | None
+) -> tuple[bool, bool]:
+    """Return whether to stop and whether to start the orchestrator."""
     if state == "stopped":
         return running, False
     if state == "restarted":
@@ -208,12 +210,12 @@ def plan_act(state: str, running: bool, generation: str | None, expected_generat
 
 
 def describe_jobs(jobs: t.Mapping[str, int]) -> str:
-    """The jobs for a message, such as `1 training job and 3 selfplay jobs`."""
+    """Format job counts for a message, such as `1 training job and 3 selfplay jobs`."""
     return " and ".join(f"{count} {kind} job{'' if count == 1 else 's'}" for kind, count in jobs.items())
 
 
 def last_log_lines(log: t.Sequence[str]) -> str:
-    """The end of a log for a message. Of a traceback, only the error is kept."""
+    """Format the end of a log for a message. A traceback is reduced to its error."""
     messages = [
         line.strip()
         for line in reasons(log)
@@ -223,12 +225,12 @@ def last_log_lines(log: t.Sequence[str]) -> str:
 
 
 def summary(result: Result, stop: bool, start: bool, waited_for_jobs: bool) -> str:
-    """What was done, or would be."""
-    done = "restarted" if stop and start else "started" if start else "stopped"
+    """Describe what the operation did, or would do in check mode."""
+    verb = "restarted" if stop and start else "started" if start else "stopped"
     steps = (("stopped", "stopped_after"), ("answered", "started_after"), ("joined", "joined_after"))
     seconds = t.cast(t.Mapping[str, t.Optional[float]], result)
     times = ", ".join(f"{word} after {seconds[key]:.0f} s" for word, key in steps if seconds[key] is not None)
-    text = f"{done} the orchestrator"
+    text = f"{verb} the orchestrator"
     if times:
         text += f" ({times})"
     if result["killed"]:
@@ -241,12 +243,12 @@ def summary(result: Result, stop: bool, start: bool, waited_for_jobs: bool) -> s
 
 
 def describe_ended_jobs(result: Result) -> str:
-    """What happened to the jobs that ran before the act."""
-    jobs, number, ended = describe_jobs(result["jobs"]), sum(result["jobs"].values()), result["jobs_ended"]
+    """Describe what happened to the jobs that ran before the operation."""
+    jobs, total, ended = describe_jobs(result["jobs"]), sum(result["jobs"].values()), result["jobs_ended"]
     if ended is None:
-        return f"which may cost {jobs}"
+        return f"which may kill {jobs}"
     if not ended:
-        # RingRift's software forgets what it had handed out to a training that outlives it.
-        twice = "; the cluster may hand out this training again" if result["jobs"].get("training") else ""
-        return f"without ending {jobs}{twice}"
-    return f"which ended {jobs if ended >= number else f'{ended} of {number} jobs'}"
+        # RingRift's orchestrator loses track of a training that outlives it.
+        warning = "; the cluster may assign this training again" if result["jobs"].get("training") else ""
+        return f"without ending {jobs}{warning}"
+    return f"which ended {jobs if ended >= total else f'{ended} of {total} jobs'}"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the orchestrators and jobs that would stop together with a watchdog. Changes nothing."""
+"""Finds the orchestrators and jobs that would stop together with a watchdog. This module changes nothing."""
 
 from __future__ import annotations
 
@@ -29,10 +29,10 @@ class ProcessTable:
         )
 
     def _with_descendants(self, pids: t.Iterable[int]) -> set[int]:
-        result = set(pids)
-        while children := {pid for pid, process in self._processes.items() if process.ppid in result} - result:
-            result |= children
-        return result
+        family = set(pids)
+        while children := {pid for pid, process in self._processes.items() if process.ppid in family} - family:
+            family |= children
+        return family
 
     def _members(self, unit: str) -> set[int]:
         return {pid for pid, process in self._processes.items() if procfs.unit_of(process.cgroup) == unit}
@@ -52,15 +52,15 @@ class ProcessTable:
         A process depends on its ancestors, on its unit, and on whoever reads its output.
         """
         if watchdog["kind"] == "unit":
-            own = self._members(watchdog["name"])
+            watchdog_pids = self._members(watchdog["name"])
         elif watchdog["kind"] == "process":
-            own = {watchdog["pid"]}
+            watchdog_pids = {watchdog["pid"]}
         else:
             return None
-        affected = self._with_descendants(own)
+        affected = self._with_descendants(watchdog_pids)
         pipes = {
             target
-            for pid in own
+            for pid in watchdog_pids
             for target in procfs.open_files(pid, self._procfs_at)
             # A pipe that the watchdog only writes to, such as a shared log, does not depend on it.
             if target.startswith("pipe:") and target not in self._outputs(pid)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The orchestrators on this node: all that use its port, whoever started them."""
+"""Finds and signals the orchestrators on this node: all that use its port, whoever started them."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class Orchestrator(t.NamedTuple):
 
 
 def orchestrators(port: int, service: str) -> list[Orchestrator]:
-    """The orchestrators that use `port`, by PID. Those in other PID namespaces belong to other nodes."""
+    """Return the orchestrators that use `port`, sorted by PID. Those in other PID namespaces belong to other nodes."""
     sockets = set(procfs.listening(port))
     namespace = procfs.pid_namespace()
     return [
@@ -47,27 +47,27 @@ def orchestrators(port: int, service: str) -> list[Orchestrator]:
 
 
 def _requested_port(argv: t.Sequence[str]) -> int:
-    """The port that a command line asks for."""
-    found = start_of(argv)
-    return (invocation.options(found.arguments)["port"] if found else None) or invocation.DEFAULT_PORT
+    """Return the port that a command line specifies, or the default port."""
+    start = start_of(argv)
+    return (invocation.options(start.arguments)["port"] if start else None) or invocation.DEFAULT_PORT
 
 
-def roots(found: t.Sequence[Orchestrator]) -> list[int]:
-    """The PIDs of the orchestrators that no other one has started, such as for a short task. Pure."""
-    pids = {process.pid for process in found}
-    return [process.pid for process in found if process.ppid not in pids]
+def roots(running: t.Sequence[Orchestrator]) -> list[int]:
+    """Return the PIDs of the orchestrators that are not the child of another one, as a short-lived fork is."""
+    pids = {process.pid for process in running}
+    return [process.pid for process in running if process.ppid not in pids]
 
 
-def strays(found: t.Collection[Orchestrator], main_pid: int | None) -> list[Orchestrator]:
-    """The orchestrators that don't belong to the service: neither its process nor started by it. Pure."""
-    of_service = {process.pid for process in found if process.service} | {main_pid}
-    for _generation in found:
-        of_service |= {process.pid for process in found if process.ppid in of_service}
-    return [process for process in found if process.pid not in of_service]
+def strays(running: t.Collection[Orchestrator], main_pid: int | None) -> list[Orchestrator]:
+    """Return the orchestrators that are neither the service's process nor its descendants."""
+    service_pids = {process.pid for process in running if process.service} | {main_pid}
+    for _depth in running:
+        service_pids |= {process.pid for process in running if process.ppid in service_pids}
+    return [process for process in running if process.pid not in service_pids]
 
 
-def end(stray: Orchestrator) -> EndedStray | None:
-    """Ends a stray orchestrator, but nothing that it has started. None if it had already ended."""
+def stop_stray(stray: Orchestrator) -> EndedStray | None:
+    """Stop a stray orchestrator, but none of its children. Return None if it had already exited."""
     parent = procfs.process(stray.ppid) if stray.ppid > 1 else None
     process = processes.read_process(stray.pid)
     if process is None or process["start_ticks"] != stray.start_ticks:
@@ -75,12 +75,12 @@ def end(stray: Orchestrator) -> EndedStray | None:
     result = processes.end(process, STRAY_TIMEOUT)
     if result["signal"] is None and result["error"] is None:
         return None
-    started_by = command.program_name(parent.argv, parent.executable) if parent else "a program that has ended"
+    started_by = command.program_name(parent.argv, parent.executable) if parent else "a program that has exited"
     return {"pid": stray.pid, "started_by": started_by, "ended": result["error"] is None, "error": result["error"]}
 
 
 def duplicates(service: str) -> list[Orchestrator]:
-    """Return the orchestrators that run beside the one that counts, on any port."""
+    """Return the orchestrators that run in addition to the primary one, on any port."""
     choice = processes.choose(processes.scan(service=service), procfs.pid_namespace())
     return [
         Orchestrator(process["pid"], process["start_ticks"], process["ppid"], process["service"])
@@ -102,19 +102,19 @@ count_running = job_processes.count_running
 
 
 def has_firewall() -> bool:
-    """Whether the orchestrator's firewall is in force. False if that is unknown."""
+    """Return whether the orchestrator's firewall is active, or False if that is unknown."""
     with contextlib.suppress(OSError, TimeoutError):
         return bool(firewall.in_force())
     return False
 
 
 def start_firewall_trial() -> None:
-    """Puts a firewall that came with the start on trial, if there is one."""
+    """Start the trial period of a firewall that the start has activated, if there is one."""
     with contextlib.suppress(OSError, TimeoutError):
         firewall.hold(firewall.TRIAL)
 
 
 def signal(pid: int, start_ticks: int, number: int) -> None:
-    """Sends a signal to this process only, not to another one with the same PID."""
+    """Send a signal to a process, unless its PID has been reused."""
     with contextlib.suppress(OSError):
         procfs.signal_process(pid, start_ticks, number)

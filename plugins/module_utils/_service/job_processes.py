@@ -1,14 +1,14 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The jobs on this node that a stop or start of RingRift's orchestrator ends, found as processes.
+"""Finds the jobs on this node that a stop or start of RingRift's orchestrator kills.
 
-When it stops, it ends the jobs that it has started. When it starts, it ends every process whose parent is PID 1 and
-whose command line contains `python` and one of the words below. That may be a training that outlived an earlier
-orchestrator. If it is the shell around a training, the next start ends the training itself.
+When the orchestrator stops, it kills the jobs that it has started. When it starts, it kills every process whose parent
+is PID 1 and whose command line contains `python` and one of the words below. That may be a training that outlived an
+earlier orchestrator. If it is the shell around a training, the next start kills the training itself.
 
-What it reports as jobs doesn't count. It runs several `pgrep -f` at once, and these find each other. So now and then an
-idle node reports jobs.
+The orchestrator's own job counts are not used. It runs several `pgrep -f` at once, and these match each other, so an
+idle node sometimes reports jobs.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from .._node import command, procfs
 # Words in command lines, and the kind of job that they mean. `train` is last because it is part of many paths.
 KINDS = (
     ("selfplay", "selfplay"),
-    # A start does not end these.
+    # A start does not kill these.
     ("self_play", "selfplay"),
     ("gpu_parallel_games", "selfplay"),
     ("gauntlet", "gauntlet"),
@@ -44,7 +44,7 @@ class Job(t.NamedTuple):
 
 
 def kind_of(argv: t.Sequence[str], executable: str | None = None) -> str | None:
-    """The kind of job that a command line runs, or None. The program's name counts more than its arguments. Pure."""
+    """Return the kind of job that a command line runs, or None. The program's name takes precedence over arguments."""
     interpreter, script = command.script_of(argv, executable)
     name = os.path.basename(script or "")
     if interpreter != "python" or name in _NO_JOBS or command.kind_of(argv, executable):
@@ -57,20 +57,20 @@ def _kind_in(text: str) -> str | None:
 
 
 def running(orchestrators: t.Collection[int], procfs_at: str = "/proc") -> list[Job]:
-    """The jobs of these orchestrators (PIDs), and orphaned jobs: children of PID 1, the keeper or an orphaned shell."""
+    """Return the jobs of these orchestrators, and orphaned jobs: children of PID 1, the keeper or an orphaned shell."""
     ancestors = set(procfs.ancestry(procfs_at))
-    found: dict[int, tuple[procfs.Process, str]] = {}
+    candidates: dict[int, tuple[procfs.Process, str]] = {}
     for pid in procfs.pids(procfs_at):
         # Read only the command line first, because it rules out nearly all processes.
         argv = procfs.arguments(pid, procfs_at)
         process = procfs.process(pid, procfs_at) if argv and pid not in ancestors and _kind_in(" ".join(argv)) else None
         kind = kind_of(process.argv or [], process.executable) if process and not process.ended else None
         if process and kind:
-            found[pid] = process, kind
+            candidates[pid] = process, kind
     jobs = []
-    for pid, (process, kind) in found.items():
+    for pid, (process, kind) in candidates.items():
         adopter = _adopter(process, procfs_at)
-        if process.ppid not in found and (adopter or _is_descendant(process.ppid, orchestrators, procfs_at)):
+        if process.ppid not in candidates and (adopter or _is_descendant(process.ppid, orchestrators, procfs_at)):
             jobs.append(Job(pid, process.start_ticks, kind, adopter == 1))
     return jobs
 
@@ -87,7 +87,7 @@ def _adopter(process: procfs.Process | None, procfs_at: str) -> int | None:
 
 
 def _is_descendant(pid: int, ancestors: t.Collection[int], procfs_at: str) -> bool:
-    """Whether a process is one of `ancestors`, or was started by one of them."""
+    """Return whether a process is one of `ancestors`, or was started by one of them."""
     while pid > 1 and pid not in ancestors:
         process = procfs.stat(pid, procfs_at)
         pid = process.ppid if process else 0
@@ -95,10 +95,10 @@ def _is_descendant(pid: int, ancestors: t.Collection[int], procfs_at: str) -> bo
 
 
 def count_running(jobs: t.Iterable[Job]) -> int:
-    """How many of these jobs still run."""
+    """Return how many of these jobs still run."""
     return sum(procfs.start_ticks(job.pid) == job.start_ticks for job in jobs)
 
 
 def count_jobs(jobs: t.Iterable[Job]) -> dict[str, int]:
-    """The number of jobs of each kind, trainings first. Pure."""
+    """Return the number of jobs of each kind, trainings first."""
     return dict(collections.Counter(sorted((job.kind for job in jobs), reverse=True)))

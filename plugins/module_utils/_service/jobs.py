@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Moves jobs out of a unit whose stop would end them.
+"""Moves jobs out of a unit whose stop would kill them.
 
-Jobs have their own sessions, but stay in the cgroup of the orchestrator's unit. Many units end their whole cgroup: the
-node's own unit before the first repair, one that a rollback restores, or one with another name.
+Jobs have their own sessions, but stay in the cgroup of the orchestrator's unit. Many units kill their whole cgroup:
+the node's own unit before the first repair, one that a rollback restores, or one with another name.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ from .._node import procfs
 from .manager import ServiceError, command_error, output_of, run
 from .reported import properties
 
-# With these values of KillMode, a stop ends everything in the unit's cgroup.
+# With these values of KillMode, a stop kills everything in the unit's cgroup.
 MODES_THAT_END_ALL = ("control-group", "mixed")
-# Runs in a new scope, moves the jobs there and ends. The scope lasts as long as the jobs. systemd uses the unified
-# cgroup hierarchy, a named one, or both.
+# This script runs in a new scope, moves the jobs there and exits. The scope lasts as long as the jobs. systemd uses the
+# unified cgroup hierarchy, a named one, or both.
 _MOVE_SCRIPT = """
 unified=$(sed -n 's/^0:://p' /proc/self/cgroup)
 named=$(sed -n 's/^[0-9]*:name=systemd://p' /proc/self/cgroup)
@@ -39,7 +39,7 @@ class Member(t.NamedTuple):
 
 
 def members() -> list[Member]:
-    """All processes of this node."""
+    """Return all processes of this node with their units."""
     processes = (procfs.process(pid) for pid in procfs.pids())
     return [
         Member(process.pid, process.ppid, procfs.unit_of(procfs.parse_cgroup(process.cgroup)))
@@ -51,9 +51,9 @@ def members() -> list[Member]:
 def processes_at_risk(
     orchestrators: t.Collection[int], main_pid: int, unit: str, processes: t.Iterable[Member]
 ) -> list[int]:
-    """The processes that end when a unit stops, besides its main process and the orchestrators. Pure.
+    """Return the processes that a stop of the unit kills, other than its main process and the orchestrators.
 
-    Empty if no orchestrator is the unit's main process or its child, as with orchestrators that cron started.
+    The list is empty if no orchestrator is the unit's main process or its child, as when cron has started them.
     """
     inside = [process for process in processes if process.unit == unit]
     if not any(main_pid in (process.pid, process.ppid) for process in inside if process.pid in orchestrators):
@@ -62,9 +62,9 @@ def processes_at_risk(
 
 
 def move_out_of_units(orchestrators: t.Collection[int]) -> set[str]:
-    """Moves everything that would end with these orchestrators into its own scope. Raises ServiceError.
+    """Move all processes that would be killed with these orchestrators into a scope. Raises ServiceError.
 
-    Returns the orchestrators' units, which can now be stopped safely.
+    Return the orchestrators' units, which can now be stopped safely.
     """
     processes = members() if os.path.isdir("/run/systemd/system") else []
     units = {
@@ -73,10 +73,10 @@ def move_out_of_units(orchestrators: t.Collection[int]) -> set[str]:
         if process.pid in orchestrators and process.unit and process.unit.endswith(".service")
     }
     for unit in units:
-        shown = properties(output_of(run, ["systemctl", "show", unit, "--property=MainPID,KillMode"], 30.0))
-        if shown.get("KillMode") not in MODES_THAT_END_ALL:
+        settings = properties(output_of(run, ["systemctl", "show", unit, "--property=MainPID,KillMode"], 30.0))
+        if settings.get("KillMode") not in MODES_THAT_END_ALL:
             continue
-        move_out_of(unit, processes_at_risk(orchestrators, int(shown.get("MainPID") or 0), unit, processes))
+        move_out_of(unit, processes_at_risk(orchestrators, int(settings.get("MainPID") or 0), unit, processes))
     return units
 
 
@@ -85,8 +85,8 @@ def move_out_of(unit: str, pids: t.Collection[int]) -> None:
     if not pids:
         return
     argv = ["systemd-run", "--scope", "--quiet", "--description=Jobs of the RingRift orchestrator"]
-    done = run([*argv, "sh", "-c", _MOVE_SCRIPT, "sh", *map(str, pids)], 30.0)
-    if done.status:
-        raise command_error(argv, done)
+    result = run([*argv, "sh", "-c", _MOVE_SCRIPT, "sh", *map(str, pids)], 30.0)
+    if result.status:
+        raise command_error(argv, result)
     if any(process.pid in pids and process.unit == unit for process in members()):
         raise ServiceError(f"they are still in {unit}")

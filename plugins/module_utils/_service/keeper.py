@@ -12,9 +12,9 @@ from signal import SIGHUP, SIGKILL
 
 from .._node import command, procfs
 
-# The properties to ask `systemctl show` for.
+# `can_reload` needs these properties from `systemctl show`.
 PROPERTIES = ("MainPID", "FragmentPath", "DropInPaths", "EnvironmentFiles", "ExecStart")
-# After a restart, RingRift's software doesn't know its earlier jobs of this kind, and ends those older than 15 minutes.
+# After a restart, RingRift's software forgets its jobs of this kind, and kills those older than 15 minutes.
 ENDED_LATER = "selfplay"
 # The names of the keeper's processes: the keeper itself, its forks that adopt jobs, and the watcher of an orchestrator
 # that it has not started. Keepers of earlier releases have the name of their interpreter, and detect no hangs.
@@ -24,9 +24,9 @@ _ROUNDING = 1.0
 
 
 def can_reload(unit: t.Mapping[str, str], root: str = "/") -> bool | None:
-    """Whether a reload is enough to restart the orchestrator. None if the service's main process is not the keeper.
+    """Return whether a reload restarts the orchestrator correctly, or None if the main process is not the keeper.
 
-    It is enough if no file of the unit has changed since the keeper started. `unit` are the unit's PROPERTIES.
+    It does if no file of the unit has changed since the keeper started. `unit` contains the unit's PROPERTIES.
     """
     pid = int(unit.get("MainPID") or 0)
     process = procfs.process(pid, os.path.join(root, "proc")) if pid else None
@@ -62,19 +62,19 @@ def above(parent: int, procfs_at: str = "/proc") -> int | None:
 
 
 def restart_orchestrator(keeper: procfs.Process | None) -> None:
-    """Makes the keeper restart the orchestrator. Doesn't wait."""
+    """Make the keeper restart the orchestrator, without waiting for it."""
     if keeper:
         procfs.signal_process(keeper.pid, keeper.start_ticks, SIGHUP)
 
 
 def is_newer(process: procfs.Process, files: t.Iterable[str], root: str = "/") -> bool:
-    """Whether a process has started after the last change of these files."""
+    """Return whether a process has started after the last change of these files."""
     newest = max((_change_time(os.path.join(root, path.lstrip("/"))) for path in files if path), default=0.0)
     return newest <= process.started_at + _ROUNDING
 
 
 def _change_time(path: str) -> float:
-    """When a file was last written, moved or given to another user."""
+    """Return when a file was last written, moved or given to another user."""
     try:
         return os.stat(path).st_ctime
     except OSError:

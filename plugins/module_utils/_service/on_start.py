@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Starts and stops what a container's on-start script keeps running: the keeper, and below it the orchestrator."""
+"""Starts and stops the keeper and its orchestrator through a container's on-start script."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ SUPERVISORD = "/etc/ringrift/supervisord.conf"
 
 
 class Processes(t.NamedTuple):
-    """What keeps an orchestrator running."""
+    """The processes that keep an orchestrator running."""
 
     # The loop that restarts the keeper, or supervisord of an earlier release.
     loops: list[procfs.Process]
@@ -30,7 +30,7 @@ class Processes(t.NamedTuple):
 
 
 def running(program: str = PROGRAM, procfs_at: str = "/proc") -> Processes:
-    """The processes that `program` has started in this container."""
+    """Return the processes that `program` has started in this container."""
     start, namespace = f"{os.path.dirname(program)}/start", procfs.pid_namespace(procfs_at)
     loops, keepers = [], []
     for pid in procfs.pids(procfs_at):
@@ -46,7 +46,7 @@ def running(program: str = PROGRAM, procfs_at: str = "/proc") -> Processes:
             keepers += [] if is_helper else [process]
         elif script == program or SUPERVISORD in reported.supervisord_configurations(argv, process.cwd):
             loops.append(process)
-    # A second one ends at once.
+    # A second keeper exits at once, so the oldest one counts.
     return Processes(loops, min(keepers, key=lambda process: process.start_ticks, default=None))
 
 
@@ -57,44 +57,44 @@ class OnStart:
         self.program, self._run = program, runner
 
     def state(self) -> State:
-        """Whether the script keeps an orchestrator running."""
-        loops, kept = running(self.program)
+        """Return the state of the service. It is active while the loop or the keeper runs."""
+        loops, keeper_process = running(self.program)
         return State(
-            text="kept running" if loops or kept else "not started",
-            active=bool(loops or kept),
-            pid=kept.pid if kept else None,
-            can_reload=keeper.is_newer(kept, [self.program]) if kept else None,
+            text="kept running" if loops or keeper_process else "not started",
+            active=bool(loops or keeper_process),
+            pid=keeper_process.pid if keeper_process else None,
+            can_reload=keeper.is_newer(keeper_process, [self.program]) if keeper_process else None,
         )
 
     def prepare(self) -> None:
-        """Does nothing. The script is read at each start."""
+        """Do nothing, because the script is read at each start."""
 
     def find_successor(self) -> None:
-        """Does nothing. If our script is gone, the container's own script runs."""
+        """Do nothing. If the collection's script is gone, the container's own script runs."""
 
     def enable(self) -> None:
-        """Does nothing. The container's own script runs ours."""
+        """Do nothing, because the container's own script runs the collection's."""
 
     def stop(self, timeout: float) -> None:
-        """Stops the loop, then the orchestrator. Raises ServiceError if that takes more than `timeout` seconds."""
-        loops, kept = running(self.program)
+        """Stop the loop, then the keeper. Raises ServiceError if that takes more than `timeout` seconds."""
+        loops, keeper_process = running(self.program)
         for loop in loops:
             # Otherwise, it would start the next keeper.
             _signal, error = procfs.end(loop.pid, loop.start_ticks, lambda: True, timeout, 5.0)
             if error:
-                raise ServiceError(f"process {loop.pid} of {self.program} can't be ended: {error}")
-        if kept:
-            procfs.signal_process(kept.pid, kept.start_ticks, SIGTERM)
+                raise ServiceError(f"process {loop.pid} of {self.program} can't be stopped: {error}")
+        if keeper_process:
+            procfs.signal_process(keeper_process.pid, keeper_process.start_ticks, SIGTERM)
 
     def reload(self) -> None:
-        """Makes the keeper restart the orchestrator. Doesn't wait."""
+        """Make the keeper restart the orchestrator, without waiting for it."""
         keeper.restart_orchestrator(running(self.program).keeper)
 
     def start(self) -> None:
-        """Runs the script, which returns at once."""
+        """Run the script, which returns at once."""
         if not self.state().active:
             output_of(self._run, [self.program], 60.0)
 
     def log(self) -> list[str]:
-        """The last lines that the orchestrator wrote."""
+        """Return the last lines that the orchestrator wrote."""
         return [secrets.text(line) for line in Files().tail(LOG, LOG_LINES)]

@@ -53,6 +53,6 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 }
 
 
-def with_defaults(**given: object) -> Parameters:
+def with_defaults(**values: object) -> Parameters:
     """Return complete parameters, in which the options that are not given have their defaults."""
-    return t.cast(Parameters, {**{name: option.get("default") for name, option in ARGUMENTS.items()}, **given})
+    return t.cast(Parameters, {**{name: option.get("default") for name, option in ARGUMENTS.items()}, **values})

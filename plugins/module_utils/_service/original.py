@@ -101,6 +101,6 @@ class OriginalStartup:
 
     def run_script(self, path: str) -> None:
         """Run an on-start script in a session of its own, without waiting for it."""
-        quiet: t.Final = subprocess.DEVNULL
+        null: t.Final = subprocess.DEVNULL
         argv = [path] if os.access(path, os.X_OK) else ["bash", path]
-        subprocess.Popen(argv, stdin=quiet, stdout=quiet, stderr=quiet, start_new_session=True)
+        subprocess.Popen(argv, stdin=null, stdout=null, stderr=null, start_new_session=True)

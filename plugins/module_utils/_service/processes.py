@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The processes of orchestrators and their managers: which one to keep, and how to end the others.
+"""Finds the processes of orchestrators and their managers, chooses the one to keep, and stops the others.
 
 `_node/command` recognizes them by executable, arguments and cgroup. Signals go through a pidfd that was opened before
 the process was identified, so they can't reach a later process with the same PID.
@@ -24,7 +24,7 @@ MENTION = re.compile(r"p2p[_-]|master_loop|node_resilience|ringrift")
 
 
 class ShownProcess(t.TypedDict):
-    """A process of an orchestrator or a manager, without secrets. None for what can't be read."""
+    """A process of an orchestrator or a manager, without secrets. A field that can't be read is None."""
 
     pid: int
     ppid: int
@@ -43,7 +43,7 @@ class ShownProcess(t.TypedDict):
 
 
 class Process(ShownProcess):
-    """What else decides about it on the node."""
+    """A process with the additional fields that are only used on the node."""
 
     holds_lock: bool
     pid_namespace: str | None
@@ -56,7 +56,7 @@ Family = t.List[Process]
 
 
 class Refused(t.TypedDict):
-    """A process that is not ended."""
+    """A process that must not be stopped."""
 
     pid: int
     reason: str
@@ -65,7 +65,7 @@ class Refused(t.TypedDict):
 
 
 class Choice(t.TypedDict):
-    """Which orchestrators to keep and to end."""
+    """The orchestrators to keep and to stop."""
 
     keep: Family | None
     end: list[Family]
@@ -73,67 +73,71 @@ class Choice(t.TypedDict):
 
 
 class Ended(t.TypedDict):
+    """The result of stopping a process."""
+
     pid: int
     argv: list[str]
-    # TERM or KILL. None if it had already ended.
+    # TERM or KILL. None if it had already exited.
     signal: str | None
     seconds: float
-    # Why it still runs. None if it has ended.
+    # Why it still runs. None if it has exited.
     error: str | None
 
 
-# --- pure ------------------------------------------------------------------------------------------------------------
+# --- decisions -------------------------------------------------------------------------------------------------------
 
 
 def shown_environment(environment: t.Mapping[str, str]) -> dict[str, str]:
-    """The variables of a process that concern the orchestrator, without secrets."""
+    """Return the variables of a process that concern the orchestrator, without secrets."""
     names = [name for name in environment if name.startswith(("RINGRIFT_", "P2P_")) or name == "PYTHONPATH"]
     return secrets.environment({name: environment[name] for name in names})
 
 
 def families(processes: t.Iterable[Process]) -> list[Family]:
-    """Groups orchestrators with their children. Each family starts with its root, and the oldest family comes first."""
-    found = {process["pid"]: process for process in processes if process["kind"] == command.ORCHESTRATOR}
+    """Group orchestrators with their children. Each family starts with its root, and the oldest family comes first."""
+    orchestrators = {process["pid"]: process for process in processes if process["kind"] == command.ORCHESTRATOR}
     members: dict[int, Family] = {}
-    for pid, process in found.items():
-        root, seen = process, {pid}
-        while root["ppid"] in found and root["ppid"] not in seen:
-            seen.add(root["ppid"])
-            root = found[root["ppid"]]
+    for pid, process in orchestrators.items():
+        root, visited = process, {pid}
+        while root["ppid"] in orchestrators and root["ppid"] not in visited:
+            visited.add(root["ppid"])
+            root = orchestrators[root["ppid"]]
         members.setdefault(root["pid"], []).append(process)
-    ordered = sorted(members, key=lambda pid: (found[pid]["start_ticks"], pid))
+    ordered = sorted(members, key=lambda pid: (orchestrators[pid]["start_ticks"], pid))
     return [
         sorted(members[pid], key=lambda process: (process["pid"] != pid, process["start_ticks"])) for pid in ordered
     ]
 
 
 def choose(processes: t.Iterable[Process], own_namespace: str | None, without_service: str = "keep") -> Choice:
-    """Decides which orchestrator stays.
+    """Decide which orchestrator to keep.
 
     If none belongs to the service, `without_service` decides: `keep` keeps the one with the lock, or else the oldest.
-    `end` ends all of them.
+    `end` stops all of them.
     """
-    proven: list[Family] = []
+    identified: list[Family] = []
     refused: list[Refused] = []
     for family in families(processes):
-        reasons: list[Refused] = [
+        refusals: list[Refused] = [
             {"pid": process["pid"], "reason": reason, "foreign": process["pid_namespace"] not in (None, own_namespace)}
             for process in family
             for reason in [identity_problem(process, own_namespace)]
             if reason
         ]
-        refused += reasons
-        if not reasons:
-            proven.append(family)
-    of_service = [family for family in proven if any(process["service"] for process in family)]
-    if not of_service and without_service == "keep":
-        of_service = [family for family in proven if any(process["holds_lock"] for process in family)] or proven[:1]
-    keep = of_service[0] if of_service else None
-    return {"keep": keep, "end": [family for family in proven if family is not keep], "refused": refused}
+        refused += refusals
+        if not refusals:
+            identified.append(family)
+    preferred = [family for family in identified if any(process["service"] for process in family)]
+    if not preferred and without_service == "keep":
+        preferred = [family for family in identified if any(process["holds_lock"] for process in family)] or identified[
+            :1
+        ]
+    keep = preferred[0] if preferred else None
+    return {"keep": keep, "end": [family for family in identified if family is not keep], "refused": refused}
 
 
 def identity_problem(process: Process, own_namespace: str | None) -> str | None:
-    """Why a process may not be an orchestrator of this node. None if it certainly is."""
+    """Return why a process may not be an orchestrator of this node, or None if it certainly is one."""
     if process["executable"] is None:
         return "its executable can't be read, so it can't be identified"
     if process["pid_namespace"] != own_namespace:
@@ -145,47 +149,47 @@ def identity_problem(process: Process, own_namespace: str | None) -> str | None:
 
 
 def scan(procfs_at: str = "/proc", service: str = command.SERVICE) -> list[Process]:
-    """All processes of orchestrators and managers, by PID. Without zombies, this process and its ancestors."""
+    """Return the processes of orchestrators and managers by PID, except zombies, this process and its ancestors."""
     ancestors = set(procfs.ancestry(procfs_at))
-    found = []
+    matches = []
     for pid in procfs.pids(procfs_at):
         # Read only the command line first, because it rules out nearly all processes.
         argv = procfs.arguments(pid, procfs_at)
         if argv and pid not in ancestors and any(MENTION.search(word) for word in argv):
             process = read_process(pid, procfs_at, service)
             if process is not None and process["kind"]:
-                found.append(process)
-    return found
+                matches.append(process)
+    return matches
 
 
 def read_process(pid: int, procfs_at: str = "/proc", service: str = command.SERVICE) -> Process | None:
-    """One process, of any kind. None if it doesn't run."""
-    found = procfs.process(pid, procfs_at)
-    if found is None or found.thread_of or found.ended or found.state == "Z":
+    """Return a process of any kind, or None if it doesn't run."""
+    process = procfs.process(pid, procfs_at)
+    if process is None or process.thread_of or process.ended or process.state == "Z":
         return None
     environment = procfs.environment(pid, procfs_at)
-    cgroup = procfs.parse_cgroup(found.cgroup)
-    opened = (os.path.basename(path) for path in procfs.open_files(pid, procfs_at))
-    kind = command.kind(found)
-    parent = procfs.process(found.ppid, procfs_at)
-    above = command.script_of(parent.argv, parent.executable)[1] if parent else None
+    cgroup = procfs.parse_cgroup(process.cgroup)
+    open_names = (os.path.basename(path) for path in procfs.open_files(pid, procfs_at))
+    kind = command.kind(process)
+    parent = procfs.process(process.ppid, procfs_at)
+    parent_script = command.script_of(parent.argv, parent.executable)[1] if parent else None
     # supervisord sets this variable for its children. Grandchildren inherit it, so check the parent, too.
-    by_supervisord = os.path.basename(above or "") in ("supervisord", "supervisord.py")
+    by_supervisord = os.path.basename(parent_script or "") in ("supervisord", "supervisord.py")
     program = environment.get("SUPERVISOR_PROCESS_NAME") if by_supervisord else None
     return {
         "pid": pid,
-        "ppid": found.ppid,
-        "started_at": found.started_at,
-        "start_ticks": found.start_ticks,
-        "argv": secrets.arguments(found.argv or []),
+        "ppid": process.ppid,
+        "started_at": process.started_at,
+        "start_ticks": process.start_ticks,
+        "argv": secrets.arguments(process.argv or []),
         "environment": shown_environment(environment),
         "cgroup": cgroup,
-        "cwd": found.cwd,
-        "executable": found.executable,
-        "uid": found.uid,
+        "cwd": process.cwd,
+        "executable": process.executable,
+        "uid": process.uid,
         "kind": kind,
-        "holds_lock": ORCHESTRATOR_LOCK in opened,
-        "pid_namespace": found.pid_namespace,
+        "holds_lock": ORCHESTRATOR_LOCK in open_names,
+        "pid_namespace": process.pid_namespace,
         "program": program,
         "service": program == service
         or procfs.unit_of(cgroup) == f"{service}.service"
@@ -193,21 +197,21 @@ def read_process(pid: int, procfs_at: str = "/proc", service: str = command.SERV
     }
 
 
-# --- ending ----------------------------------------------------------------------------------------------------------
+# --- stopping --------------------------------------------------------------------------------------------------------
 
 
 def end(process: Process, stop_timeout: float = DEFAULT_STOP_TIMEOUT, kill_timeout: float = KILL_TIMEOUT) -> Ended:
-    """Ends a process, first with SIGTERM, then with SIGKILL. Does nothing if another process has its PID now."""
+    """Stop a process, first with SIGTERM, then with SIGKILL. Do nothing if its PID has been reused."""
     pid, start, signal = process["pid"], time.monotonic(), None
 
-    def is_it() -> bool:
-        now = read_process(pid)
-        return now is None or now["kind"] == process["kind"]
+    def is_same_kind() -> bool:
+        current = read_process(pid)
+        return current is None or current["kind"] == process["kind"]
 
     try:
-        signal, error = procfs.end(pid, process["start_ticks"], is_it, stop_timeout, kill_timeout)
+        signal, error = procfs.end(pid, process["start_ticks"], is_same_kind, stop_timeout, kill_timeout)
     except OSError as exc:
-        error = f"can't end it: {exc.strerror}"
+        error = f"can't stop it: {exc.strerror}"
     return {
         "pid": pid,
         "argv": process["argv"],
@@ -218,10 +222,10 @@ def end(process: Process, stop_timeout: float = DEFAULT_STOP_TIMEOUT, kill_timeo
 
 
 def wait_for_port(port: int, timeout: float) -> bool:
-    """Waits until nothing listens on a TCP port. False if the time runs out first."""
-    limit = time.monotonic() + timeout
+    """Wait until nothing listens on a TCP port. Return False after a timeout."""
+    deadline = time.monotonic() + timeout
     while procfs.listening(port):
-        if time.monotonic() >= limit:
+        if time.monotonic() >= deadline:
             return False
         time.sleep(0.1)
     return True

@@ -39,23 +39,23 @@ def protect(parameters: Parameters, local: LocalNode, check_mode: bool) -> list[
     """Start the watcher unless the node has one or a keeper. Return what was done. Raises NODE_ERRORS."""
     if keeper.named(keeper.MAIN) or keeper.named(keeper.WATCHER):
         return []
-    done = ["started a watcher, which restarts the orchestrator after a crash or a hang"]
+    messages = ["started a watcher, which restarts the orchestrator after a crash or a hang"]
     if check_mode:
-        return done
+        return messages
     state = local.manager.state()
     running: t.Sequence[here.Orchestrator] = local.processes.orchestrators(parameters["port"], parameters["name"])
-    outside = here.roots(here.strays(running, state.pid))
+    stray_pids = here.roots(here.strays(running, state.pid))
     is_original = bool(running) and not any(local.processes.generation_of(process.pid) for process in running)
     if is_original and local.store and not local.store.has_proved_generation():
         # Once the keeper has taken over, a rollback needs this.
-        local.original.record(local.original.capture(outside[0]) if outside else None)
+        local.original.record(local.original.capture(stray_pids[0]) if stray_pids else None)
     launch.start(_watcher(takeover_command(parameters, state.active)))
     deadline = time.monotonic() + START_TIMEOUT
     while not (keeper.named(keeper.WATCHER) or keeper.named(keeper.MAIN)):
         if time.monotonic() > deadline:
             raise ServiceError(f"the watcher did not start; see {launch.FALLBACK_LOG}")
         time.sleep(0.1)
-    return done
+    return messages
 
 
 def _watcher(takeover: t.Sequence[str]) -> launch.Launch:

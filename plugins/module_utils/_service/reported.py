@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the state of services from systemd and supervisord, each with one request. Changes nothing."""
+"""Reads the state of services from systemd and supervisord, each with one request. This module changes nothing."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ PROPERTIES = (
     "FragmentPath,DropInPaths,Environment,EnvironmentFiles,UnsetEnvironment,ExecStart,User,Group,WorkingDirectory,Type,"
     "NotifyAccess,WatchdogUSec"
 )
-# As supervisord gives them to getopt, which also accepts -nc FILE, -cFILE and --conf=FILE.
+# supervisord passes these options to getopt, which also accepts -nc FILE, -cFILE and --conf=FILE.
 _SUPERVISORD_OPTIONS = (
     "h?c:vnu:m:d:l:y:z:e:j:i:q:a:kts",
     "help configuration= version nodaemon user= umask= directory= logfile= logfile_maxbytes= logfile_backups= "
@@ -54,11 +54,11 @@ class Service(t.TypedDict):
     control: list[str]
     drop_ins: list[str]
     log: list[str]
-    # The file that its output goes to. None: the journal, or it is unknown.
+    # The file that its output goes to. None if that is the journal or unknown.
     log_file: str | None
     watchdog: bool
     notify: bool
-    # A restart by a run ends no training.
+    # A restart by a run kills no training.
     keeps_jobs: bool
     # The operator's `ExecStartPre=` commands that may stay. None if all may.
     start_pre: list[str] | None
@@ -69,12 +69,12 @@ ProcessInfo = t.Dict[str, t.Any]
 
 
 def no_service(manager: t.Literal["systemd", "on_start", "supervisord", "none"], name: str) -> Service:
-    """The state of a service of which nothing is known."""
+    """Return the state of a service of which nothing is known."""
     return {**unknown(Service), "manager": manager, "name": name}
 
 
 def properties(output: str) -> dict[str, str]:
-    """The properties of one unit in the output of `systemctl show`. Repeated ones are joined with blanks."""
+    """Parse the output of `systemctl show` for one unit. The values of a repeated property are joined with spaces."""
     values: dict[str, str] = {}
     for name, equals, value in (line.partition("=") for line in output.splitlines()):
         if equals:
@@ -83,7 +83,7 @@ def properties(output: str) -> dict[str, str]:
 
 
 def parse_systemctl(output: str) -> dict[str, dict[str, str]]:
-    """The properties of each unit in the output of `systemctl show`."""
+    """Return the properties of each unit in the output of `systemctl show`."""
     units: dict[str, dict[str, str]] = {}
     for block in re.split(r"\n\s*\n", output):
         values = properties(block)
@@ -93,7 +93,7 @@ def parse_systemctl(output: str) -> dict[str, dict[str, str]]:
 
 
 def from_systemctl(name: str, values: t.Mapping[str, str]) -> Service:
-    """The state of a unit, from its properties."""
+    """Return the state of a unit from its properties."""
     service = no_service("systemd", name)
     service["installed"] = values.get("LoadState") in ("loaded", "masked")
     service["enabled"] = values.get("UnitFileState", "") in ("enabled", "enabled-runtime", "static", "generated")
@@ -114,7 +114,7 @@ def from_systemctl(name: str, values: t.Mapping[str, str]) -> Service:
 
 
 def runs_or_starts(values: t.Mapping[str, str]) -> bool:
-    """Whether systemd runs this unit or would start it by itself."""
+    """Return whether systemd runs this unit or would start it at boot."""
     return values.get("ActiveState") in _RUNNING or values.get("UnitFileState") in ("enabled", "enabled-runtime")
 
 
@@ -123,16 +123,16 @@ def _number(text: str | None) -> int | None:
 
 
 def systemd_units(names: t.Sequence[str]) -> dict[str, dict[str, str]]:
-    """The properties of these units, read in one call. Raises OSError or TimeoutError."""
-    done = command.run(["systemctl", "show", "--no-pager", f"--property={PROPERTIES}", "--", *names], SHOW_TIMEOUT)
-    if done.status and not done.output.strip():
-        messages = done.errors.strip().splitlines() or [f"exit status {done.status}"]
-        raise OSError(done.status, f"systemctl: {messages[-1]}")
-    return parse_systemctl(done.output)
+    """Read the properties of these units in one call. Raises OSError or TimeoutError."""
+    result = command.run(["systemctl", "show", "--no-pager", f"--property={PROPERTIES}", "--", *names], SHOW_TIMEOUT)
+    if result.status and not result.output.strip():
+        messages = result.errors.strip().splitlines() or [f"exit status {result.status}"]
+        raise OSError(result.status, f"systemctl: {messages[-1]}")
+    return parse_systemctl(result.output)
 
 
 def journal(name: str, timeout: float = 3.0) -> list[str]:
-    """The last lines of the unit's log. Empty if there is no journal."""
+    """Return the last lines of the unit's journal, or none if it can't be read."""
     argv = ["journalctl", f"--unit={name}", f"--lines={LOG_LINES}", "--output=cat", "--no-pager", "--quiet"]
     try:
         return last_lines(command.run(argv, timeout).output)
@@ -141,15 +141,15 @@ def journal(name: str, timeout: float = 3.0) -> list[str]:
 
 
 def unit_log(name: str, log_file: str | None, files: Files, timeout: float = 3.0) -> list[str]:
-    """The last lines about a unit: the journal says how it ended, its log file what it printed."""
-    own = files.tail(log_file, LOG_LINES // 2) if log_file else []
-    return (journal(name, timeout) + [secrets.text(line) for line in own])[-LOG_LINES:]
+    """Return the last lines of a unit's journal, which shows how it exited, and of its log file."""
+    file_lines = files.tail(log_file, LOG_LINES // 2) if log_file else []
+    return (journal(name, timeout) + [secrets.text(line) for line in file_lines])[-LOG_LINES:]
 
 
 def supervisord_processes(
     path: str, username: str | None, password: str | None, timeout: float = 3.0
 ) -> list[ProcessInfo]:
-    """What supervisord reports about its programs at the socket `path`. Raises OSError with the reason."""
+    """Query the supervisord at the socket `path` for its programs. Raises OSError with the reason."""
     # Imported here because most nodes have systemd instead.
     import base64
     import http.client
@@ -166,23 +166,23 @@ def supervisord_processes(
         def make_connection(self, host: object) -> http.client.HTTPConnection:
             return Connection("localhost", timeout=timeout)
 
-    pair = base64.b64encode(f"{username}:{password or ''}".encode()).decode()
-    transport = Transport(headers=[("Authorization", f"Basic {pair}")] if username else [])
+    credentials = base64.b64encode(f"{username}:{password or ''}".encode()).decode()
+    transport = Transport(headers=[("Authorization", f"Basic {credentials}")] if username else [])
     try:
         with xmlrpc.client.ServerProxy("http://localhost/RPC2", transport=transport) as server:
-            answer = server.supervisor.getAllProcessInfo()
+            response = server.supervisor.getAllProcessInfo()
     except FileNotFoundError as exc:
         advice = "Send supervisord a SIGHUP or restart the container; both restart all its programs"
         raise OSError(f"supervisord is running, but its socket {path} was deleted. {advice}") from exc
     except (xmlrpc.client.Error, http.client.HTTPException, ValueError) as exc:
         raise OSError(5, f"supervisord at {path}: {exc}") from exc
-    return [item for item in answer if isinstance(item, dict)] if isinstance(answer, list) else []
+    return [item for item in response if isinstance(item, dict)] if isinstance(response, list) else []
 
 
 def from_supervisord(
     name: str, program: Program | None, process: ProcessInfo | None, starts_with_host: bool
 ) -> Service:
-    """The state of a program, from its configuration and its process."""
+    """Return the state of a program from its configuration and its process."""
     service = no_service("supervisord", name)
     if program:
         service["installed"] = True
@@ -199,14 +199,14 @@ def from_supervisord(
 
 
 def log_file_of_program(program: Program | None, process: ProcessInfo | None) -> str | None:
-    """The file that a program of supervisord writes its output to."""
+    """Return the file to which a program of supervisord writes its output."""
     configured = program["stdout_logfile"] if program else None
     path = str((process and process.get("stdout_logfile")) or configured or "")
     return path if path.startswith("/") else None
 
 
 def supervisorctl(argv: t.Sequence[str], configuration: str) -> list[str]:
-    """The command that controls a running supervisord. `supervisorctl` is in the same folder."""
+    """Return the command that controls a running supervisord. `supervisorctl` is in the same folder."""
     index = next((index for index, word in enumerate(argv) if word.endswith("supervisord")), None)
     if index is None:
         return []
@@ -214,22 +214,22 @@ def supervisorctl(argv: t.Sequence[str], configuration: str) -> list[str]:
 
 
 def supervisord_configurations(argv: t.Sequence[str], directory: str | None) -> list[str]:
-    """Where a running supervisord has its configuration, from its command line. It uses the first file that exists.
+    """Return the configuration files that a supervisord with this command line tries. It uses the first that exists.
 
-    Empty for another program.
+    The list is empty for any other program.
     """
     names = [word.rpartition("/")[2] for word in argv[:4]]
-    found = [index for index, name in enumerate(names) if name in ("supervisord", "supervisor.supervisord")]
-    if not found:
+    positions = [index for index, name in enumerate(names) if name in ("supervisord", "supervisor.supervisord")]
+    if not positions:
         return []
-    program, arguments = argv[found[0]], argv[found[0] + 1 :]
+    program, arguments = argv[positions[0]], argv[positions[0] + 1 :]
     with contextlib.suppress(getopt.GetoptError):
         for option, value in getopt.getopt(arguments, *_SUPERVISORD_OPTIONS)[0]:
             if option in ("-c", "--configuration"):
                 return [join_path(directory, value)]
     names = ["supervisord.conf", "etc/supervisord.conf", "/etc/supervisord.conf", "/etc/supervisor/supervisord.conf"]
     if "/" in program:
-        # Beside the folder that holds it, as in /opt/venv/bin.
+        # For /opt/venv/bin/supervisord, it also searches /opt/venv.
         folder = program[: program.rfind("/", 0, program.rfind("/")) + 1]
         names = [f"{folder}etc/supervisord.conf", f"{folder}supervisord.conf", *names]
     return [join_path(directory, name) for name in names]

@@ -16,7 +16,7 @@ from .local_node import NODE_ERRORS, LocalNode
 from .manager import State
 from .restart import POLL, Restart
 
-# Takes a step in the history of generations. With True, it only returns what it would do.
+# A step switches to another generation. Its argument is check mode, in which it only returns what it would do.
 Step = t.Callable[[bool], store.Result]
 # Seconds in which a restored supervisor or script should start an orchestrator before the recorded command is used.
 SUPERVISOR_TIMEOUT = 30.0
@@ -35,7 +35,7 @@ def responded_before(preview: store.Result) -> bool:
 
 
 class Restore(Restart):
-    """Stops the service, restores earlier files, and starts what ran with them. The service may be among what goes."""
+    """Stops the service, restores earlier files, and starts what ran with them. This may remove the service."""
 
     may_reload = False
 
@@ -57,14 +57,14 @@ class Restore(Restart):
 
     def predict(self, stop: bool, start: bool, reset: bool) -> None:
         """Fill the result in check mode."""
-        self._note_files(self._step(True))
+        self._report_files(self._step(True))
         super().predict(stop, start, reset)
 
     def record_original_startup(self) -> bool:
         """Keep the recorded startup as it is."""
         return False
 
-    def _note_files(self, files: store.Result) -> None:
+    def _report_files(self, files: store.Result) -> None:
         self.files, self.result["restored"] = files, restored_files(files)
         self.result["done"] += files["done"]
 
@@ -74,7 +74,7 @@ class Restore(Restart):
             files = self.retrying(lambda: self._step(False))
         except NODE_ERRORS as error:
             raise Failure("start", f"The files of {self.name} could not be restored: {error}.") from error
-        self._note_files(files)
+        self._report_files(files)
         try:
             if files["generation"] is None:
                 self._start_original()
@@ -113,7 +113,7 @@ class Restore(Restart):
             self._wait_for_process(CRON_TIMEOUT)
         elif starter_runs:
             self._wait_for_process(SUPERVISOR_TIMEOUT)
-        if not self.look()[1]:
+        if not self.inspect()[1]:
             # The command that ran until now is the last resort.
             self._launch(recorded or (self.previous and launch.without_variable(self.previous, here.GENERATION)))
         if self._must_respond:
@@ -123,7 +123,7 @@ class Restore(Restart):
         """Restore watchdogs, and return whether there were any. One that fails keeps its record for a later run."""
         with contextlib.suppress(*NODE_ERRORS):
             changes, errors = self.retrying(lambda: self.local.watchdogs.restore(only_supervisors))
-            self.note_watchdogs(changes)
+            self.report_watchdogs(changes)
             self.result["done"] += [f"could not restore {error}" for error in errors]
             return bool(changes)
         return False
@@ -136,7 +136,7 @@ class Restore(Restart):
 
     def _wait_for_process(self, seconds: float) -> None:
         deadline = self.clock.now() + seconds
-        while not self.look()[1] and self.clock.now() < deadline:
+        while not self.inspect()[1] and self.clock.now() < deadline:
             self.clock.sleep(self.parameters["interval"])
 
     def _wait_for_response(self, began: float) -> None:
@@ -147,16 +147,16 @@ class Restore(Restart):
                 raise Failure("start", f"{self.name} did not respond within {timeout:g} s: {error}.")
             self.clock.sleep(POLL)
         self.result["started_after"] = round(self.clock.now() - began, 3)
-        self.result["after"] = self.look()[2]
+        self.result["after"] = self.inspect()[2]
 
-    def silence(self, pid: int | None) -> str | None:
+    def health_error(self, pid: int | None) -> str | None:
         """Return why the node does not respond. The earlier files may give it another name."""
         body, error = self.voters.health()
         return (error or "no response") if body is None else None
 
-    def end_strays(self, state: State, found: t.Sequence[here.Orchestrator]) -> bool:
+    def stop_strays(self, state: State, orchestrators: t.Sequence[here.Orchestrator]) -> bool:
         """Stop orchestrators beside the service's, unless the original startup method runs none in the service."""
-        return not self._outside_service and super().end_strays(state, found)
+        return not self._outside_service and super().stop_strays(state, orchestrators)
 
     def rejoin(self) -> None:
         """Wait until the node has joined, unless nothing responded with these files."""

@@ -28,27 +28,27 @@ class Supervisord:
         self._start_command = list(start_command)
         self._run = runner
 
-    def _ask(self, *arguments: str, timeout: float = 30.0) -> command.Done:
+    def _supervisorctl(self, *arguments: str, timeout: float = 30.0) -> command.Done:
         return self._run([*self._command, *arguments], timeout)
 
     def _control(self, *arguments: str, accept: t.Sequence[str] = (), timeout: float = 30.0) -> None:
-        done = self._ask(*arguments, timeout=timeout)
-        output = f"{done.output}\n{done.errors}"
-        if (done.status or "ERROR" in output) and not any(word in output for word in accept):
-            raise command_error([*self._command, *arguments], done)
+        result = self._supervisorctl(*arguments, timeout=timeout)
+        output = f"{result.output}\n{result.errors}"
+        if (result.status or "ERROR" in output) and not any(word in output for word in accept):
+            raise command_error([*self._command, *arguments], result)
 
     def state(self) -> State:
-        """The state of the program. `reachable` is false if supervisord doesn't answer."""
+        """Return the state of the program. `reachable` is false if supervisord doesn't respond."""
         try:
-            done = self._ask("status", self.name)
+            result = self._supervisorctl("status", self.name)
         except ServiceError as error:
             # supervisord isn't installed yet.
-            done = command.Done(1, "", str(error))
-        for line in done.output.splitlines():
+            result = command.Done(1, "", str(error))
+        for line in result.output.splitlines():
             match = _STATE.match(line)
             if match and match["name"].rpartition(":")[2] == self.name:
-                found = re.search(r"\bpid (\d+)", match["detail"])
-                pid, state = int(found[1]) if found else None, match["state"]
+                pid_match = re.search(r"\bpid (\d+)", match["detail"])
+                pid, state = int(pid_match[1]) if pid_match else None, match["state"]
                 return State(
                     text=state,
                     active=state in ("RUNNING", "STARTING", "STOPPING", "BACKOFF"),
@@ -57,11 +57,11 @@ class Supervisord:
                     can_reload=self._can_reload(pid) if pid else None,
                     exit_status=match["detail"] if state in ("EXITED", "FATAL", "BACKOFF") else None,
                 )
-        reachable = "no such process" in f"{done.output}{done.errors}"
+        reachable = "no such process" in f"{result.output}{result.errors}"
         return State(text="UNKNOWN" if reachable else "UNREACHABLE", reachable=reachable)
 
     def _can_reload(self, pid: int) -> bool | None:
-        """Whether nothing that supervisord reads has changed since our keeper started. None if it is no keeper."""
+        """Return whether supervisord's files are unchanged since the keeper started, or None if `pid` is no keeper."""
         process = procfs.process(pid)
         if process is None or not command.is_keeper(process) or "-c" not in self._command:
             return None
@@ -69,36 +69,36 @@ class Supervisord:
         return keeper.is_newer(process, read_supervisord(Files(), configuration, {})["files"])
 
     def reload(self) -> None:
-        """Makes the keeper restart the orchestrator. Doesn't wait."""
+        """Make the keeper restart the orchestrator, without waiting for it."""
         keeper.restart_orchestrator(procfs.process(self.state().pid or 0))
 
     def prepare(self) -> None:
-        """Starts supervisord if it doesn't run and there is a command for that."""
+        """Start supervisord if it doesn't run and there is a command for that."""
         if self._start_command and not self.state().reachable:
             output_of(self._run, self._start_command, 60.0)
 
     def find_successor(self) -> None:
-        """Does nothing. If our supervisord is gone, the container's own script runs."""
+        """Do nothing. If the collection's supervisord is gone, the container's own script runs."""
 
     def stop(self, timeout: float) -> None:
-        """Stops the program and waits for its end. Raises ServiceError if that takes more than `timeout` seconds."""
+        """Stop the program and wait until it exits. Raises ServiceError after `timeout` seconds."""
         self._control("stop", self.name, accept=("not running", "no such process"), timeout=timeout)
 
     def start(self) -> None:
-        """Makes supervisord read its configuration again, and starts the program."""
+        """Make supervisord read its configuration again, and start the program."""
         self._control("reread")
         self._control("update", self.name, timeout=120.0)
-        # The caller waits for the process, and reports its log if it ends at once.
+        # The caller waits for the process, and reports its log if it exits at once.
         accept = ("already started", "spawn error", "abnormal termination")
         self._control("start", self.name, accept=accept, timeout=120.0)
 
     def enable(self) -> None:
-        """Does nothing. supervisord's configuration says what it starts."""
+        """Do nothing, because supervisord's configuration determines what it starts."""
 
     def log(self) -> list[str]:
-        """The last lines that the program wrote."""
+        """Return the last lines that the program wrote."""
         try:
-            parts = [self._ask("tail", "-4000", self.name, stream).output for stream in ("stdout", "stderr")]
+            parts = [self._supervisorctl("tail", "-4000", self.name, stream).output for stream in ("stdout", "stderr")]
         except ServiceError:
             return []
         return [line for line in last_lines("\n".join(parts)) if "ERROR (no log file)" not in line]

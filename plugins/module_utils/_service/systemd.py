@@ -26,11 +26,11 @@ def successor(
     files: Files | None = None,
     show: t.Callable[[list[str]], dict[str, dict[str, str]]] = reported.systemd_units,
 ) -> str | None:
-    """The unit that would start an orchestrator at boot. None if there is none. Raises OSError."""
+    """Return the unit that would start an orchestrator at boot, or None. Raises OSError."""
     files = files or Files()
     units = show(reader.unit_names(files, service))
-    found = reader.read(files, service, False, units, {})
-    chosen = in_charge(found.mechanisms, service)
+    startup = reader.read(files, service, False, units, {})
+    chosen = in_charge(startup.mechanisms, service)
     return chosen.name if chosen and chosen.kind == "unit" and chosen.active else None
 
 
@@ -39,7 +39,7 @@ def _unit(name: str) -> str:
 
 
 class Systemd:
-    """A systemd unit. `find` names the unit to start if this one is gone."""
+    """A systemd unit. `find` returns the unit to start if this one is gone."""
 
     def __init__(self, name: str, runner: Run = run, find: t.Callable[[str], str | None] = successor) -> None:
         self.name = _unit(name)
@@ -53,7 +53,7 @@ class Systemd:
         return reported.properties(self._systemctl("show", self.name, f"--property={_PROPERTIES}"))
 
     def state(self) -> State:
-        """The state of the unit."""
+        """Return the state of the unit."""
         properties = self._properties()
         pid, restarts = int(properties.get("MainPID") or 0) or None, properties.get("NRestarts", "")
         status = properties.get("ExecMainStatus")
@@ -72,36 +72,36 @@ class Systemd:
         )
 
     def prepare(self) -> None:
-        """Makes systemd read the unit's files again if they have changed."""
+        """Make systemd read the unit's files again if they have changed."""
         properties = self._properties()
         if properties.get("NeedDaemonReload") == "yes" or properties.get("LoadState") == "not-found":
             self._systemctl("daemon-reload")
 
     def find_successor(self) -> None:
-        """Switches to the node's earlier unit if a rollback has removed ours."""
+        """Switch to the node's earlier unit if a rollback has removed the collection's."""
         if self._properties().get("LoadState") == "not-found":
             self.name = _unit(self._find(self.name[: -len(".service")]) or self.name)
 
     def stop(self, timeout: float) -> None:
-        """Stops the unit and waits for its end. Raises ServiceError if that takes more than `timeout` seconds."""
+        """Stop the unit and wait until it is inactive. Raises ServiceError after `timeout` seconds."""
         self._systemctl("stop", self.name, timeout=timeout)
 
     def reload(self) -> None:
-        """Makes the keeper restart the orchestrator. Doesn't wait."""
+        """Make the keeper restart the orchestrator, without waiting for it."""
         self._systemctl("reload", self.name)
 
     def start(self) -> None:
-        """Starts the unit without waiting. Clears earlier failures first, as they could prevent the start."""
+        """Start the unit without waiting. Clear earlier failures first, because they could prevent the start."""
         with contextlib.suppress(ServiceError):
             self._systemctl("reset-failed", self.name)
         self._systemctl("start", "--no-block", self.name)
 
     def enable(self) -> None:
-        """Starts the unit at every boot."""
+        """Enable the unit, so that it starts at every boot."""
         self._systemctl("enable", self.name)
 
     def log(self) -> list[str]:
-        """The last lines of the unit's journal and of its log file."""
+        """Return the last lines of the unit's journal and of its log file."""
         log_file = None
         with contextlib.suppress(ServiceError):
             log_file = reader.log_file_of_unit(self._systemctl("cat", self.name))

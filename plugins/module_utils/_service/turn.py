@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One node's turn in a rolling restart: the restart itself, and the fallback if the node does not come back.
+"""One node's turn in a rolling restart: the restart itself, and the fallback if the node does not rejoin.
 
 Both run in one call on the node, so a lost connection or an interrupted controller can't leave the node down.
 """
@@ -22,7 +22,7 @@ from .watchdogs import Action, Change
 
 
 class Problem(t.TypedDict, total=False):
-    """Why a turn failed. Empty if it did not."""
+    """The reason why a turn has failed. It is empty after a success."""
 
     msg: str
     failed_at: str
@@ -35,7 +35,7 @@ class Turn:
     def __init__(
         self, parameters: Parameters, local: LocalNode, check_mode: bool = False, step: Step | None = None
     ) -> None:
-        """`step` restores files between the stop and the start, in place of the option `restore`."""
+        """Prepare the turn. `step` restores files between the stop and the start, in place of the option `restore`."""
         self._parameters, self._local, self._check_mode = parameters, local, check_mode
         generations, options = local.store, parameters["restore"]
         if generations and options is not None:
@@ -60,13 +60,13 @@ class Turn:
         if problem["failed_at"] in NOT_REJOINED:
             self._add_log(problem)
         if result["jobs_ended"]:
-            problem["msg"] += f" That ended {result['jobs_ended']} of its jobs."
+            problem["msg"] += f" The restart killed {result['jobs_ended']} of its jobs."
         if problem["failed_at"] in NOT_REJOINED and self._parameters["on_failure"] != "fail":
             fallback = result["fallback"] = self._fall_back()
             if not fallback["succeeded"]:
                 self._rescue()
         try:
-            result["after"] = restart.look()[2]
+            result["after"] = restart.inspect()[2]
         except NODE_ERRORS:
             result["after"] = None
         return problem
@@ -102,9 +102,9 @@ class Turn:
             return {}
         try:
             if self._check_mode:
-                restart.note_watchdogs(Change(Action.DISABLED, item) for item in local.watchdogs.disablable())
+                restart.report_watchdogs(Change(Action.DISABLED, item) for item in local.watchdogs.disablable())
             else:
-                restart.note_watchdogs(restart.retrying(local.watchdogs.disable))
+                restart.report_watchdogs(restart.retrying(local.watchdogs.disable))
         except NODE_ERRORS as error:
             # The next diagnosis reports the watchdog again.
             result["done"].append(f"could not disable a watchdog: {error}")
@@ -150,7 +150,7 @@ class Turn:
             except NODE_ERRORS as error:
                 return {"files": None, "succeeded": False, "reason": f"the files can't be restored: {error}"}
             self.result["done"] += files["done"] if files else []
-        restart.has_consent = parameters["busy"] == "restart" and not self._responds()
+        restart.skips_guard = parameters["busy"] == "restart" and not self._responds()
         problem = self._attempt(restart)
         files = restart.files if isinstance(restart, Restore) else files
         self.file_diffs += files["diff"] if files else []
@@ -167,7 +167,7 @@ class Turn:
             return
         try:
             supervisors = restart.retrying(lambda: local.watchdogs.restore(only_supervisors=True))[0]
-            restart.note_watchdogs(supervisors)
+            restart.report_watchdogs(supervisors)
             local.clock.sleep(SUPERVISOR_TIMEOUT if supervisors else 0.0)
         except NODE_ERRORS as error:
             self.result["done"].append(f"could not start the previous supervisor again: {error}")
@@ -207,7 +207,7 @@ class Turn:
     def _fallback_parameters(self, preview: store.Result | None) -> Parameters:
         """Return the parameters of the second restart.
 
-        The cluster may lack a leader exactly because this node is not back, so none is required. If nothing responds,
+        The cluster may lack a leader exactly because this node is missing, so none is required. If nothing responds,
         the node is already down: starting it can't wait for jobs or voters.
         """
         parameters = self._parameters

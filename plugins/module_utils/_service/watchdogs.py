@@ -77,7 +77,7 @@ class Watchdogs:
         return self._records.recorded()
 
     def survey(self, orchestrator: int | None, with_others: bool, node_is_down: bool) -> Survey:
-        """Find out what has to happen before a restart.
+        """Return the watchdogs and the obstacles that a restart has to deal with.
 
         `orchestrator` is the PID of an orchestrator that does not belong to the service. Without `with_others`, only
         its supervisors are of interest.

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The program `/etc/ringrift/undo.pyz`: restores what was on the node before the collection, without a controller.
 
-It exits with 0 if the node is restored, 1 if something is left to do by hand, and 2 if it has changed nothing.
+It exits with 0 if the node is restored, 1 if manual steps remain, and 2 if it has changed nothing.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from .._starts.pausing import RivalError
 if t.TYPE_CHECKING:
     from .._observation.shapes import Observation
 
-# The program is among the files that go, so a copy of it runs.
+# The program removes its own file, so it runs from a copy.
 COPY = "/run/ringrift-p2p/undo.pyz"
 
 
@@ -41,33 +41,33 @@ def _print(message: object) -> None:
 
 
 def main(arguments: t.Sequence[str] | None = None) -> int:
-    """Runs the program and returns its exit status."""
+    """Run the program and return its exit status."""
     parser = argparse.ArgumentParser(prog="undo.pyz", description="Restore what was here before ringrift.p2p.")
     parser.add_argument("--now", action="store_true", help="do it; without this option, it is only shown")
-    now = parser.parse_args(arguments).now
+    apply = parser.parse_args(arguments).now
     if os.geteuid() != 0:
         _print("Run this program as root")
         return 2
     program = os.path.abspath(sys.argv[0])
-    if now and program != COPY:
+    if apply and program != COPY:
         files.make_folders(os.path.dirname(COPY))
         files.write(COPY, files.read(program, files.DIGEST_LIMIT), 0o700)
         _print(f"If this is interrupted, continue with: {sys.executable} -I {COPY} --now")
         os.execv(sys.executable, [sys.executable, "-I", COPY, "--now"])
     observation = table.observe({"node_id": "", "probes": ["service", "start_mechanisms", "processes"]})
-    unknown = {name: error for name, error in observation["errors"].items() if name in table.STARTUP_PROBES}
-    if unknown:
-        _print(f"Nothing was changed, because it is unknown how the orchestrator runs: {unknown}. Try again")
+    errors = {name: error for name, error in observation["errors"].items() if name in table.STARTUP_PROBES}
+    if errors:
+        _print(f"Nothing was changed, because it is unknown how the orchestrator runs: {errors}. Try again")
         return 2
     parameters = parameters_for(observation)
     undo = Undo(parameters, local_node(parameters))
-    # A lost SSH connection must not end the program between the stop and the start.
+    # A lost SSH connection must not kill the program between the stop and the start.
     signal.signal(signal.SIGHUP, lambda _number, _frame: None)
-    return undo.do() if now else undo.show()
+    return undo.apply() if apply else undo.preview()
 
 
 def parameters_for(observation: Observation) -> Parameters:
-    """Return the parameters of the restart. The operator is the guard, and has been shown the jobs."""
+    """Return the parameters of the restart. It has no guard and no job check, because the operator has decided."""
     service = observation["service"]
     manager = "systemd" if service["manager"] == "systemd" else "on_start"
     if service["control"] and service["unit_path"] != on_start.SUPERVISORD:
@@ -92,7 +92,7 @@ class Undo:
     def __init__(self, parameters: Parameters, local: LocalNode) -> None:
         self._parameters, self._local = parameters, local
 
-    def show(self) -> int:
+    def preview(self) -> int:
         """Print what would be done. Return the exit status."""
         store, local = self._local.store, self._local
         try:
@@ -103,7 +103,7 @@ class Undo:
             _print(exc)
             return 2
         if not lines:
-            _print("There is nothing of ringrift.p2p to undo here")
+            _print("There is nothing to undo: ringrift.p2p has not changed this node")
             return 0
         orchestrators = local.processes.orchestrators(self._parameters["port"], self._parameters["name"])
         jobs = job_processes.count_jobs(local.processes.running_jobs([process.pid for process in orchestrators]))
@@ -112,7 +112,7 @@ class Undo:
         _print("Undo one voter at a time. To do it, add --now")
         return 0
 
-    def do(self) -> int:
+    def apply(self) -> int:
         """Restore everything, and start what ran before. Return the exit status."""
         store, watchdogs = self._local.store, self._local.watchdogs
         try:
@@ -148,7 +148,7 @@ class Undo:
             changes, errors = [], [str(exc)]
         lines += [f"restored {rivals.describe(change.watchdog)}" for change in changes]
         remaining += errors
-        ending = ["Left to do by hand:", *remaining] if remaining else ["The node is as it was before ringrift.p2p"]
+        ending = ["Remaining manual steps:", *remaining] if remaining else ["The node is as it was before ringrift.p2p"]
         return _report([*lines, *ending], int(bool(remaining)))
 
 

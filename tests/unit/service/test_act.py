@@ -213,9 +213,7 @@ def test_a_forced_leadership_is_cleared_only_on_request_and_if_the_voters_allow_
     attempt.run()
     # The request goes to this node only, and nothing is stopped.
     assert world.requests == [("127.0.0.1:8770", "/election/reset")] and "stop" not in world.asked
-    assert attempt.result["guard"]["allowed"] and attempt.result["done"] == [
-        "had it forget that it was forced to be leader"
-    ]
+    assert attempt.result["guard"]["allowed"] and attempt.result["done"] == ["cleared the forced-leader flag"]
     attempt = restart(world, state="started", reset_leader=True)
     attempt.run()
     assert not attempt.result["changed"] and len(world.requests) == 1
@@ -229,7 +227,7 @@ def test_a_restart_clears_a_forced_leadership_last():
     attempt.run()
     assert "stop" in world.asked and world.forced == set()
     assert world.requests == ["start", ("127.0.0.1:8770", "/election/reset")]
-    assert attempt.result["done"][-1] == "had it forget that it was forced to be leader"
+    assert attempt.result["done"][-1] == "cleared the forced-leader flag"
 
 
 def test_a_voter_that_hangs_does_not_prevent_a_stop():
@@ -344,7 +342,7 @@ def test_an_error_of_the_service_manager_is_reported():
     attempt = restart(world)
 
     def refuse(timeout):
-        raise ServiceError("'systemctl stop ringrift-p2p.service' ended with 1: Access denied")
+        raise ServiceError("'systemctl stop ringrift-p2p.service' exited with 1: Access denied")
 
     world.stop = refuse
     with pytest.raises(act.Failure, match="Access denied") as failure:

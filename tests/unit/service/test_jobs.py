@@ -124,7 +124,7 @@ def test_an_orchestrator_that_ends_no_jobs_is_started_at_once():
 
 
 @pytest.mark.parametrize(
-    ("ended", "words"), [(None, "may cost"), (0, "without ending"), (0, "again"), (1, "ended 1 of 2")]
+    ("ended", "words"), [(None, "may kill"), (0, "without ending"), (0, "again"), (1, "ended 1 of 2")]
 )
 def test_the_result_says_what_happened_to_the_jobs(ended, words):
     assert words in act.describe_ended_jobs({"jobs": {"training": 2}, "jobs_ended": ended})

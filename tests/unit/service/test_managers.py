@@ -134,7 +134,7 @@ def test_an_error_of_systemd_is_one_line_without_secrets():
     denied = Done(1, "", 'Traceback (most recent call last):\n  File "x"\nAUTH_TOKEN=correct-horse-battery denied\n')
     with pytest.raises(ServiceError) as problem:
         Systemd("ringrift-p2p", Tool(stop=denied)).stop(5)
-    assert "'systemctl stop ringrift-p2p.service' ended with 1" in str(problem.value)
+    assert "'systemctl stop ringrift-p2p.service' exited with 1" in str(problem.value)
     assert "Traceback" not in str(problem.value) and "correct-horse" not in str(problem.value)
 
 

@@ -33,7 +33,7 @@ def undo_of(node, **parts):
 def test_without_an_option_it_only_shows_files_watchdogs_and_jobs(capsys):
     node = repaired("supervisor")
     node.add_job()
-    assert undo_of(node).show() == 0
+    assert undo_of(node).preview() == 0
     output = capsys.readouterr().out
     assert all(text in output for text in ("/etc/ringrift/start", "p2p_supervisor.py", "1 training", "--now"))
     assert node.generation == "first" and node.stops == 0
@@ -46,7 +46,7 @@ def test_it_restores_files_and_watchdogs_and_then_has_nothing_to_do(method, caps
     assert run.status == 0 and run.lines[-1] == "The node is as it was before ringrift.p2p"
     assert node.generation is None and node.serving.generation is None
     assert all(watchdog.state == "active" and watchdog.name in str(run.lines) for watchdog in node.watchdogs)
-    assert undo_of(node).show() == 0 and "nothing" in capsys.readouterr().out
+    assert undo_of(node).preview() == 0 and "nothing" in capsys.readouterr().out
     assert Run(node).undo().status == 0 and node.stops == 1
 
 
@@ -57,7 +57,7 @@ def test_it_does_not_stop_a_node_whose_files_cannot_be_restored(tmp_path, capsys
     path.unlink()
     path.mkdir()
     node = repaired("own unit")
-    assert undo_of(node, store=store).show() == 2 and undo_of(node, store=store).do() == 2
+    assert undo_of(node, store=store).preview() == 2 and undo_of(node, store=store).apply() == 2
     assert node.stops == 0 and "Nothing was changed" in capsys.readouterr().out
 
 
@@ -80,7 +80,7 @@ def test_a_node_that_cannot_be_restored_keeps_running_with_the_collections_files
 def test_it_lists_what_is_left_to_do_by_hand():
     node = repaired("own unit and keepalive", disable=True)
     run = Run(node, Fault("Watchdogs.restore", 1, KEEPS_FAILING)).undo()
-    assert run.status == 1 and run.lines[-2:] == ["Left to do by hand:", "injected failure"] and node.serving
+    assert run.status == 1 and run.lines[-2:] == ["Remaining manual steps:", "injected failure"] and node.serving
 
 
 def test_the_original_files_stay_if_it_is_unknown_whether_anything_ran_with_them(monkeypatch):
