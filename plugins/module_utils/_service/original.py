@@ -68,10 +68,6 @@ class OriginalStartup:
         """Return whether the interpreter and the script of a launch exist."""
         return launch.obstacle(orchestrator) is None
 
-    def launch(self, orchestrator: launch.Launch) -> None:
-        """Start an orchestrator outside any service manager."""
-        launch.start(orchestrator)
-
     def launch_directly(self, orchestrator: launch.Launch) -> None:
         """Start an orchestrator as a child of this process, without its log files, limits or a systemd scope.
 
@@ -98,6 +94,10 @@ class OriginalStartup:
             )
         except subprocess.SubprocessError as error:
             raise OSError(errno.EPERM, f"it can't run as user {orchestrator['uid']}") from error
+
+    def launch(self, orchestrator: launch.Launch) -> None:
+        """Start an orchestrator outside any service manager."""
+        launch.start(orchestrator)
 
     def run_script(self, path: str) -> None:
         """Run an on-start script in a session of its own, without waiting for it."""
