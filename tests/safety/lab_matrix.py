@@ -266,7 +266,9 @@ def main():
     parser.add_argument("--keep", action="store_true", help="leave the containers running")
     options = parser.parse_args()
     passed = failed = 0
-    groups = [options.methods[start : start + GROUP_SIZE] for start in range(0, len(options.methods), GROUP_SIZE)]
+    # The operations under the keeper only run in a cluster that has one of its methods.
+    ordered = sorted(options.methods, key=lambda method: method not in KEEPER_METHODS)
+    groups = [ordered[start : start + GROUP_SIZE] for start in range(0, len(ordered), GROUP_SIZE)]
     for layout, methods in itertools.product(options.layout, groups):
         if layout == "workers":
             subjects = [(method, False, has_job) for method in methods for has_job in (False, True)]
