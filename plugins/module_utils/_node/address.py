@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Host names, IP addresses and `host:port`. Pure; used on nodes and on the controller."""
+"""Classifies and parses host names, IP addresses and `host:port`. Nodes and the controller use these pure functions."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ GATEWAY = "gateway"
 PLACEHOLDER = "placeholder"
 INVALID = "invalid"
 
-# All others are public, also the documentation ranges, because test clusters use them.
+# All other addresses count as public. That includes the documentation ranges, because test clusters use them.
 _NETWORKS = tuple(
     (kind, ipaddress.ip_network(network))
     for kind, networks in (
@@ -34,36 +34,36 @@ _PLACEHOLDER_WORDS = frozenset(
 )
 _PLACEHOLDER = re.compile(r"<.*>|\{.*\}|^your[-_.]|^(?:[x\d]{1,3}\.){3}[x\d]{1,3}$", re.IGNORECASE)
 _LABEL = r"[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?"
-_NAME = re.compile(rf"^{_LABEL}(?:\.{_LABEL})*\.?$", re.IGNORECASE)
-# A name that begins or ends with numbers is a slip of an address, such as 2O3.0.113.5, 203.0.113.l or 203.0.113.5-7.
-_NUMERIC = re.compile(r"^(?:\d+\.){3}[^.]+$|^[\d.]+$|\.\d+\.?$|\.\d+\.\d[\w-]*\.?$")
+_HOST_NAME = re.compile(rf"^{_LABEL}(?:\.{_LABEL})*\.?$", re.IGNORECASE)
+# A name that begins or ends with numbers is a mistyped address, such as 2O3.0.113.5, 203.0.113.l or 203.0.113.5-7.
+_MISTYPED_ADDRESS = re.compile(r"^(?:\d+\.){3}[^.]+$|^[\d.]+$|\.\d+\.?$|\.\d+\.\d[\w-]*\.?$")
 _PRIVATE_NAME = re.compile(r"\.(?:local|internal|lan|home|intranet|home\.arpa)\.?$", re.IGNORECASE)
 _GATEWAY_NAME = re.compile(r"(?:^ssh\d*\.vast\.ai|(?:^|\.)ssh\.runpod\.io)\.?$", re.IGNORECASE)
 
 
-def _kind_of_number(host: str) -> str:
+def _kind_of_ip_address(host: str) -> str:
     try:
-        number = ipaddress.ip_address(host)
+        ip_address = ipaddress.ip_address(host)
     except ValueError:
         return INVALID
-    # Some programs read a part with a leading zero as an octal number, which is another address.
-    if number.version == 4 and str(number) != host:
+    # Some programs read an octet with a leading zero as an octal number, which gives a different address.
+    if ip_address.version == 4 and str(ip_address) != host:
         return INVALID
-    number = getattr(number, "ipv4_mapped", None) or number
-    return next((kind for kind, network in _NETWORKS if number in network), PUBLIC)
+    ip_address = getattr(ip_address, "ipv4_mapped", None) or ip_address
+    return next((kind for kind, network in _NETWORKS if ip_address in network), PUBLIC)
 
 
 def kind(host: str) -> str:
-    """The kind of a host name or address: one of the constants of this file.
+    """Classify a host name or an IP address as one of the constants above.
 
-    A name counts as PUBLIC unless its form says otherwise. Names without a dot are PRIVATE.
+    A name is PUBLIC unless its form shows otherwise. A name without a dot is PRIVATE.
     """
     lowered, only_digits = host.lower(), host.replace(".", "").isdigit()
     if lowered in _PLACEHOLDER_WORDS or (_PLACEHOLDER.search(host) and not only_digits):
         return PLACEHOLDER
     if ":" in host or only_digits:
-        return _kind_of_number(host.strip("[]"))
-    if not _NAME.match(host) or len(host) > 253 or _NUMERIC.search(host):
+        return _kind_of_ip_address(host.strip("[]"))
+    if not _HOST_NAME.match(host) or len(host) > 253 or _MISTYPED_ADDRESS.search(host):
         return INVALID
     if lowered.rstrip(".") == "localhost" or lowered.rstrip(".").endswith(".localhost"):
         return LOOPBACK
@@ -77,7 +77,7 @@ def kind(host: str) -> str:
 
 
 def split(target: str) -> tuple[str | None, str, int | None]:
-    """`[user@]host[:port]` as `(user, host, port)`, without the brackets of an IPv6 address."""
+    """Split `[user@]host[:port]` into `(user, host, port)`, and remove the brackets of an IPv6 address."""
     user, at, rest = target.rpartition("@")
     port = None
     if rest.startswith("["):
@@ -96,7 +96,10 @@ def split(target: str) -> tuple[str | None, str, int | None]:
 
 
 def split_host_port(text: str, default_port: int | None = None) -> tuple[str, int]:
-    """`(host, port)` of `host:port` or `[v6]:port`. The port is optional with a `default_port`. Raises ValueError."""
+    """Split `host:port` or `[v6]:port` into `(host, port)`.
+
+    The port is optional if `default_port` is given. Raises ValueError if the text is not valid.
+    """
     text = str(text).strip()
     host, colon, port = text.rpartition(":")
     if text.startswith("[") and text.endswith("]") or not colon or (":" in host and not host.startswith("[")):
@@ -111,33 +114,33 @@ def split_host_port(text: str, default_port: int | None = None) -> tuple[str, in
         try:
             return str(ipaddress.IPv6Address(host[1:-1])), int(port)
         except ValueError:
-            raise ValueError(f"{text!r} does not name a host") from None
+            raise ValueError(f"{text!r} does not contain a valid host name") from None
     if ":" in host:
         raise ValueError(f"{text!r}: write an IPv6 address in brackets")
-    if not _NAME.match(host):
-        raise ValueError(f"{text!r} does not name a host")
+    if not _HOST_NAME.match(host):
+        raise ValueError(f"{text!r} does not contain a valid host name")
     return host, int(port)
 
 
 def join_host_port(host: str, port: int) -> str:
-    """`host:port`, with brackets around an IPv6 address."""
+    """Format `host:port`, with brackets around an IPv6 address."""
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
 
 def is_public(host: str) -> bool:
-    """Whether a host looks reachable for everybody."""
+    """Return whether a host appears to be reachable from the internet."""
     return kind(host) == PUBLIC
 
 
 def is_number(host: str) -> bool:
-    """Whether a host is an address rather than a name."""
+    """Return whether a host is an IP address rather than a name."""
     with contextlib.suppress(ValueError):
         return bool(ipaddress.ip_address(host))
     return False
 
 
 def is_overlay(address: str) -> bool:
-    """Whether a host, or the host of `host:port`, is in the Tailscale overlay."""
+    """Return whether a host, or the host of `host:port`, is a Tailscale address or name."""
     with contextlib.suppress(ValueError):
         address = split_host_port(address)[0]
     return kind(address) == OVERLAY

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs commands, and recognises what a command line runs, such as an orchestrator."""
+"""Runs commands, and recognizes what a command line runs, such as an orchestrator."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ SERVICE = "ringrift-p2p"
 ORCHESTRATOR = "orchestrator"
 MANAGER = "manager"
 ORCHESTRATOR_SCRIPTS = r"p2p_orchestrator(\.py)?"
-# The managers of the training pipeline. They sometimes start orchestrators, but must never be stopped.
+# These scripts manage the training pipeline. They sometimes start orchestrators, but must never be stopped.
 PIPELINE_SCRIPTS = r"(master|unified[_-]ai|ringrift[_-]ai)[_-]loop(\.py|\.sh)?|ringrift[_-]improvement(\.py|\.sh)?"
-# Scripts of RingRift's software that start, restart or kill orchestrators.
+# These RingRift scripts, the managers, start, restart or kill orchestrators.
 MANAGER_SCRIPTS = (
     PIPELINE_SCRIPTS + r"|(p2p[_-]supervisor|node_resilience|(p2p|ringrift|cluster|lambda|remote|process)[_-]watchdog"
     r"|(p2p|universal|vast)[_-]keepalive|ensure_p2p_running|master_loop_(watchdog|keepalive)|p2p_recovery_cron"
@@ -26,26 +26,26 @@ MANAGER_SCRIPTS = (
 )
 _PYTHON = re.compile(r"(python|pypy)[0-9.]*[a-z]?\Z")
 _SHELL = re.compile(r"-?(ba|da|a|z|k|mk)?sh\Z|busybox\Z")
-# Interpreter options with a value as the next word.
-_PYTHON_VALUED = ("--check-hash-based-pycs",)
-_SHELL_VALUED = ("+o", "+O", "--rcfile", "--init-file")
+# These interpreter options take the next argument as their value.
+_PYTHON_OPTIONS_WITH_VALUE = ("--check-hash-based-pycs",)
+_SHELL_OPTIONS_WITH_VALUE = ("+o", "+O", "--rcfile", "--init-file")
 
 
-def is_python(word: str) -> bool:
-    """Whether a word names a Python interpreter, by path or alone."""
-    return _PYTHON.match(os.path.basename(word)) is not None
+def is_python(program: str) -> bool:
+    """Return whether a program name or path is that of a Python interpreter."""
+    return _PYTHON.match(os.path.basename(program)) is not None
 
 
-def is_shell(word: str) -> bool:
-    """Whether a word names a shell, by path or alone."""
-    return _SHELL.match(os.path.basename(word)) is not None
+def is_shell(program: str) -> bool:
+    """Return whether a program name or path is that of a shell."""
+    return _SHELL.match(os.path.basename(program)) is not None
 
 
 def script_of(argv: t.Sequence[str] | None, executable: str | None = None) -> tuple[str | None, str | None]:
-    """The script that an interpreter runs: `("python" or "shell", path or module)`.
+    """Return the interpreter ("python" or "shell") of a command line, and the script or module that it runs.
 
-    `(None, argv[0])` if the program is not an interpreter, `(interpreter, None)` if it runs no script. `executable` is
-    the path of the process's executable, which counts more than `argv[0]`.
+    The result is `(None, argv[0])` if the program is not an interpreter, and `(interpreter, None)` if it runs no
+    script. `executable` is the path of the process's executable, and takes precedence over `argv[0]`.
     """
     if not argv:
         return None, None
@@ -58,50 +58,50 @@ def script_of(argv: t.Sequence[str] | None, executable: str | None = None) -> tu
 
 
 def _python_script(argv: t.Sequence[str]) -> str | None:
-    words = iter(argv[1:])
-    for word in words:
-        if word in _PYTHON_VALUED:
-            next(words, None)
-        elif word == "--":
-            return next(words, None)
-        elif word == "-":
+    arguments = iter(argv[1:])
+    for argument in arguments:
+        if argument in _PYTHON_OPTIONS_WITH_VALUE:
+            next(arguments, None)
+        elif argument == "--":
+            return next(arguments, None)
+        elif argument == "-":
             return None
-        elif not word.startswith("-"):
-            return word or None
-        elif not word.startswith("--"):
-            # Short options may be joined (-uB, -um module). The rest after c or m is its value.
-            match = re.match(r"-[bBdEhiIOPqRsSuvVx?]*([cmWX])(.*)\Z", word, re.DOTALL)
+        elif not argument.startswith("-"):
+            return argument or None
+        elif not argument.startswith("--"):
+            # Short options may be combined (-uB, -um module). Anything after c or m is that option's value.
+            match = re.match(r"-[bBdEhiIOPqRsSuvVx?]*([cmWX])(.*)\Z", argument, re.DOTALL)
             if match and match.group(1) == "c":
                 return None
             if match and match.group(1) == "m":
-                module = match.group(2) or next(words, None)
+                module = match.group(2) or next(arguments, None)
                 return module.rpartition(".")[2] if module else None
             if match and not match.group(2):
-                next(words, None)
+                next(arguments, None)
     return None
 
 
 def _shell_script(argv: t.Sequence[str]) -> str | None:
-    words = iter(argv[1:])
+    arguments = iter(argv[1:])
     if argv[0].endswith("busybox"):
-        next(words, None)
-    for word in words:
-        if word in _SHELL_VALUED:
-            next(words, None)
-        elif word in ("--", "-"):
-            return next(words, None)
-        elif not word.startswith(("-", "+")):
-            return word or None
-        elif not word.startswith("--"):
-            if "c" in word:
+        next(arguments, None)
+    for argument in arguments:
+        if argument in _SHELL_OPTIONS_WITH_VALUE:
+            next(arguments, None)
+        elif argument in ("--", "-"):
+            return next(arguments, None)
+        elif not argument.startswith(("-", "+")):
+            return argument or None
+        elif not argument.startswith("--"):
+            if "c" in argument:
                 return None
-            if word.endswith(("o", "O")):
-                next(words, None)
+            if argument.endswith(("o", "O")):
+                next(arguments, None)
     return None
 
 
 def kind_of(argv: t.Sequence[str] | None, executable: str | None = None, cgroup: str | None = None) -> str | None:
-    """`orchestrator`, `manager` or None, by the script that a command line runs and its cgroup."""
+    """Classify a command line as ORCHESTRATOR, MANAGER or None, by its script and its cgroup."""
     if not argv:
         return None
     interpreter, script = script_of(argv, executable)
@@ -110,25 +110,28 @@ def kind_of(argv: t.Sequence[str] | None, executable: str | None = None, cgroup:
         return ORCHESTRATOR
     if re.fullmatch(MANAGER_SCRIPTS, name) and (interpreter or name.startswith("ringrift-")):
         return MANAGER
-    # A process that has changed its name still has its executable and cgroup.
+    # A process that has changed its title can still be recognized by its executable and its cgroup.
     if interpreter == "python" and script is None and len(argv) == 1 and unit_of(cgroup) == f"{SERVICE}.service":
         return ORCHESTRATOR
     return None
 
 
 def is_keeper(process: Process) -> bool:
-    """Whether a process is the keeper, which restarts the orchestrator below it and adopts its jobs."""
+    """Return whether a process is the keeper, which restarts its orchestrator and adopts the orchestrator's jobs."""
     interpreter, script = script_of(process.argv, process.executable)
     return interpreter == "python" and (script or "").endswith("/ringrift/keeper")
 
 
 def kind(process: Process) -> str | None:
-    """The kind of a process, as `kind_of`."""
+    """Classify a process with `kind_of`."""
     return kind_of(process.argv, process.executable, process.cgroup)
 
 
 def program_name(argv: t.Sequence[str] | None, executable: str | None = None) -> str:
-    """A name for messages: the script or program, without arguments, because they may hold secrets."""
+    """Return the name of the script or program for a message.
+
+    Arguments are omitted, because they may contain secrets.
+    """
     interpreter, script = script_of(argv, executable)
     name = (
         os.path.basename(script or "")
@@ -140,7 +143,7 @@ def program_name(argv: t.Sequence[str] | None, executable: str | None = None) ->
 
 
 class Done(t.NamedTuple):
-    """The result of a command."""
+    """The exit status, standard output and standard error of a command."""
 
     status: int
     output: str
@@ -155,11 +158,11 @@ def run(
     actor: Actor | None = None,
     input_text: str | None = None,
 ) -> Done:
-    """Runs a command without a shell, with the rights of `actor` if given. Raises OSError and TimeoutError."""
-    import subprocess  # Slow to import, and the lock guard does not need it.
+    """Run a command without a shell, as `actor` if one is given. Raises OSError and TimeoutError."""
+    import subprocess  # This is slow to import, and the lock guard does not need it.
 
     try:
-        done = subprocess.run(
+        completed = subprocess.run(
             demoted(argv, actor) if actor else list(argv),
             stdin=subprocess.DEVNULL if input_text is None else None,
             input=input_text,
@@ -173,4 +176,4 @@ def run(
         )
     except subprocess.TimeoutExpired as exc:
         raise TimeoutError(f"{argv[0]}: no answer within {timeout:g} s") from exc
-    return Done(done.returncode, done.stdout, done.stderr)
+    return Done(completed.returncode, completed.stdout, completed.stderr)

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The firewall of `orchestrator_firewall` on a node: a table of nftables that exists while the orchestrator runs.
+"""Manages the firewall of `orchestrator_firewall`: an nftables table that exists while the orchestrator runs.
 
 The orchestrator's unit loads the rules before each start and removes them after each stop. New rules are on trial: they
-expire unless the controller can open a new connection and makes them permanent.
+expire unless the controller can open a new connection and then makes them permanent.
 """
 
 from __future__ import annotations
@@ -22,27 +22,28 @@ RULES = "/etc/ringrift/firewall.nft"
 MEMBERS = "/etc/ringrift/firewall-members.nft"
 NFT = "/usr/sbin/nft"
 TABLE = "inet ringrift_p2p"
-# The rules apply while this set has an element, which can expire.
+# The rules apply while this set contains an element. The element can have a timeout.
 SWITCH = "armed"
 TRIAL = 1800
-_SECONDS = 3.0
+_NFT_TIMEOUT = 3.0
 
 
 def in_force() -> bool | None:
-    """Whether the rules apply. None without nftables. Raises OSError and TimeoutError."""
+    """Return whether the rules are active, or None if nftables is not installed. Raises OSError and TimeoutError."""
     if not os.access(NFT, os.X_OK):
         return None
-    return "elements" in (_loaded() or "")
+    return "elements" in (_list_activation_set() or "")
 
 
 def closing_chains() -> list[str]:
-    """The chains that drop whatever they don't allow, such as `ip filter INPUT` of ufw. Raises OSError and
-    TimeoutError.
+    """Return the input chains whose policy is to drop, such as ufw's `ip filter INPUT`.
+
+    Raises OSError and TimeoutError.
     """
     if not os.access(NFT, os.X_OK):
         return []
-    listed = json.loads(command.run([NFT, "-j", "list", "chains"], _SECONDS).output or "{}").get("nftables") or []
-    chains = [item["chain"] for item in listed if "chain" in item]
+    objects = json.loads(command.run([NFT, "-j", "list", "chains"], _NFT_TIMEOUT).output or "{}").get("nftables") or []
+    chains = [entry["chain"] for entry in objects if "chain" in entry]
     return [
         f"{chain['family']} {chain['table']} {chain['name']}"
         for chain in chains
@@ -50,76 +51,77 @@ def closing_chains() -> list[str]:
     ]
 
 
-def _loaded() -> str | None:
-    """The output of nft for the switch of the loaded rules. None if there are none."""
+def _list_activation_set() -> str | None:
+    """Return what nft lists for the activation set, or None if the rules are not loaded."""
     if not os.access(NFT, os.X_OK):
         return None
-    done = command.run([NFT, "list", "set", *TABLE.split(), SWITCH], _SECONDS)
-    return done.output if done.status == 0 else None
+    result = command.run([NFT, "list", "set", *TABLE.split(), SWITCH], _NFT_TIMEOUT)
+    return result.output if result.status == 0 else None
 
 
 def hold(seconds: int | None = None) -> None:
-    """Makes loaded rules apply for some seconds, or permanently. Raises OSError and TimeoutError.
+    """Activate the loaded rules for `seconds`, or permanently. Raises OSError and TimeoutError.
 
-    It is an error if there are rules that systemd has not loaded: without them, the ports are open to all.
+    It is an error if the rules file exists but systemd has not loaded it, because the ports are then open to everyone.
     """
     if not os.access(NFT, os.X_OK):
         return
     element = f"tcp timeout {seconds}s" if seconds else "tcp"
-    fault = _fault(f"flush set {TABLE} {SWITCH}; add element {TABLE} {SWITCH} {{ {element} }}")
-    if fault and os.path.exists(RULES):
-        raise OSError(errno.ENOENT, fault)
+    error = _run_nft(f"flush set {TABLE} {SWITCH}; add element {TABLE} {SWITCH} {{ {element} }}")
+    if error and os.path.exists(RULES):
+        raise OSError(errno.ENOENT, error)
 
 
 def follow(paths: t.Collection[str]) -> str | None:
-    """Updates a loaded table after some of its files (`paths`) were written or removed. Returns what went wrong.
+    """Update the loaded table after the files in `paths` were written or removed. Return an error message, or None.
 
-    New members are let in at once. All other changes wait for the next start, so nobody is cut off; until then, this
-    node's nft has to accept them. Raises OSError and TimeoutError.
+    New members are allowed immediately. All other changes wait for the next start, so that nobody is cut off; until
+    then they are only checked with this node's nft. Raises OSError and TimeoutError.
     """
     if not {RULES, MEMBERS}.intersection(paths):
         return None
     if os.path.exists(RULES):
-        return _fault("--check", "-f", RULES) or (None if _loaded() is None else _let_members_in())
-    return None if _loaded() is None else _fault("delete", "table", *TABLE.split())
+        return _run_nft("--check", "-f", RULES) or (None if _list_activation_set() is None else _allow_members())
+    return None if _list_activation_set() is None else _run_nft("delete", "table", *TABLE.split())
 
 
-def _let_members_in() -> str | None:
-    """Adds the members in the file to those in the loaded rules.
+def _allow_members() -> str | None:
+    """Add the addresses in the members file to the loaded rules. Return an error message, or None.
 
-    All are merged, because nft before 0.9.9 refuses a network beside one of its addresses.
+    Overlapping entries are merged first, because nft before 0.9.9 rejects a set that contains both a network and one of
+    its addresses.
     """
     import ipaddress
 
     with open(MEMBERS, encoding="utf-8") as stream:
-        wanted = _networks(stream.read())
-    orders = []
+        members = _networks(stream.read())
+    commands = []
     for version in (4, 6):
-        name = f"{TABLE} members{version}"
-        loaded = _networks(command.run([NFT, "list", "set", *name.split()], _SECONDS).output)
-        merged = ipaddress.collapse_addresses(item for item in (*loaded, *wanted) if item.version == version)
+        set_name = f"{TABLE} members{version}"
+        loaded = _networks(command.run([NFT, "list", "set", *set_name.split()], _NFT_TIMEOUT).output)
+        merged = ipaddress.collapse_addresses(network for network in (*loaded, *members) if network.version == version)
         elements = ", ".join(map(str, merged))
-        orders += [f"flush set {name}", *([f"add element {name} {{ {elements} }}"] if elements else [])]
-    return _fault("-f", "-", order="\n".join(orders))
+        commands += [f"flush set {set_name}", *([f"add element {set_name} {{ {elements} }}"] if elements else [])]
+    return _run_nft("-f", "-", stdin="\n".join(commands))
 
 
 def _networks(text: str) -> list[t.Any]:
-    """All networks, addresses and ranges of addresses in a text of nft."""
+    """Return all networks, addresses and address ranges in a text in nft's syntax, as networks."""
     import ipaddress
 
-    found: list[t.Any] = []
-    for word in re.split(r"[\s,{}]+", text):
-        first, _dash, last = word.partition("-")
+    networks: list[t.Any] = []
+    for token in re.split(r"[\s,{}]+", text):
+        first, _dash, last = token.partition("-")
         with contextlib.suppress(ValueError):
             if last:
-                ends = ipaddress.ip_address(first), ipaddress.ip_address(last)
-                found += ipaddress.summarize_address_range(*ends)
+                bounds = ipaddress.ip_address(first), ipaddress.ip_address(last)
+                networks += ipaddress.summarize_address_range(*bounds)
             else:
-                found.append(ipaddress.ip_network(word))
-    return found
+                networks.append(ipaddress.ip_network(token))
+    return networks
 
 
-def _fault(*words: str, order: str | None = None) -> str | None:
-    """Runs nft, and returns why it failed. `order`: its standard input."""
-    done = command.run([NFT, *words], _SECONDS, input_text=order)
-    return None if done.status == 0 else f"nft {' '.join(words)}: {(done.errors or done.output).strip()}"
+def _run_nft(*arguments: str, stdin: str | None = None) -> str | None:
+    """Run nft. Return an error message if it fails, otherwise None."""
+    result = command.run([NFT, *arguments], _NFT_TIMEOUT, input_text=stdin)
+    return None if result.status == 0 else f"nft {' '.join(arguments)}: {(result.errors or result.output).strip()}"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What of a hosts file matters to one node. Pure; the controller and the nodes compare it."""
+"""Extracts the parts of a hosts file that affect one node. The controller and the nodes compare the results."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ import itertools
 import re
 import typing as t
 
-# What runs correct in the entry of one node, and only that node needs to know.
-_OF_ONE_NODE = re.compile(r"\s*(relay_\w+|force_relay_mode|nat_blocked|role|training_enabled|selfplay_enabled)\s*:")
+# A run corrects these keys in a node's entry, and they only affect that node.
+_PER_NODE_KEY = re.compile(r"\s*(relay_\w+|force_relay_mode|nat_blocked|role|training_enabled|selfplay_enabled)\s*:")
 _PREFERRED_LEADER = re.compile(r"""^["']?preferred_leader["']?[ \t]*:[ \t]*["']?([^\s"'#]+)""", re.MULTILINE)
 
 
@@ -23,27 +23,27 @@ def preferred_leader(text: str) -> str | None:
 
 
 def digest_for(node: str, text: str) -> str:
-    """The digest of what matters to `node`: its own entry, and of the others all but what only they need."""
-    lines, places, shared = _read(text)
-    digest = shared.copy()
-    for start in places.get(node, ()):
-        digest.update(_joined(_entry(lines, start)))
+    """Return the digest of what affects `node`: its own entry, and the rest of the file without per-node keys."""
+    lines, key_lines, shared_digest = _index_lines(text)
+    digest = shared_digest.copy()
+    for start in key_lines.get(node, ()):
+        digest.update(_encode_lines(_nested_lines(lines, start)))
     return str(digest.hexdigest())
 
 
-# The controller asks for each node of one file.
+# The result is cached, because the controller computes a digest for each node from the same text.
 @functools.lru_cache(maxsize=1)
-def _read(text: str) -> tuple[list[str], dict[str, list[int]], t.Any]:
-    """The lines, `{key: the numbers of its lines}`, and the digest of what matters to all nodes."""
+def _index_lines(text: str) -> tuple[list[str], dict[str, list[int]], t.Any]:
+    """Return the lines, `{key: indexes of its lines}`, and the hash of the lines that affect all nodes."""
     lines = text.splitlines()
-    places: dict[str, list[int]] = {}
+    key_lines: dict[str, list[int]] = {}
     for number, line in enumerate(lines):
-        places.setdefault(line.partition(":")[0].strip(" \"'"), []).append(number)
-    return lines, places, hashlib.sha256(_joined(line for line in lines if not _OF_ONE_NODE.match(line)))
+        key_lines.setdefault(line.partition(":")[0].strip(" \"'"), []).append(number)
+    return lines, key_lines, hashlib.sha256(_encode_lines(line for line in lines if not _PER_NODE_KEY.match(line)))
 
 
-def _entry(lines: list[str], start: int) -> t.Iterator[str]:
-    """The lines below a key."""
+def _nested_lines(lines: list[str], start: int) -> t.Iterator[str]:
+    """Return the lines that are nested below the key in line `start`."""
     indent = _indent(lines[start])
     return itertools.takewhile(lambda line: not line.strip() or _indent(line) > indent, lines[start + 1 :])
 
@@ -52,5 +52,5 @@ def _indent(line: str) -> int:
     return len(line) - len(line.lstrip())
 
 
-def _joined(lines: t.Iterable[str]) -> bytes:
+def _encode_lines(lines: t.Iterable[str]) -> bytes:
     return "\n".join(lines).encode("utf-8", "surrogateescape")

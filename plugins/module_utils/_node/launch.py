@@ -20,12 +20,13 @@ import typing as t
 
 from . import command, files, procfs
 
-# Receives the output of a program that has no log file, such as one that used to write to a terminal or a pipe.
+# This file receives the output of a program without a log file, such as one that wrote to a terminal or a pipe.
 FALLBACK_LOG = "/var/log/ringrift/detached.log"
 _TIMEOUT = 30.0
-# The exit status of `_STARTER` if the program could not be executed.
+# `_STARTER` exits with this status if the program could not be executed.
 _EXEC_FAILED = 71
-# Reads a launch from standard input, so that no secret appears in the process list. The pipe reports a failed exec.
+# This program reads a launch from standard input, so that no secret appears in the process list. Its pipe reports a
+# failed exec.
 _STARTER = """
 import json, os, resource, signal, sys
 launch = json.load(sys.stdin)
@@ -67,7 +68,7 @@ os._exit(1)
 """.replace("%d", str(_EXEC_FAILED))
 
 
-class _Essentials(t.TypedDict):
+class _RequiredLaunchKeys(t.TypedDict):
     cmdline_base64: str
     environ_base64: str
     executable: str | None
@@ -77,13 +78,13 @@ class _Essentials(t.TypedDict):
     groups: list[int]
 
 
-class Launch(_Essentials, total=False):
-    """How a process was started. Stored as JSON; records of earlier releases lack the optional keys."""
+class Launch(_RequiredLaunchKeys, total=False):
+    """A record of how a process was started. It is stored as JSON, and earlier releases omit the optional keys."""
 
-    # The files behind standard output and standard error. None for a terminal, a pipe or a socket.
+    # These are the files behind standard output and standard error. A terminal, a pipe or a socket is None.
     outputs: list[str | None]
     umask: int
-    # The soft and the hard limit.
+    # These are the soft and the hard limit on open files.
     open_files: list[int] | None
 
 
@@ -146,7 +147,7 @@ def _working_directory(launch: Launch) -> str | None:
     """
     argv = arguments(launch)
     interpreter, script = command.script_of(argv, launch["executable"])
-    # With `-m`, the script is the name of a module, which is not a word of the command line or has no suffix.
+    # With `-m`, the script is a module name rather than a file, so it does not have to exist in the directory.
     needs_file = interpreter is not None and script in argv and "-m" not in argv[: argv.index(script)]
     for directory in (launch["cwd"] or "/", environment(launch).get("PWD", "")):
         if os.path.isdir(directory) and (not needs_file or os.path.exists(os.path.join(directory, str(script)))):
@@ -154,7 +155,7 @@ def _working_directory(launch: Launch) -> str | None:
     return None
 
 
-def _program(launch: Launch, directory: str) -> tuple[str, str] | None:
+def _find_program(launch: Launch, directory: str) -> tuple[str, str] | None:
     """Return the file to execute and its name in the command line, or None if the program no longer exists.
 
     The path in the command line takes precedence. The kernel reports the target of symbolic links, and executing that
@@ -162,13 +163,13 @@ def _program(launch: Launch, directory: str) -> tuple[str, str] | None:
     """
     name, executable = arguments(launch)[0], launch["executable"]
     if "/" in name:
-        named = shutil.which(os.path.join(directory, name))
+        resolved = shutil.which(os.path.join(directory, name))
     else:
         search_path = environment(launch).get("PATH", os.defpath).split(os.pathsep)
-        named = shutil.which(name, path=os.pathsep.join(os.path.join(directory, entry) for entry in search_path))
+        resolved = shutil.which(name, path=os.pathsep.join(os.path.join(directory, entry) for entry in search_path))
     executable = shutil.which(executable) if executable else None
-    if named and (executable is None or os.path.samefile(named, executable)):
-        return named, name
+    if resolved and (executable is None or os.path.samefile(resolved, executable)):
+        return resolved, name
     return (executable, executable) if executable else None
 
 
@@ -180,7 +181,7 @@ def obstacle(launch: Launch) -> str | None:
     directory = _working_directory(launch)
     if directory is None:
         return f"{command.program_name(argv, launch['executable'])} no longer exists in {launch['cwd']}"
-    if _program(launch, directory) is None:
+    if _find_program(launch, directory) is None:
         return f"its interpreter {argv[0]} no longer exists"
     return None
 
@@ -191,7 +192,7 @@ def start(launch: Launch) -> None:
     Under systemd it gets its own scope, because the end of an SSH session may kill everything that it has started.
     """
     directory = _working_directory(launch) if arguments(launch) else None
-    program = _program(launch, directory) if directory else None
+    program = _find_program(launch, directory) if directory else None
     if program is None:
         raise OSError(errno.ENOENT, obstacle(launch))
     outputs = launch.get("outputs", [os.devnull, os.devnull])

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads processes from `/proc`, and sends signals to them.
 
-A signal goes through a pidfd that is opened before the process is identified, so it can't reach another process that
-has got the same PID since.
+A signal is sent through a pidfd that is opened before the process is identified, so it can't reach another process that
+has reused the PID.
 """
 
 from __future__ import annotations
@@ -22,44 +22,44 @@ from stat import S_ISDIR
 
 from . import rights
 
-# The largest possible PID (PID_MAX_LIMIT of Linux).
+# This is the largest possible PID (PID_MAX_LIMIT on Linux).
 PID_LIMIT = 4194304
-_KERNEL_THREAD = 0x00200000
-_ATTEMPTS = 5
-# How long to wait for a process to finish `exec`, and the pause between two reads.
+_KERNEL_THREAD_FLAG = 0x00200000
+_SNAPSHOT_ATTEMPTS = 5
+# These are how long to wait for a process to finish `exec`, and the interval between two reads, in seconds.
 _EXEC_TIMEOUT, _EXEC_POLL_INTERVAL = 2.0, 0.001
-_LISTEN = "0A"
+_TCP_LISTEN = "0A"
 _PIDFD_SEND_SIGNAL, _PIDFD_OPEN = 424, 434
 
 
 class Stat(t.NamedTuple):
-    """The content of `/proc/PID/stat`."""
+    """The fields of `/proc/PID/stat` that the collection uses."""
 
     state: str
     ppid: int
     kernel_thread: bool
     threads: int
-    # Clock ticks since boot.
+    # The start time is in clock ticks since boot.
     start_ticks: int
 
     @property
     def ended(self) -> bool:
-        """Whether the process has ended."""
-        return _ended(self.state, self.threads)
+        """Whether the process has exited."""
+        return _has_exited(self.state, self.threads)
 
 
 class Process(t.NamedTuple):
-    """One process. Values that can't be read are None."""
+    """A snapshot of one process. A value that can't be read is None."""
 
     pid: int
     ppid: int
     state: str
     threads: int
     kernel_thread: bool
-    # The process that a thread belongs to.
+    # If the PID is that of a thread, this is the process that it belongs to.
     thread_of: int | None
     start_ticks: int
-    # Epoch seconds.
+    # The start time is in epoch seconds.
     started_at: float
     uid: int
     argv: list[str] | None
@@ -70,23 +70,23 @@ class Process(t.NamedTuple):
 
     @property
     def ended(self) -> bool:
-        """Whether the process has ended."""
-        return _ended(self.state, self.threads)
+        """Whether the process has exited."""
+        return _has_exited(self.state, self.threads)
 
 
 class _MemoryLayout(t.NamedTuple):
     """The fields of `/proc/PID/stat` that `exec` changes."""
 
-    # False for kernel threads and zombies.
+    # This is false for kernel threads and zombies.
     has_memory: bool
-    # 0 until `exec` has loaded the program. 1 if the reader may not see addresses.
+    # This is 0 until `exec` has loaded the program, and 1 if the reader may not see addresses.
     code_start: int
     arguments: range
     environment: range
 
 
-def _ended(state: str, threads: int) -> bool:
-    # A process whose first thread has ended looks like a zombie while other threads still run.
+def _has_exited(state: str, threads: int) -> bool:
+    # A process whose main thread has exited looks like a zombie while its other threads still run.
     return state in ("X", "x") or (state == "Z" and threads <= 1)
 
 
@@ -94,7 +94,7 @@ def _ended(state: str, threads: int) -> bool:
 
 
 def parse_stat(content: bytes) -> Stat | None:
-    """Parses `/proc/PID/stat`. The command name in it may contain spaces, brackets and newlines."""
+    """Parse `/proc/PID/stat`. The command name in it may contain spaces, parentheses and newlines."""
     fields = content[content.rfind(b")") + 1 :].split()
     if b")" not in content or len(fields) < 20:
         return None
@@ -102,7 +102,7 @@ def parse_stat(content: bytes) -> Stat | None:
         return Stat(
             state=fields[0].decode("ascii"),
             ppid=int(fields[1]),
-            kernel_thread=bool(int(fields[6]) & _KERNEL_THREAD),
+            kernel_thread=bool(int(fields[6]) & _KERNEL_THREAD_FLAG),
             threads=int(fields[17]),
             start_ticks=int(fields[19]),
         )
@@ -111,20 +111,20 @@ def parse_stat(content: bytes) -> Stat | None:
 
 
 def parse_arguments(content: bytes) -> list[str]:
-    """The words of `/proc/PID/cmdline`. Bytes that are not UTF-8 become surrogates."""
+    """Split `/proc/PID/cmdline` into arguments. Bytes that are not UTF-8 become surrogates."""
     if not content:
         return []
     return [part.decode("utf-8", "surrogateescape") for part in content.rstrip(b"\0").split(b"\0")]
 
 
 def parse_environment(content: bytes) -> dict[str, str]:
-    """`/proc/PID/environ` as a mapping. Bytes that are not UTF-8 become surrogates."""
+    """Parse `/proc/PID/environ`. Bytes that are not UTF-8 become surrogates."""
     pairs = (part.decode("utf-8", "surrogateescape").partition("=") for part in content.split(b"\0") if part)
     return {name: value for name, separator, value in pairs if separator}
 
 
 def parse_cgroup(text: str) -> str | None:
-    """The path in `/proc/PID/cgroup` that contains the unit, from the unified hierarchy or systemd's."""
+    """Return the path in `/proc/PID/cgroup` that contains the unit, from the unified hierarchy or from systemd's."""
     paths: dict[str, str] = {}
     for line in text.splitlines():
         _number, controllers, path = (line.split(":", 2) + ["", ""])[:3]
@@ -133,9 +133,9 @@ def parse_cgroup(text: str) -> str | None:
 
 
 def unit_of(cgroup: str | None) -> str | None:
-    """The systemd unit in a cgroup path."""
-    found = re.findall(r"/([^/]+\.(?:service|scope))(?=/|$)", cgroup or "")
-    return found[-1] if found else None
+    """Return the innermost systemd unit in a cgroup path."""
+    units = re.findall(r"/([^/]+\.(?:service|scope))(?=/|$)", cgroup or "")
+    return units[-1] if units else None
 
 
 # --- reading ---------------------------------------------------------------------------------------------------------
@@ -145,9 +145,9 @@ _Value = t.TypeVar("_Value")
 
 
 def _read_as_owner(read: t.Callable[[str], _Value], path: str) -> _Value | None:
-    """The result of `read`. None if the path can't be read.
+    """Call `read` on a path, and retry as the owner of the process if access is denied. Return None on failure.
 
-    Root in a container may lack CAP_SYS_PTRACE, and can then only read some files as the owner of the process.
+    Root in a container may lack CAP_SYS_PTRACE, and can then read some files only as the owner of the process.
     """
     try:
         return read(path)
@@ -163,19 +163,19 @@ def _read_as_owner(read: t.Callable[[str], _Value], path: str) -> _Value | None:
         return None
 
 
-def _content(path: str) -> bytes:
+def _read_file(path: str) -> bytes:
     with open(path, "rb", 0) as stream:
         return stream.read()
 
 
-def _bytes(path: str) -> bytes | None:
-    return _read_as_owner(_content, path)
+def _read_or_none(path: str) -> bytes | None:
+    return _read_as_owner(_read_file, path)
 
 
 def _memory_layout(folder: str) -> _MemoryLayout | None:
     """Return the memory layout of a process, or None if the kernel does not report it."""
     try:
-        fields = _content(f"{folder}/stat").rpartition(b")")[2].split()
+        fields = _read_file(f"{folder}/stat").rpartition(b")")[2].split()
         arguments_start, arguments_end, environment_start, environment_end = map(int, fields[45:49])
         return _MemoryLayout(
             has_memory=int(fields[20]) > 0,
@@ -187,7 +187,7 @@ def _memory_layout(folder: str) -> _MemoryLayout | None:
         return None
 
 
-def _content_outside_exec(path: str) -> bytes:
+def _read_after_exec(path: str) -> bytes:
     """Read `cmdline` or `environ` of a process, and wait if the process is in the middle of `exec`.
 
     Both files are empty while the kernel loads the new program, and a read that overlaps with `exec` can be cut short.
@@ -197,27 +197,27 @@ def _content_outside_exec(path: str) -> bytes:
     deadline = time.monotonic() + _EXEC_TIMEOUT
     while True:
         layout = _memory_layout(folder)
-        content = _content(path)
+        content = _read_file(path)
         if layout == _memory_layout(folder):
             if content or layout is None or not layout.has_memory:
                 return content
             region = layout.environment if name == "environ" else layout.arguments
             if layout.code_start > 1 and not region:
-                # The program is loaded, and it was started with nothing here, as after `env -i`.
+                # The program is loaded, and it was started with an empty list, for example by `env -i`.
                 return content
         if time.monotonic() >= deadline:
             raise TimeoutError(errno.ETIMEDOUT, "the process did not finish exec", path)
         time.sleep(_EXEC_POLL_INTERVAL)
 
 
-def _link(path: str) -> str | None:
-    """The target of a link, without the ` (deleted)` that the kernel appends if the file is gone."""
+def _read_link(path: str) -> str | None:
+    """Return the target of a link, without the ` (deleted)` that the kernel appends for a deleted file."""
     target = _read_as_owner(os.readlink, path)
     return None if target is None else re.sub(r" \(deleted\)\Z", "", target)
 
 
 def pids(procfs: str = "/proc") -> list[int]:
-    """The PIDs of all processes."""
+    """List the PIDs of all processes."""
     try:
         return sorted(int(name) for name in os.listdir(procfs) if name.isdigit())
     except OSError:
@@ -225,100 +225,108 @@ def pids(procfs: str = "/proc") -> list[int]:
 
 
 def stat(pid: int, procfs: str = "/proc") -> Stat | None:
-    """The state of a process. None if it does not exist or is hidden."""
-    return parse_stat(_bytes(f"{procfs}/{pid}/stat") or b"")
+    """Return the state of a process, or None if it does not exist or is hidden."""
+    return parse_stat(_read_or_none(f"{procfs}/{pid}/stat") or b"")
 
 
 def start_ticks(pid: int, procfs: str = "/proc") -> int | None:
-    """The start of a process in clock ticks since boot. With the PID, it identifies a process. None if it has ended."""
-    found = stat(pid, procfs)
-    return None if found is None or found.ended else found.start_ticks
+    """Return the start time of a process in clock ticks since boot, or None if it has exited.
+
+    The PID and the start time together identify a process.
+    """
+    status = stat(pid, procfs)
+    return None if status is None or status.ended else status.start_ticks
 
 
 def started_at(ticks: int) -> float:
-    """Converts clock ticks since boot to epoch seconds."""
+    """Convert clock ticks since boot to epoch seconds."""
     return time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
 
 
 def raw_arguments(pid: int, procfs: str = "/proc") -> bytes | None:
     """Return the content of `/proc/PID/cmdline`, or None if it can't be read. Waits for an `exec` in progress."""
-    return _read_as_owner(_content_outside_exec, f"{procfs}/{pid}/cmdline")
+    return _read_as_owner(_read_after_exec, f"{procfs}/{pid}/cmdline")
 
 
 def raw_environment(pid: int, procfs: str = "/proc") -> bytes | None:
     """Return the content of `/proc/PID/environ`, or None if it can't be read. Waits for an `exec` in progress."""
-    return _read_as_owner(_content_outside_exec, f"{procfs}/{pid}/environ")
+    return _read_as_owner(_read_after_exec, f"{procfs}/{pid}/environ")
 
 
 def arguments(pid: int, procfs: str = "/proc") -> list[str] | None:
-    """The command line of a process. None if it can't be read."""
+    """Return the command line of a process, or None if it can't be read."""
     content = raw_arguments(pid, procfs)
     return None if content is None else parse_arguments(content)
 
 
 def environment(pid: int, procfs: str = "/proc") -> dict[str, str]:
-    """The environment that a process was started with. Empty if it can't be read. Mask it before showing it."""
+    """Return the environment that a process was started with, or an empty one if it can't be read.
+
+    It may contain secrets, so mask it before you show it.
+    """
     return parse_environment(raw_environment(pid, procfs) or b"")
 
 
 def command_name(pid: int, procfs: str = "/proc") -> str:
-    """The name of the program that a process runs, up to 15 characters."""
-    return (_bytes(f"{procfs}/{pid}/comm") or b"").decode("utf-8", "replace").strip()
+    """Return the name of the program that a process runs, truncated to 15 characters."""
+    return (_read_or_none(f"{procfs}/{pid}/comm") or b"").decode("utf-8", "replace").strip()
 
 
 def open_files(pid: int, procfs: str = "/proc") -> list[str]:
-    """The open files of a process (`/path`, `socket:[inode]`). Empty if hidden."""
+    """List the open files of a process (`/path`, `socket:[inode]`). The list is empty if they are hidden."""
     folder = f"{procfs}/{pid}/fd"
-    numbers = _read_as_owner(os.listdir, folder) or []
-    return [target for target in (_link(f"{folder}/{number}") for number in numbers) if target]
+    descriptors = _read_as_owner(os.listdir, folder) or []
+    return [target for target in (_read_link(f"{folder}/{descriptor}") for descriptor in descriptors) if target]
 
 
 def descriptor_target(pid: int, descriptor: int, procfs: str = "/proc") -> str | None:
     """Return what a file descriptor of a process refers to, or None if it is closed or hidden."""
-    return _link(f"{procfs}/{pid}/fd/{descriptor}")
+    return _read_link(f"{procfs}/{pid}/fd/{descriptor}")
 
 
 def process(pid: int, procfs: str = "/proc") -> Process | None:
-    """One process, read again if it changes meanwhile.
+    """Return a consistent snapshot of a process. It is read again if the process changes during the read.
 
-    None if it does not exist or can't be read; `exists` tells which.
+    The result is None if the process does not exist or can't be read. Use `exists` to distinguish the two.
     """
     folder = f"{procfs}/{pid}"
-    for _attempt in range(_ATTEMPTS):
+    for _attempt in range(_SNAPSHOT_ATTEMPTS):
         before = stat(pid, procfs)
         if before is None:
             return None
-        leader = re.search(rb"^Tgid:\s*([0-9]+)", _bytes(f"{folder}/status") or b"", re.MULTILINE)
+        thread_group = re.search(rb"^Tgid:\s*([0-9]+)", _read_or_none(f"{folder}/status") or b"", re.MULTILINE)
         command_line = raw_arguments(pid, procfs)
         try:
             uid = os.stat(folder).st_uid
         except OSError:
             return None
-        found = Process(
+        snapshot = Process(
             pid=pid,
             **before._asdict(),
-            thread_of=int(leader.group(1)) if leader and int(leader.group(1)) != pid else None,
+            thread_of=int(thread_group.group(1)) if thread_group and int(thread_group.group(1)) != pid else None,
             started_at=started_at(before.start_ticks),
             uid=uid,
             argv=None if command_line is None else parse_arguments(command_line),
-            executable=_link(f"{folder}/exe"),
-            cgroup=(_bytes(f"{folder}/cgroup") or b"").decode("utf-8", "replace"),
-            cwd=_link(f"{folder}/cwd"),
-            pid_namespace=_link(f"{folder}/ns/pid"),
+            executable=_read_link(f"{folder}/exe"),
+            cgroup=(_read_or_none(f"{folder}/cgroup") or b"").decode("utf-8", "replace"),
+            cwd=_read_link(f"{folder}/cwd"),
+            pid_namespace=_read_link(f"{folder}/ns/pid"),
         )
         after = stat(pid, procfs)
         if after and after.start_ticks == before.start_ticks and raw_arguments(pid, procfs) == command_line:
-            return found
+            return snapshot
     return None
 
 
 def units(procfs: str = "/proc") -> set[str | None]:
-    """The systemd units of which something runs, whatever state systemd gives them."""
-    return {unit_of((_bytes(f"{procfs}/{pid}/cgroup") or b"").decode("utf-8", "replace")) for pid in pids(procfs)}
+    """Return the systemd units that have a running process, whatever state systemd reports for them."""
+    return {
+        unit_of((_read_or_none(f"{procfs}/{pid}/cgroup") or b"").decode("utf-8", "replace")) for pid in pids(procfs)
+    }
 
 
 def exists(pid: int) -> bool:
-    """Whether a process has this PID, even a hidden one (hidepid)."""
+    """Return whether a process has this PID, even one that the mount option `hidepid` hides."""
     try:
         os.kill(pid, 0)
     except ProcessLookupError:
@@ -329,37 +337,37 @@ def exists(pid: int) -> bool:
 
 
 def ancestry(procfs: str = "/proc") -> list[int]:
-    """The PIDs of this process and its ancestors."""
-    found: list[int] = []
+    """List the PIDs of this process and its ancestors."""
+    chain: list[int] = []
     pid = os.getpid()
-    while pid > 0 and pid not in found:
-        found.append(pid)
-        above = stat(pid, procfs)
-        pid = above.ppid if above else 0
-    return found
+    while pid > 0 and pid not in chain:
+        chain.append(pid)
+        status = stat(pid, procfs)
+        pid = status.ppid if status else 0
+    return chain
 
 
 def boot_id(procfs: str = "/proc") -> str | None:
-    """The unique id of this boot of the machine."""
-    content = _bytes(f"{procfs}/sys/kernel/random/boot_id")
+    """Return the unique ID of the machine's current boot."""
+    content = _read_or_none(f"{procfs}/sys/kernel/random/boot_id")
     return content.decode("ascii", "replace").strip() if content else None
 
 
 def pid_namespace(procfs: str = "/proc") -> str | None:
-    """The PID namespace of this process. PIDs are only valid within their namespace."""
-    return _link(f"{procfs}/self/ns/pid")
+    """Return the PID namespace of this process. A PID is only meaningful within its namespace."""
+    return _read_link(f"{procfs}/self/ns/pid")
 
 
 def listening(port: int) -> list[str]:
-    """The sockets (`socket:[inode]`) that listen on a TCP port in this network namespace."""
-    found = []
+    """List the sockets (`socket:[inode]`) that listen on a TCP port in this network namespace."""
+    sockets = []
     for table in ("tcp", "tcp6"):
-        content = (_bytes(f"/proc/self/net/{table}") or b"").decode("ascii", "replace")
+        content = (_read_or_none(f"/proc/self/net/{table}") or b"").decode("ascii", "replace")
         for line in content.splitlines()[1:]:
             fields = line.split()
-            if len(fields) > 9 and fields[3] == _LISTEN and int(fields[1].rpartition(":")[2], 16) == port:
-                found.append(f"socket:[{fields[9]}]")
-    return found
+            if len(fields) > 9 and fields[3] == _TCP_LISTEN and int(fields[1].rpartition(":")[2], 16) == port:
+                sockets.append(f"socket:[{fields[9]}]")
+    return sockets
 
 
 # --- signals ---------------------------------------------------------------------------------------------------------
@@ -376,10 +384,10 @@ def _system_call(number: int, *arguments: t.Any) -> int:
 
 
 def open_pidfd(pid: int) -> int:
-    """A descriptor of the process. Raises OSError, with ESRCH if the process has ended.
+    """Open a descriptor that refers to a process. Raises OSError, with ESRCH if the process has exited.
 
-    Where pidfds are forbidden, as in containers of Docker before 20.10, it is a descriptor of the folder in `/proc`.
-    Nothing can be read through it after the process has ended.
+    Where pidfds are forbidden, as in containers of Docker before 20.10, this opens the process's folder in `/proc`
+    instead. Nothing can be read through that descriptor once the process has exited.
     """
     try:
         if hasattr(os, "pidfd_open"):
@@ -394,27 +402,31 @@ def open_pidfd(pid: int) -> int:
         raise ProcessLookupError(errno.ESRCH, os.strerror(errno.ESRCH)) from None
 
 
-def send(pidfd: int, number: int) -> None:
-    """Sends a signal to the process of `open_pidfd`. Raises OSError."""
+def send(pidfd: int, signal_number: int) -> None:
+    """Send a signal to the process behind a descriptor from `open_pidfd`. Raises OSError."""
     if _is_folder(pidfd):
-        if not _lives(pidfd):
+        if not _is_running(pidfd):
             raise ProcessLookupError(errno.ESRCH, os.strerror(errno.ESRCH))
-        os.kill(int(os.path.basename(os.readlink(f"/proc/self/fd/{pidfd}"))), number)
+        os.kill(int(os.path.basename(os.readlink(f"/proc/self/fd/{pidfd}"))), signal_number)
     elif hasattr(signal, "pidfd_send_signal"):
-        signal.pidfd_send_signal(pidfd, number)
+        signal.pidfd_send_signal(pidfd, signal_number)
     else:
         _system_call(
-            _PIDFD_SEND_SIGNAL, ctypes.c_int(pidfd), ctypes.c_int(number), ctypes.c_void_p(None), ctypes.c_uint(0)
+            _PIDFD_SEND_SIGNAL,
+            ctypes.c_int(pidfd),
+            ctypes.c_int(signal_number),
+            ctypes.c_void_p(None),
+            ctypes.c_uint(0),
         )
 
 
 def exited(pidfd: int, timeout: float) -> bool:
-    """Waits at most `timeout` seconds for a process to end. Returns whether it has."""
+    """Wait up to `timeout` seconds for a process to exit, and return whether it has."""
     if _is_folder(pidfd):
-        limit = time.monotonic() + timeout
-        while _lives(pidfd) and time.monotonic() < limit:
+        deadline = time.monotonic() + timeout
+        while _is_running(pidfd) and time.monotonic() < deadline:
             time.sleep(0.05)
-        return not _lives(pidfd)
+        return not _is_running(pidfd)
     poll = select.poll()
     poll.register(pidfd, select.POLLIN)
     return bool(poll.poll(timeout * 1000))
@@ -424,8 +436,8 @@ def _is_folder(pidfd: int) -> bool:
     return S_ISDIR(os.fstat(pidfd).st_mode)
 
 
-def _lives(folder: int) -> bool:
-    """Whether the process of an open folder in `/proc` still runs. A zombie does not."""
+def _is_running(folder: int) -> bool:
+    """Return whether the process behind an open folder in `/proc` is still running. A zombie is not."""
     try:
         with open(os.open("stat", os.O_RDONLY, dir_fd=folder), "rb") as stream:
             return stream.read().rpartition(b")")[2].split()[0] not in (b"Z", b"X")
@@ -434,11 +446,15 @@ def _lives(folder: int) -> bool:
 
 
 @contextlib.contextmanager
-def _held(pid: int, ticks: int) -> t.Iterator[int]:
-    """A descriptor of the process with this PID and start. Raises ProcessLookupError if it has ended, and OSError."""
+def _open_process(pid: int, ticks: int) -> t.Iterator[int]:
+    """Open a pidfd for the process with this PID and start time.
+
+    Raises ProcessLookupError if the process has exited, and OSError for other failures.
+    """
     pidfd = open_pidfd(pid)
     try:
-        # While the descriptor is open, no other process can get this PID.
+        # The start time is checked after the descriptor is open, so the descriptor can't refer to a later process with
+        # this PID.
         if start_ticks(pid) != ticks:
             raise ProcessLookupError(errno.ESRCH, os.strerror(errno.ESRCH))
         yield pidfd
@@ -447,33 +463,34 @@ def _held(pid: int, ticks: int) -> t.Iterator[int]:
 
 
 def end(
-    pid: int, ticks: int, is_it: t.Callable[[], bool], stop_timeout: float, kill_timeout: float
+    pid: int, ticks: int, is_expected: t.Callable[[], bool], stop_timeout: float, kill_timeout: float
 ) -> tuple[str | None, str | None]:
-    """Ends the process with this PID and start, if it is still the right one (`is_it`): SIGTERM, then SIGKILL.
+    """Terminate the process with this PID and start time: send SIGTERM, and SIGKILL after `stop_timeout`.
 
-    Returns the last signal that was sent (TERM, KILL, or None if the process had ended before), and why the process
-    still runs, if it does. Raises OSError other than ESRCH.
+    No signal is sent unless `is_expected` confirms that the process still runs the expected program. Returns the last
+    signal sent (TERM, KILL, or None if there was none), and the reason if the process is still running. Raises OSError,
+    except for ESRCH.
     """
-    sent = None
+    last_signal = None
     try:
-        with _held(pid, ticks) as pidfd:
-            if not is_it():
-                return None, "it has become another program meanwhile"
-            for name, wait in (("TERM", stop_timeout), ("KILL", kill_timeout)):
+        with _open_process(pid, ticks) as pidfd:
+            if not is_expected():
+                return None, "the process now runs a different program"
+            for name, timeout in (("TERM", stop_timeout), ("KILL", kill_timeout)):
                 send(pidfd, getattr(signal, f"SIG{name}"))
-                sent = name
-                if exited(pidfd, wait):
-                    return sent, None
+                last_signal = name
+                if exited(pidfd, timeout):
+                    return last_signal, None
     except ProcessLookupError:
-        return sent, None
-    return sent, "it lives on after SIGKILL, in uninterruptible sleep"
+        return last_signal, None
+    return last_signal, "it survived SIGKILL, because it is in uninterruptible sleep"
 
 
-def signal_process(pid: int, ticks: int, number: int) -> bool:
-    """Sends a signal to the process with this PID and start. Returns whether it existed. Raises OSError."""
+def signal_process(pid: int, ticks: int, signal_number: int) -> bool:
+    """Send a signal to the process with this PID and start time, and return whether it existed. Raises OSError."""
     try:
-        with _held(pid, ticks) as pidfd:
-            send(pidfd, number)
+        with _open_process(pid, ticks) as pidfd:
+            send(pidfd, signal_number)
     except ProcessLookupError:
         return False
     return True

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Lets root act with the rights of another user.
+"""Lets root act with the permissions of another user.
 
-A user can replace anything below a folder of their own at any time, even between a check and an action of root. So root
+A user can replace anything below their own folder at any time, even between root's check and root's action. So root
 acts there *as that user*, and the kernel refuses whatever the user could not do alone.
 """
 
@@ -16,11 +16,12 @@ import os
 import sys
 import typing as t
 
-# Used if no single user can be responsible for a path.
+# This user is chosen if no single user controls a path.
 NOBODY = 65534
 
-# Imports come first, because the user may not be able to read Python's library.
-_DROP = """import os, sys
+# This program drops privileges and executes a command. Its imports come first, because the user may not be able to read
+# Python's standard library.
+_DROP_PRIVILEGES = """import os, sys
 uid, gid, program = int(sys.argv[1]), int(sys.argv[2]), sys.argv[3]
 places = [program] if "/" in program else [os.path.join(folder, program) for folder in os.get_exec_path()]
 os.setgroups([])
@@ -37,7 +38,7 @@ os._exit(127)
 
 
 class Actor(t.NamedTuple):
-    """The user and group whose rights are used."""
+    """The user and group as whom files are accessed or a command is run."""
 
     uid: int
     gid: int
@@ -47,32 +48,32 @@ ROOT = Actor(0, 0)
 
 
 def current() -> Actor:
-    """The rights of this process."""
+    """Return the effective user and group of this process."""
     return Actor(os.geteuid(), os.getegid())
 
 
 @contextlib.contextmanager
 def acting_as(actor: Actor) -> t.Iterator[None]:
-    """Makes this thread access files with the rights of `actor`, who also owns new files.
+    """Make this thread access files as `actor` for the duration of the block. New files belong to that user.
 
-    Only root can do that, and not back to root within the block. setfsuid(2) changes a single thread and takes root's
-    power over files away from it. Raises PermissionError if the kernel refuses, for example an id without a mapping in
-    this user namespace.
+    This only has an effect for root, and a nested block can't switch back to root. setfsuid(2) affects a single thread
+    and drops root's file capabilities. Raises PermissionError if the kernel refuses, for example because the ID is not
+    mapped in this user namespace.
     """
     if os.geteuid() != 0 or actor.uid == 0:
         yield
         return
     if os.getgroups():
-        # Root's groups would give the user access to more files.
+        # Root's supplementary groups would give the user access to more files.
         os.setgroups([])
-    before = _file_system_ids()
+    previous_ids = _file_system_ids()
     try:
         _set_file_system_ids(actor)
         if _file_system_ids() != actor:
             raise PermissionError(1, f"the kernel does not let root act as uid {actor.uid}, gid {actor.gid}")
         yield
     finally:
-        _set_file_system_ids(before)
+        _set_file_system_ids(previous_ids)
 
 
 @functools.lru_cache(maxsize=None)
@@ -81,7 +82,7 @@ def _libc() -> ctypes.CDLL:
 
 
 def _file_system_ids() -> Actor:
-    # An invalid id changes nothing, and the call returns the current one.
+    # An invalid ID changes nothing, and the call returns the current ID.
     return Actor(*(call(ctypes.c_int(-1)) & 0xFFFFFFFF for call in (_libc().setfsuid, _libc().setfsgid)))
 
 
@@ -91,7 +92,7 @@ def _set_file_system_ids(actor: Actor) -> None:
 
 
 def demoted(argv: t.Sequence[str], actor: Actor) -> list[str]:
-    """The command that runs `argv` with the rights of `actor`, which must not be more than those of this process."""
+    """Return a command line that runs `argv` as `actor`. Without root, `argv` is returned unchanged."""
     if os.geteuid() != 0 or actor.uid == 0:
         return list(argv)
-    return [sys.executable or "/usr/bin/python3", "-I", "-c", _DROP, str(actor.uid), str(actor.gid), *argv]
+    return [sys.executable or "/usr/bin/python3", "-I", "-c", _DROP_PRIVILEGES, str(actor.uid), str(actor.gid), *argv]

@@ -1,18 +1,19 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Signed requests between nodes, which prove that the sender has the cluster's token without sending it. Pure.
+"""Signs requests between nodes, so that a sender proves that it has the cluster's token without sending it.
 
-A request has a header of nine fields, separated by spaces: version, key id, sender, addressee, the addressee's life,
-time in milliseconds, nonce, SHA-256 of the body, and the HMAC-SHA256 over all of these, the method and the path. An
-answer has three: version, key id, and the HMAC over the request's nonce, both names, the status and the digest of the
-body.
+A request has a header of nine space-separated fields: version, key ID, sender, addressee, the addressee's life, time in
+milliseconds, nonce, SHA-256 of the body, and the HMAC-SHA256 over all of these, the method and the path. A response has
+three: version, key ID, and the HMAC over the request's nonce, both names, the status and the digest of the body.
 
-The time is that of the *addressee*, by a monotonic clock that starts with its life. Its public `/health` reports the
-time, its name, its life (random, new at each start) and its key ids. So clocks need not agree, setting one back does
-not help an attacker, and captured requests are worthless after a restart.
+A node's *life* is a random session ID that changes each time its orchestrator starts. The time in a request is that of
+the *addressee*, on a monotonic clock that starts with that session. The addressee's public `/health` reports this time,
+its name, its life and its key IDs. So clocks need not be synchronized, setting one back does not help an attacker, and
+captured requests are useless after a restart.
 
-A token file has one token per line. All of them are accepted. A sender uses the first one that the addressee knows.
+A token file has one token per line, and all of them are accepted. A sender uses the first one that the addressee knows.
+The functions in this module do no I/O.
 """
 
 from __future__ import annotations
@@ -26,27 +27,27 @@ from collections import deque
 
 HEADER = "X-RingRift-Signature"
 VERSION = "1"
-# Seconds that a request may be early or late.
+# A request may be this many seconds early or late.
 WINDOW = 30.0
-# How many nonces are remembered per sender, and for how many senders.
+# These limit the number of remembered nonces per sender, and the number of senders.
 MAX_NONCES = 4096
 MAX_SENDERS = 4096
 
 
 class Key(t.NamedTuple):
-    """The public id and the secret that are derived from a token."""
+    """The public ID and the signing secret that are derived from a token."""
 
     id: str
     secret: bytes
 
 
 class Peer(t.NamedTuple):
-    """What is needed to sign requests to a node, from its `/health`."""
+    """The values from a node's `/health` that are needed to sign requests to it."""
 
     name: str
     life: str
     keys: list[str]
-    # Its clock minus ours.
+    # This is the peer's clock minus the local clock, in seconds.
     offset: float
 
 
@@ -64,17 +65,19 @@ class Signature(t.NamedTuple):
 
 
 class Refused(Exception):
-    """A request or answer was refused. The message is one word, which also names a counter."""
+    """A request or a response was refused. The message is a single identifier, which is also the name of a counter."""
 
 
 def tokens(text: str) -> list[str]:
-    """The tokens in a token file. The first one is the current one."""
+    """Return the tokens in the text of a token file. The first one is the current token."""
     return [line.strip() for line in text.splitlines() if line.strip()]
 
 
-def keys(found: t.Iterable[str]) -> list[Key]:
-    """The keys of tokens. The id is a separate digest, so it reveals nothing about the secret."""
-    return [Key(_mac(token.encode(), "key id")[:16], _mac(token.encode(), "signing").encode()) for token in found]
+def keys(token_values: t.Iterable[str]) -> list[Key]:
+    """Derive a key from each token. The ID is a separate digest, so it reveals nothing about the secret."""
+    return [
+        Key(_mac(token.encode(), "key id")[:16], _mac(token.encode(), "signing").encode()) for token in token_values
+    ]
 
 
 def _mac(secret: bytes, *parts: str) -> str:
@@ -82,32 +85,32 @@ def _mac(secret: bytes, *parts: str) -> str:
 
 
 def digest(body: bytes) -> str:
-    """The digest of a body in a signature."""
+    """Return the digest of a body, as used in a signature."""
     return hashlib.sha256(body).hexdigest()
 
 
 def peer(health: t.Any, now: float) -> Peer | None:
-    """The peer behind an answer to `GET /health`, received at `now`. None if the node does not support signatures."""
+    """Parse a response to `GET /health` that arrived at `now`. Return None if the node does not support signatures."""
     if not isinstance(health, dict) or not isinstance(health.get("signing"), dict):
         return None
     name, signing = health.get("node_id"), health["signing"]
-    life, clock, known = signing.get("life"), signing.get("clock"), signing.get("keys")
+    life, clock, key_ids = signing.get("life"), signing.get("clock"), signing.get("keys")
     if not isinstance(name, str) or not isinstance(life, str) or len(name.split()) != 1 or len(life.split()) != 1:
         return None
     if not isinstance(clock, (int, float)) or isinstance(clock, bool) or not 0 <= clock < 1e12:
         return None
-    if not isinstance(known, list) or len(known) > 16:
+    if not isinstance(key_ids, list) or len(key_ids) > 16:
         return None
-    return Peer(name, life, [word for word in known if isinstance(word, str)], clock - now)
+    return Peer(name, life, [key_id for key_id in key_ids if isinstance(key_id, str)], clock - now)
 
 
-def choose(own: t.Sequence[Key], known: t.Sequence[str]) -> Key:
-    """The first of our keys that the other node knows. If it knows none, the first one, which it will refuse."""
-    return next((key for key in own if key.id in known), own[0])
+def choose(own_keys: t.Sequence[Key], peer_key_ids: t.Sequence[str]) -> Key:
+    """Return the first local key that the peer knows. If it knows none, return the first key, which it will refuse."""
+    return next((key for key in own_keys if key.id in peer_key_ids), own_keys[0])
 
 
 class Request(t.NamedTuple):
-    """The header of a signed request, and what is needed to check the answer."""
+    """The header of a signed request, and the values that are needed to verify the response."""
 
     header: str
     key: Key
@@ -115,72 +118,86 @@ class Request(t.NamedTuple):
     nonce: str
 
     def check_answer(self, header: str | None, status: int, body: bytes) -> None:
-        """Raises Refused if the addressee did not sign the answer."""
-        wanted = _answer_header(self.key, self.nonce, self.names, status, body)
-        if not hmac.compare_digest((header or "").encode("utf-8", "surrogateescape"), wanted.encode()):
+        """Raise Refused unless the addressee has signed the response."""
+        expected = _response_header(self.key, self.nonce, self.names, status, body)
+        if not hmac.compare_digest((header or "").encode("utf-8", "surrogateescape"), expected.encode()):
             raise Refused("answer_unsigned")
 
 
-def sign(own: t.Sequence[Key], sender: str, to: Peer, method: str, path: str, body: bytes, now: float) -> Request:
-    """Signs a request. `path` includes the query, and `now` uses the same clock as the call of `peer`."""
-    key, nonce = choose(own, to.keys), secrets.token_hex(12)
-    fields = [VERSION, key.id, sender, to.name, to.life, str(int((now + to.offset) * 1000)), nonce, digest(body)]
+def sign(
+    own_keys: t.Sequence[Key], sender: str, addressee: Peer, method: str, path: str, body: bytes, now: float
+) -> Request:
+    """Sign a request. `path` includes the query, and `now` must come from the clock that was passed to `peer`."""
+    key, nonce = choose(own_keys, addressee.keys), secrets.token_hex(12)
+    fields = [
+        VERSION,
+        key.id,
+        sender,
+        addressee.name,
+        addressee.life,
+        str(int((now + addressee.offset) * 1000)),
+        nonce,
+        digest(body),
+    ]
     fields.append(_mac(key.secret, "request", method, path, *fields))
-    return Request(" ".join(fields), key, (sender, to.name), nonce)
+    return Request(" ".join(fields), key, (sender, addressee.name), nonce)
 
 
-def _answer_header(key: Key, nonce: str, names: tuple[str, str], status: int, body: bytes) -> str:
+def _response_header(key: Key, nonce: str, names: tuple[str, str], status: int, body: bytes) -> str:
     return " ".join((VERSION, key.id, _mac(key.secret, "answer", nonce, *names, str(status), digest(body))))
 
 
 class Receiver:
-    """The addressee: checks requests, remembers their nonces while they are valid, and signs answers."""
+    """The receiving side, which verifies requests, remembers nonces while they are valid, and signs responses."""
 
-    def __init__(self, name: str, own: t.Sequence[Key], began: float) -> None:
-        self._name, self._keys, self._began = name, {key.id: key for key in own}, began
+    def __init__(self, name: str, own_keys: t.Sequence[Key], started_at: float) -> None:
+        self._name, self._keys, self._started_at = name, {key.id: key for key in own_keys}, started_at
         self._life = secrets.token_hex(12)
-        # {sender: (nonces, [(time, nonce)] in order of arrival)}
+        # This maps each sender to its nonces, and to `(time, nonce)` pairs in order of arrival.
         self._seen: dict[str, tuple[set[str], deque[tuple[float, str]]]] = {}
 
     def greeting(self, now: float) -> dict[str, t.Any]:
-        """The public part `signing` of `/health`."""
-        return {"life": self._life, "clock": round(now - self._began, 3), "keys": list(self._keys)}
+        """Return the public `signing` section of `/health`."""
+        return {"life": self._life, "clock": round(now - self._started_at, 3), "keys": list(self._keys)}
 
     def check(self, header: str | None, method: str, path: str, now: float) -> Signature:
-        """The checked signature of a request. The caller still compares the `digest` of the body. Raises Refused."""
+        """Verify and return the signature of a request. Raises Refused.
+
+        The caller must still compare the `digest` of the body with the one in the signature.
+        """
         version, *fields = (header or "").split(" ")
         if version != VERSION or len(fields) != 8 or not re.fullmatch("[0-9]{1,16}", fields[4]):
             raise Refused("unsigned")
-        found = Signature(*fields)
-        key = self._keys.get(found.key)
+        signature = Signature(*fields)
+        key = self._keys.get(signature.key)
         if key is None:
             raise Refused("other_key")
-        wanted = _mac(key.secret, "request", method, path, version, *fields[:-1])
-        if not hmac.compare_digest(found.mac.encode("utf-8", "surrogateescape"), wanted.encode()):
+        expected = _mac(key.secret, "request", method, path, version, *fields[:-1])
+        if not hmac.compare_digest(signature.mac.encode("utf-8", "surrogateescape"), expected.encode()):
             raise Refused("forged")
-        if found.addressee != self._name:
+        if signature.addressee != self._name:
             raise Refused("other_addressee")
-        if found.life != self._life:
+        if signature.life != self._life:
             raise Refused("other_life")
-        self._remember(found, now - self._began)
-        return found
+        self._check_and_record_nonce(signature, now - self._started_at)
+        return signature
 
-    def _remember(self, found: Signature, now: float) -> None:
-        if abs(int(found.time) / 1000 - now) > WINDOW:
+    def _check_and_record_nonce(self, signature: Signature, now: float) -> None:
+        if abs(int(signature.time) / 1000 - now) > WINDOW:
             raise Refused("out_of_time")
-        if found.sender not in self._seen and len(self._seen) >= MAX_SENDERS:
+        if signature.sender not in self._seen and len(self._seen) >= MAX_SENDERS:
             raise Refused("too_many_senders")
-        nonces, order = self._seen.setdefault(found.sender, (set(), deque()))
+        nonces, order = self._seen.setdefault(signature.sender, (set(), deque()))
         # A nonce can stay valid for twice the window after its arrival.
         while order and order[0][0] < now - 2 * WINDOW:
             nonces.discard(order.popleft()[1])
-        if found.nonce in nonces:
+        if signature.nonce in nonces:
             raise Refused("replayed")
         if len(nonces) >= MAX_NONCES:
             raise Refused("too_many_messages")
-        nonces.add(found.nonce)
-        order.append((now, found.nonce))
+        nonces.add(signature.nonce)
+        order.append((now, signature.nonce))
 
-    def answer(self, to: Signature, status: int, body: bytes) -> str:
-        """The header of the answer to a checked request."""
-        return _answer_header(self._keys[to.key], to.nonce, (to.sender, self._name), status, body)
+    def answer(self, request: Signature, status: int, body: bytes) -> str:
+        """Return the signature header for the response to a verified request."""
+        return _response_header(self._keys[request.key], request.nonce, (request.sender, self._name), status, body)

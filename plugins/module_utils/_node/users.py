@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Converts between names and numbers of users and groups."""
+"""Converts between the names and the IDs of users and groups."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from .rights import Actor, current
 
 
 def user_name(uid: int) -> str:
-    """The name of a user, or the number if it has none."""
+    """Return the name of a user, or the ID as text if it has no name."""
     return _name(pwd.getpwuid, uid)
 
 
 def group_name(gid: int) -> str:
-    """The name of a group, or the number if it has none."""
+    """Return the name of a group, or the ID as text if it has no name."""
     return _name(grp.getgrgid, gid)
 
 
@@ -30,7 +30,7 @@ def _name(lookup: t.Callable[[int], t.Any], number: int) -> str:
 
 
 def ids_of(owner: str | int | None, group: str | int | None = None) -> Actor:
-    """The numbers of a user and group. The group defaults to the user's own. Raises LookupError."""
+    """Look up the IDs of a user and a group. The group defaults to the user's primary group. Raises LookupError."""
     uid, gid = current()
     if owner is not None:
         try:

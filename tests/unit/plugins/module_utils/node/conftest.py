@@ -11,14 +11,14 @@ from pathlib import Path
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.rights import Actor
 
-# Nobody's, on any machine that tests run on.
+# No account has these IDs on any machine that runs the tests.
 USER = Actor(54321, 54321)
 OTHER = Actor(54322, 54322)
 
 
 @pytest.fixture
 def user():
-    """An unprivileged user as whom root can act."""
+    """Return an unprivileged user as whom root can act."""
     if os.geteuid() != 0:
         pytest.skip("acting as another user needs root")
     return USER
@@ -26,13 +26,13 @@ def user():
 
 @pytest.fixture
 def other_user(user):
-    """Another one."""
+    """Return a second unprivileged user."""
     return OTHER
 
 
 @pytest.fixture
 def ground():
-    """A folder of root's that everybody may pass, unlike pytest's own."""
+    """Create a root-owned folder that everyone may enter, unlike pytest's own."""
     with tempfile.TemporaryDirectory() as folder:
         os.chmod(folder, 0o755)
         yield Path(os.path.realpath(folder))
@@ -40,7 +40,7 @@ def ground():
 
 @pytest.fixture
 def home(ground, user):
-    """A folder that the user owns, below one of root's."""
+    """Create a folder that the user owns, below a root-owned one."""
     path = ground / "home"
     path.mkdir()
     os.chown(path, *user)
@@ -49,7 +49,7 @@ def home(ground, user):
 
 @pytest.fixture
 def vault(ground):
-    """A file that root alone may read."""
+    """Create a file that only root may read."""
     path = ground / "vault"
     path.write_bytes(b"root's secret")
     path.chmod(0o600)

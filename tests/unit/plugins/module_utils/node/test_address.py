@@ -67,7 +67,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import address
         ("a" * 64, "invalid"),
     ],
 )
-def test_kind(host, kind):
+def test_a_host_is_classified_by_its_name_or_address(host, kind):
     assert address.kind(host) == kind
 
 
@@ -86,7 +86,7 @@ def test_kind(host, kind):
         ("[2001:db8::1]x", (None, "[2001:db8::1]x", None)),
     ],
 )
-def test_split(target, parts):
+def test_an_ssh_target_is_split_into_user_host_and_port(target, parts):
     assert address.split(target) == parts
 
 
@@ -98,12 +98,12 @@ def test_split(target, parts):
         ("node.example.:8770", ("node.example.", 8770)),
     ],
 )
-def test_host_and_port_are_taken_apart_and_joined(text, expected):
+def test_host_and_port_are_split_and_joined(text, expected):
     assert address.split_host_port(text) == expected
     assert address.join_host_port(*expected) == text
 
 
-def test_a_bare_host_takes_the_default_port():
+def test_a_host_without_a_port_gets_the_default_port():
     assert address.split_host_port(" node ", 8770) == ("node", 8770)
     assert address.split_host_port("[2001:db8::1]", 8770) == ("2001:db8::1", 8770)
 
@@ -117,13 +117,13 @@ def test_a_bare_host_takes_the_default_port():
         ("node:65536", "is not host:port"),
         ("node:\u0661", "is not host:port"),
         ("2001:db8::1:8770", "is not host:port"),
-        ("[nonsense]:1", "does not name a host"),
-        ("-oProxyCommand=x:1", "does not name a host"),
-        ("a b:1", "does not name a host"),
-        ("x;reboot:1", "does not name a host"),
+        ("[nonsense]:1", "does not contain a valid host name"),
+        ("-oProxyCommand=x:1", "does not contain a valid host name"),
+        ("a b:1", "does not contain a valid host name"),
+        ("x;reboot:1", "does not contain a valid host name"),
     ],
 )
-def test_what_is_no_address_is_refused_with_the_reason(text, reason):
+def test_an_invalid_address_is_refused_with_the_reason(text, reason):
     with pytest.raises(ValueError, match=reason):
         address.split_host_port(text)
 
@@ -139,10 +139,10 @@ def test_what_is_no_address_is_refused_with_the_reason(text, reason):
         ("nonsense?", False),
     ],
 )
-def test_the_overlay_is_known_with_and_without_a_port(text, expected):
+def test_a_tailscale_address_is_recognized_with_and_without_a_port(text, expected):
     assert address.is_overlay(text) is expected
 
 
-def test_an_address_is_told_from_a_name():
+def test_an_ip_address_is_distinguished_from_a_name():
     assert address.is_number("203.0.113.1") and address.is_number("2001:db8::1")
     assert not address.is_number("node.example") and not address.is_number("1.2.3")

@@ -27,13 +27,13 @@ print(json.dumps(compiled))
 """
 
 
-def test_each_file_of_it_is_compiled_once(tmp_path):
+def test_each_file_in_the_archive_is_compiled_once(tmp_path):
     archive = tmp_path / "guard.pyz"
     archive.write_bytes(_node_code.lock_guard())
     done = subprocess.run(
         [sys.executable, "-I", "-c", COUNTS, str(archive)], capture_output=True, text=True, check=True
     )
     compiled = json.loads(done.stdout)
-    # These two are found before anything of ours has run.
+    # These two are imported before the cache is installed.
     assert {path for path, times in compiled.items() if times > 1} <= {"__init__.py", "_node/__init__.py"}
     assert {"_locks/program.py", "_node/procfs.py"} <= set(compiled)

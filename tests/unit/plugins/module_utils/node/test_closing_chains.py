@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A firewall that a provider's image brings along, in a network namespace of its own."""
+"""A firewall that comes with a provider's image, in a separate network namespace."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ print(json.dumps(firewall.closing_chains()))
 
 
 @pytest.mark.skipif(os.geteuid() != 0 or not os.access(firewall.NFT, os.X_OK), reason="needs root and nft")
-def test_only_chains_that_close_all_ports_are_named():
+def test_only_chains_that_drop_by_default_are_reported():
     shell = f'{firewall.NFT} -f - && exec "$0" -c "$1"'
     done = subprocess.run(
         ["unshare", "--net", "sh", "-c", shell, sys.executable, ASK],

@@ -50,11 +50,11 @@ from hypothesis import strategies as st
         (None, None, None),
     ],
 )
-def test_what_a_process_is_comes_from_what_it_runs(argv, executable, expected):
+def test_a_process_is_classified_by_its_script(argv, executable, expected):
     assert command.kind_of(argv, executable, "0::/user.slice") == expected
 
 
-def test_a_process_that_renamed_itself_is_known_by_its_cgroup():
+def test_a_process_that_changed_its_title_is_recognized_by_its_cgroup():
     renamed = (["ringrift: hetzner-cpu1"], "/usr/bin/python3.11")
     assert command.kind_of(*renamed, "0::/system.slice/ringrift-p2p.service") == "orchestrator"
     assert command.kind_of(*renamed, "0::/system.slice/ringrift-p2p.service.d") is None
@@ -81,13 +81,13 @@ def test_in_a_message_a_process_is_called_by_its_program_never_by_its_arguments(
 
 @settings(derandomize=True, max_examples=300, deadline=None)
 @given(st.binary(max_size=200))
-def test_any_command_line_can_be_judged(content):
+def test_any_command_line_can_be_classified(content):
     argv = procfs.parse_arguments(content)
     assert command.kind_of(argv) in (None, "orchestrator", "manager")
     assert command.program_name(argv).isprintable()
 
 
-def test_a_command_runs_without_a_shell_and_tells_how_it_ended():
+def test_a_command_runs_without_a_shell_and_reports_its_exit_status():
     done = command.run(
         ["sh", "-c", "cat; echo $WORD; pwd; echo oops >&2; exit 3"], 10, "/", {"WORD": "x y"}, input_text="in\n"
     )
@@ -97,7 +97,7 @@ def test_a_command_runs_without_a_shell_and_tells_how_it_ended():
         command.run(["/no/such/program"], 10)
 
 
-def test_a_command_that_takes_too_long_ends():
+def test_a_command_that_takes_too_long_times_out():
     begin = time.monotonic()
     with pytest.raises(TimeoutError, match="sleep: no answer within 0.2 s"):
         command.run(["sleep", "60"], 0.2)

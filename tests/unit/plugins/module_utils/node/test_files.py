@@ -38,14 +38,14 @@ def test_a_users_link_leads_root_no_further_than_the_user(ground, home, vault, u
     assert Files().tail(str(home / "log"), 5) == []
 
 
-def test_a_link_of_roots_is_followed_as_root_also_a_relative_one_below_another(ground, vault):
+def test_a_root_owned_link_is_followed_as_root_even_if_relative_and_nested(ground, vault):
     (ground / "real").mkdir()
     (ground / "real" / "beside").symlink_to("../vault")
     (ground / "way").symlink_to("real")
     assert files.read(str(ground / "way" / "beside")) == b"root's secret"
 
 
-def test_two_users_links_in_a_row_count_as_nobodys(ground, home, user, other_user):
+def test_a_chain_of_two_users_links_is_followed_as_nobody(ground, home, user, other_user):
     other = ground / "other"
     other.mkdir()
     os.chown(other, *other_user)
@@ -59,7 +59,7 @@ def test_two_users_links_in_a_row_count_as_nobodys(ground, home, user, other_use
     assert files.read(str(home / "private")) == b"x"
 
 
-def test_links_in_a_circle_are_an_error(ground):
+def test_a_link_loop_is_an_error(ground):
     (ground / "a").symlink_to("b")
     (ground / "b").symlink_to("a")
     for path in ("a", "a/x"):
@@ -69,7 +69,7 @@ def test_links_in_a_circle_are_an_error(ground):
 
 
 @pytest.mark.parametrize("kind", ["fifo", "folder", "device", "missing"])
-def test_nothing_but_a_regular_file_is_read_and_none_holds_up(ground, kind):
+def test_only_regular_files_are_read_and_no_file_blocks(ground, kind):
     path = ground / "x"
     if kind == "fifo":
         os.mkfifo(path)
@@ -82,7 +82,7 @@ def test_nothing_but_a_regular_file_is_read_and_none_holds_up(ground, kind):
     assert Files().bytes(str(path)) is None
 
 
-def test_a_second_name_in_a_folder_like_tmp_is_not_read(ground, vault):
+def test_a_hard_linked_file_in_a_world_writable_folder_is_not_read(ground, vault):
     shared = ground / "shared"
     shared.mkdir()
     shared.chmod(0o1777)
@@ -91,7 +91,7 @@ def test_a_second_name_in_a_folder_like_tmp_is_not_read(ground, vault):
         files.read(str(shared / "p2p.log"))
 
 
-def test_in_a_folder_like_tmp_a_file_is_read_as_its_owner(ground, vault, user):
+def test_a_file_in_a_world_writable_folder_is_read_as_its_owner(ground, vault, user):
     shared = ground / "shared"
     shared.mkdir()
     shared.chmod(0o1777)
@@ -103,27 +103,27 @@ def test_in_a_folder_like_tmp_a_file_is_read_as_its_owner(ground, vault, user):
     assert files.read(str(shared / "file")) == b"x"
 
 
-def test_reading_is_bounded_and_a_digest_is_of_the_whole(ground):
+def test_reads_are_limited_but_a_digest_covers_the_whole_file(ground):
     content = os.urandom(3_000_000)
     (ground / "big").write_bytes(content)
     assert files.read(str(ground / "big"), 10) == content[:10]
     assert files.sha256(str(ground / "big")) == hashlib.sha256(content).hexdigest()
 
 
-def test_the_end_of_a_file_is_whole_lines_and_no_link_is_followed(ground):
+def test_the_tail_of_a_file_has_complete_lines_and_no_link_is_followed(ground):
     (ground / "log").write_text("first\nsecond\nthird\n")
     (ground / "line").write_text("x" * 100)
     (ground / "link").symlink_to(ground / "log")
     with files.opened_folder(str(ground)) as folder:
         assert files.tail_in(folder, "log", 100) == b"first\nsecond\nthird\n"
-        # What begins in the middle of a line may be the rest of anything.
+        # A line without its beginning could be the rest of a secret.
         assert files.tail_in(folder, "log", 10) == b"third\n"
         assert files.tail_in(folder, "line", 50) == b""
         with pytest.raises(OSError):
             files.tail_in(folder, "link", 100)
 
 
-def test_a_folder_on_the_way_need_not_be_readable(ground, user):
+def test_intermediate_folders_need_not_be_readable(ground, user):
     (ground / "way" / "inner").mkdir(parents=True)
     (ground / "way" / "inner" / "file").write_bytes(b"x")
     (ground / "way").chmod(0o711)
@@ -176,7 +176,7 @@ def test_mode_and_owner_stay_unless_they_are_given(ground, user):
     assert (ground / "fresh").stat().st_mode & 0o777 == 0o644
 
 
-def test_a_file_is_whole_or_as_it_was_when_the_disk_is_full(ground, monkeypatch):
+def test_a_full_disk_leaves_a_file_complete_or_unchanged(ground, monkeypatch):
     path = ground / "file"
     path.write_bytes(b"old")
 
@@ -192,7 +192,7 @@ def test_a_file_is_whole_or_as_it_was_when_the_disk_is_full(ground, monkeypatch)
         assert [item.name for item in ground.iterdir()] == ["file"]
 
 
-def test_a_link_is_replaced_in_one_step(ground):
+def test_a_link_is_replaced_atomically(ground):
     files.link(str(ground / "current"), "releases/a")
     files.link(str(ground / "current"), "releases/b")
     assert os.readlink(ground / "current") == "releases/b"
@@ -200,7 +200,7 @@ def test_a_link_is_replaced_in_one_step(ground):
     assert files.remove(str(ground / "current")) is False
 
 
-def test_folders_are_made_as_the_owner_of_the_one_above(ground, home, user):
+def test_folders_are_created_as_the_owner_of_their_parent(ground, home, user):
     assert files.make_folders(str(home / "a" / "b"), 0o700, Actor(0, 0)) == [str(home / "a"), str(home / "a" / "b")]
     assert {path.stat().st_uid for path in (home / "a", home / "a" / "b")} == {user.uid}
     assert files.make_folders(str(home / "a" / "b")) == []
@@ -208,7 +208,7 @@ def test_folders_are_made_as_the_owner_of_the_one_above(ground, home, user):
     assert ((ground / "given").stat().st_uid, (ground / "given").stat().st_mode & 0o777) == (user.uid, 0o750)
 
 
-def test_folders_that_somebody_else_makes_meanwhile_are_taken_as_they_are(ground, monkeypatch):
+def test_folders_that_are_created_concurrently_are_accepted(ground, monkeypatch):
     make = files.create_folder
 
     def second(folder, name, mode, owner):
@@ -228,7 +228,7 @@ def test_only_one_process_can_hold_a_lock(ground):
 
 
 def test_an_attacker_who_swaps_folders_and_links_all_the_time_gets_nothing(ground, home, vault, user):
-    """Root writes, reads and makes folders below a user's folder, while the user exchanges them for links to root's."""
+    """Root writes, reads and creates folders in a user's folder, while the user swaps them for links to root's."""
     (home / "way").mkdir()
     os.chown(home / "way", *user)
     over = threading.Event()
@@ -309,14 +309,14 @@ def test_files_are_read_below_their_root(ground):
     assert (told["exists"], told["size"], told["sha256"]) == (True, 7, hashlib.sha256(b"1\n\n2\n3\n").hexdigest())
 
 
-def test_a_name_that_is_not_utf_8_comes_escaped(ground):
+def test_a_name_that_is_not_utf_8_is_escaped(ground):
     (ground / "sub").mkdir()
     with open(os.fsencode(ground) + b"/sub/p2p_\xff.log", "wb"):
         pass
     assert Files().names(str(ground / "sub")) == ["p2p_\\xff.log"]
 
 
-def test_what_a_user_hides_is_not_described_for_the_user_by_root(ground, home, user):
+def test_root_does_not_describe_a_file_that_the_user_can_not_reach(ground, home, user):
     (ground / "closed").mkdir(mode=0o700)
     (ground / "closed" / "file").write_bytes(b"x")
     plant(home / "look", ground / "closed" / "file", user)
@@ -324,7 +324,7 @@ def test_what_a_user_hides_is_not_described_for_the_user_by_root(ground, home, u
     assert Files().exists(str(home / "look")) is False
 
 
-def test_looking_through_a_users_folders_leads_root_no_further_than_the_user(ground, home, user):
+def test_listing_a_users_folders_gives_root_no_more_access_than_the_user_has(ground, home, user):
     (ground / "closed").mkdir(mode=0o700)
     (ground / "closed" / "name").write_bytes(b"x")
     plant(home / "way", ground / "closed", user)
@@ -335,7 +335,7 @@ def test_looking_through_a_users_folders_leads_root_no_further_than_the_user(gro
     assert Files().glob(f"{ground}/cl*/*") == [str(ground / "closed" / "name")]
 
 
-def test_many_files_are_read_as_each_of_them_alone(ground, home, user):
+def test_reading_many_files_gives_the_same_result_as_reading_each_one(ground, home, user):
     (ground / "closed").mkdir(mode=0o700)
     (ground / "closed" / "secret").write_bytes(b"root's")
     (home / "own").write_bytes(b"the user's")
@@ -356,7 +356,7 @@ def test_walking_a_path_leaks_no_descriptor(ground):
     assert len(os.listdir("/proc/self/fd")) == before
 
 
-def test_root_in_a_namespace_without_that_user_is_told_so(ground):
+def test_acting_as_an_unmapped_user_in_a_namespace_is_a_clear_error(ground):
     script = (
         "from ansible_collections.ringrift.p2p.plugins.module_utils._node import rights\n"
         "try:\n"
@@ -376,8 +376,8 @@ def test_root_in_a_namespace_without_that_user_is_told_so(ground):
     assert "does not let root act as uid 54321" in done.stdout
 
 
-def test_a_volume_that_keeps_owners_as_they_are_takes_files_that_everybody_may_read(ground, user, monkeypatch):
-    """As network volumes of RunPod refuse chown, even to root."""
+def test_a_volume_that_refuses_chown_accepts_world_readable_files(ground, user, monkeypatch):
+    """RunPod's network volumes refuse chown, even for root."""
 
     def refuse(*_arguments):
         raise PermissionError(errno.EPERM, "Operation not permitted")

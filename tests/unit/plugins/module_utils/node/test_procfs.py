@@ -22,7 +22,7 @@ from hypothesis import strategies as st
 
 @pytest.fixture
 def child():
-    """A process that sleeps."""
+    """Start a process that sleeps."""
     with subprocess.Popen(
         [sys.executable, "-c", "import time; print(flush=True); time.sleep(600)", "word"],
         stdout=subprocess.PIPE,
@@ -34,14 +34,14 @@ def child():
         process.kill()
 
 
-def test_a_line_of_proc_stat_is_read_past_any_command_name():
+def test_proc_stat_is_parsed_whatever_the_command_name_is():
     line = b"7 (a) R 1) S) S 3 7 7 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 31 0 987654 1 2"
     assert procfs.parse_stat(line) == procfs.Stat("S", 3, False, 31, 987654)
 
 
 @settings(derandomize=True, max_examples=300, deadline=None)
 @given(st.binary(max_size=200))
-def test_parsers_take_any_bytes(content):
+def test_parsers_accept_any_bytes(content):
     assert procfs.parse_stat(content) is None or procfs.parse_stat(content).state
     assert all(isinstance(word, str) for word in procfs.parse_arguments(content))
     assert all(isinstance(value, str) for value in procfs.parse_environment(content).values())
@@ -68,7 +68,7 @@ def test_the_unit_of_a_process_is_in_its_cgroup(text, path, unit):
     assert procfs.unit_of(path) == unit
 
 
-def test_a_process_is_read_as_one(child):
+def test_a_process_is_read_as_a_consistent_snapshot(child):
     found = procfs.process(child.pid)
     assert found.argv[1:] == ["-c", "import time; print(flush=True); time.sleep(600)", "word"]
     assert (found.ppid, found.uid, found.cwd, found.thread_of) == (os.getpid(), os.geteuid(), "/", None)
@@ -117,7 +117,7 @@ def test_a_process_that_is_stuck_in_exec_is_unknown_and_not_empty(tmp_path, monk
     assert procfs.raw_environment(7, str(tmp_path)) is None
 
 
-def test_a_thread_is_told_from_a_process():
+def test_a_thread_is_distinguished_from_a_process():
     over = threading.Event()
     thread = threading.Thread(target=over.wait)
     thread.start()
@@ -128,7 +128,7 @@ def test_a_thread_is_told_from_a_process():
         thread.join()
 
 
-def test_a_zombie_has_ended():
+def test_a_zombie_counts_as_exited():
     with subprocess.Popen(["true"]) as child:
         os.waitid(os.P_PID, child.pid, os.WEXITED | os.WNOWAIT)
         assert procfs.start_ticks(child.pid) is None
@@ -145,7 +145,7 @@ def test_a_process_that_does_not_exist_is_none():
 
 
 @pytest.mark.parametrize("family, host", [(socket.AF_INET, "127.0.0.1"), (socket.AF_INET6, "::1")])
-def test_who_listens_on_a_port_is_found_by_its_socket(family, host):
+def test_the_process_that_listens_on_a_port_is_found_by_its_socket(family, host):
     with socket.socket(family) as server:
         server.bind((host, 0))
         port = server.getsockname()[1]
@@ -155,7 +155,7 @@ def test_who_listens_on_a_port_is_found_by_its_socket(family, host):
         assert found in procfs.open_files(os.getpid())
 
 
-def test_a_signal_reaches_the_process_it_is_meant_for_and_no_other(child):
+def test_a_signal_only_reaches_the_intended_process(child):
     ticks = procfs.start_ticks(child.pid)
     assert procfs.signal_process(child.pid, ticks + 1, signal.SIGKILL) is False
     assert child.poll() is None
@@ -165,7 +165,7 @@ def test_a_signal_reaches_the_process_it_is_meant_for_and_no_other(child):
 
 
 @pytest.mark.parametrize("forbidden", [False, True], ids=["pidfd", "pidfds are forbidden"])
-def test_exited_waits_for_the_end_of_a_process(child, forbidden, monkeypatch):
+def test_waiting_for_a_process_ends_when_it_exits(child, forbidden, monkeypatch):
     if forbidden:
 
         def refuse(*_arguments):
@@ -198,8 +198,8 @@ def test_a_replaced_executable_keeps_its_path(tmp_path):
 
 
 @pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("setpriv"), reason="only root can give up rights")
-def test_root_without_the_right_to_look_into_processes_sees_them_as_their_owner() -> None:
-    """As in a container: what runs there as another user has to be known for what it is."""
+def test_root_without_cap_sys_ptrace_reads_processes_as_their_owner() -> None:
+    """In a container, processes of other users must still be identified."""
     sleeper = subprocess.Popen(["sleep", "60"], user=65534, group=65534)
     look = (
         f"from {procfs.__name__} import process, open_files; found = process({sleeper.pid}); "

@@ -23,20 +23,20 @@ def test_root_can_do_no_more_than_the_user_it_acts_as(home, vault, user):
     assert vault.read_bytes() == b"root's secret"
 
 
-def test_rights_are_restored_after_an_error(home, vault, user, other_user):
+def test_privileges_are_restored_after_an_error(home, vault, user, other_user):
     with pytest.raises(ZeroDivisionError), rights.acting_as(user):
         raise ZeroDivisionError
     assert vault.read_bytes()
     with rights.acting_as(user):
         with rights.acting_as(other_user), pytest.raises(PermissionError):
             (home / "others").touch()
-        # Back to the user, not to root; and nobody gains rights within.
+        # The inner block returns to the user, not to root, and can't gain privileges.
         with rights.acting_as(rights.ROOT), pytest.raises(PermissionError):
             vault.read_bytes()
         (home / "own").touch()
 
 
-def test_other_threads_keep_their_rights(vault, user):
+def test_other_threads_keep_their_privileges(vault, user):
     read, go = [], threading.Event()
 
     def look():

@@ -39,7 +39,7 @@ FORMS = [
 
 
 @pytest.mark.parametrize("name", SECRET_NAMES)
-def test_a_secret_is_masked_by_its_name_in_every_form_of_text(name):
+def test_a_secret_is_masked_by_its_name_in_every_syntax(name):
     written = {
         "assignment": f"{name}={VALUE}",
         "export": f"export {name}='{VALUE} with blanks'",
@@ -72,7 +72,7 @@ def test_ordinary_text_is_not_masked(name):
 
 
 @pytest.mark.parametrize("secret", FORMS)
-def test_a_secret_is_masked_by_its_form_whatever_its_name(secret):
+def test_a_secret_is_masked_by_its_format_whatever_its_name(secret):
     assert secrets.text(f"before {secret} after").startswith(f"before {secrets.MASK}")
     for line in secret.split("\n")[1:-1]:
         assert line not in secrets.text(f"before {secret} after")
@@ -97,16 +97,16 @@ def test_a_secret_is_masked_by_its_form_whatever_its_name(secret):
         ("--auth-token-file /etc/t --port 8770", "--auth-token-file /etc/t --port 8770"),
     ],
 )
-def test_places_of_secrets_in_text(content, shown):
+def test_a_secret_is_masked_by_its_position_in_text(content, shown):
     assert secrets.text(content) == shown
 
 
-def test_values_of_variables_are_shown_for_known_names_only():
+def test_only_allowed_variables_are_shown():
     shown = secrets.environment({"RINGRIFT_NODE_ID": "n", "RINGRIFT_NEW_THING": "x", "EMPTY": "", "A_FILE": "/f"})
     assert shown == {"RINGRIFT_NODE_ID": "n", "RINGRIFT_NEW_THING": secrets.MASK, "EMPTY": "", "A_FILE": "/f"}
 
 
-def test_a_file_of_assignments_shows_known_names_and_its_own_words():
+def test_a_file_of_assignments_shows_allowed_variables_and_its_own_syntax():
     content = (
         "# a comment\n[Service]\nUser=ringrift\nExecStart=/usr/bin/env TOKEN=abc /etc/ringrift/start\n"
         'Environment="HOME=/root" "UNKNOWN=x y" PATH=/bin\nexport OTHER=1 SHELL=/bin/sh\n'
@@ -119,7 +119,7 @@ def test_a_file_of_assignments_shows_known_names_and_its_own_words():
     )
 
 
-def test_arguments_come_out_as_valid_text_without_secrets():
+def test_masked_arguments_are_valid_text_without_secrets():
     shown = secrets.arguments(
         ["p", "--auth-token", VALUE, "--token", "--port=1", "caf\udce9", "TOKEN=a b", "u://a:b@c"]
     )
@@ -135,7 +135,7 @@ def test_arguments_come_out_as_valid_text_without_secrets():
     ]
 
 
-def test_scrubbing_takes_the_whole_of_a_secret_and_leaves_paths_and_short_words():
+def test_scrubbing_masks_whole_secrets_but_not_paths_or_short_words():
     longer = VALUE + "-and-more"
     hidden = secrets.values_in({"A_TOKEN": VALUE, "B_TOKEN": longer, "C_TOKEN": "/ab/cd+ef==", "PIN_PASS": "1234"})
     hidden |= secrets.values_in({"SSH_KEY": "/root/.ssh/id_ed25519", "KEY": "~/.ssh/id"})
@@ -147,7 +147,7 @@ def test_scrubbing_takes_the_whole_of_a_secret_and_leaves_paths_and_short_words(
     }
 
 
-def test_data_are_masked_by_their_keys_however_deep():
+def test_data_is_masked_by_its_keys_at_any_depth():
     shown = secrets.data(
         {
             "node_id": "a",
@@ -162,7 +162,7 @@ def test_data_are_masked_by_their_keys_however_deep():
     assert shown["peers"][0]["env"]["RINGRIFT_NODE_ID"] == "a"
 
 
-def test_of_a_pem_whose_beginning_was_cut_off_nothing_is_left():
+def test_a_pem_block_without_its_beginning_is_masked_completely():
     end = f"{VALUE}\n{VALUE}\n-----END RSA PRIVATE KEY-----\n"
     assert secrets.end_of_text(end + "after") == f"{secrets.MASK}\nafter"
     whole = f"before\n-----BEGIN RSA PRIVATE KEY-----\n{end}after"
@@ -170,7 +170,7 @@ def test_of_a_pem_whose_beginning_was_cut_off_nothing_is_left():
     assert secrets.end_of_text("an ordinary line\n") == "an ordinary line\n"
 
 
-def test_a_secret_is_known_in_each_spelling():
+def test_a_secret_is_recognized_in_every_encoding():
     secret = 'p"a/ss+w ord'
     hidden = secrets.spellings({secret})
     basic = base64.b64encode(secret.encode()).decode()

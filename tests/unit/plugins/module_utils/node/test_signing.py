@@ -17,7 +17,7 @@ def receiver(*tokens, name="there", began=1000.0):
 
 
 def meet(who, now, name="there"):
-    """The peer as somebody sees it whose clock has nothing to do with the other one's."""
+    """Return the peer as seen by a sender whose clock is unrelated to the receiver's."""
     return signing.peer({"node_id": name, "signing": who.greeting(now)}, now - 5000.0)
 
 
@@ -31,7 +31,7 @@ def refusal(who, header, method="POST", path="/heartbeat", now=1010.0):
     return str(caught.value)
 
 
-def test_a_signed_request_is_believed_once_and_its_answer_too():
+def test_a_signed_request_is_accepted_once_and_its_response_is_verified():
     there = receiver(OLD)
     request = ask(there)
     found = there.check(request.header, "POST", "/heartbeat", 1010.2)
@@ -44,7 +44,7 @@ def test_a_signed_request_is_believed_once_and_its_answer_too():
     assert refusal(there, request.header) == "replayed"
 
 
-def test_nothing_of_the_token_is_in_what_travels():
+def test_the_token_is_never_sent():
     there = receiver(OLD)
     header = ask(there).header
     told = str(there.greeting(1010.0))
@@ -60,12 +60,12 @@ def test_no_field_can_be_changed(place):
     assert refusal(there, " ".join(fields)) in ("forged", "other_key", "unsigned")
 
 
-def test_method_path_addressee_life_and_time_are_bound():
+def test_the_signature_covers_method_path_addressee_life_and_time():
     there, elsewhere = receiver(OLD), receiver(OLD, name="elsewhere")
     header = ask(there).header
     assert refusal(there, header, method="GET") == "forged" and refusal(there, header, path="/state") == "forged"
     assert refusal(elsewhere, header) == "other_addressee"
-    # The same node, started anew: what was captured before is worth nothing.
+    # After a restart of the same node, a captured request is useless.
     assert refusal(receiver(OLD), header) == "other_life"
     for now in (1010.0 + signing.WINDOW + 1, 1010.0 - signing.WINDOW - 1):
         assert refusal(there, header, now=now) == "out_of_time"
@@ -79,7 +79,7 @@ def test_an_invalid_signature_counts_as_unsigned(header):
     assert refusal(receiver(OLD), header) == "unsigned"
 
 
-def test_a_replay_is_known_for_as_long_as_its_time_is_good_and_no_longer():
+def test_a_nonce_is_remembered_only_while_its_request_is_valid():
     there = receiver(OLD)
     early = signing.sign(signing.keys([OLD]), "here", meet(there, 1010.0), "POST", "/h", BODY, 1010.0 - 5000.0 + 29.0)
     there.check(early.header, "POST", "/h", 1010.0)
@@ -90,7 +90,7 @@ def test_a_replay_is_known_for_as_long_as_its_time_is_good_and_no_longer():
     assert len(there._seen["here"][0]) == 1
 
 
-def test_memory_is_bounded_for_each_sender_and_in_senders(monkeypatch):
+def test_remembered_nonces_and_senders_are_limited(monkeypatch):
     monkeypatch.setattr(signing, "MAX_NONCES", 5)
     monkeypatch.setattr(signing, "MAX_SENDERS", 2)
     there = receiver(OLD)
@@ -103,7 +103,7 @@ def test_memory_is_bounded_for_each_sender_and_in_senders(monkeypatch):
     assert refusal(there, third.header, path="/h") == "too_many_senders"
 
 
-def test_two_phases_change_the_token_in_any_order_of_nodes():
+def test_a_two_phase_token_rotation_works_in_any_order_of_nodes():
     before, during, after = (OLD,), (NEW, OLD), (NEW,)
     for phase in ((before, during), (during, after)):
         for here in phase:
@@ -128,9 +128,9 @@ def test_two_phases_change_the_token_in_any_order_of_nodes():
         {"node_id": "x", "signing": {"life": "a", "clock": 1, "keys": ["k"] * 99}},
     ],
 )
-def test_an_unusable_health_gives_no_peer(health):
+def test_an_invalid_health_response_gives_no_peer(health):
     assert signing.peer(health, 1.0) is None
 
 
-def test_a_token_file_holds_one_token_a_line():
+def test_a_token_file_has_one_token_per_line():
     assert signing.tokens("new \n\n old\n") == ["new", "old"] and signing.tokens("\n") == []
