@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Make this node's orchestrator forget a leader that no longer leads."""
+"""Makes this node's orchestrator forget a former leader, so that it follows the current one."""
 
 from __future__ import annotations
 
@@ -12,37 +12,37 @@ from . import http
 
 INTERVAL = 0.5
 REQUEST_TIMEOUT = 5.0
-# Other followers can pass the former leader back until they are cleared, too. So the node is watched for this long.
+# Other followers can pass the former leader back until they are reset too, so the node is watched for this long.
 STABLE_SECONDS = 5.0
 
 
 class Outcome(t.NamedTuple):
-    """The former leaders that were cleared, and why the node does not follow the new one yet."""
+    """The former leaders that were cleared, and the reason if the node does not follow the new leader yet."""
 
     cleared: list[str]
     reason: str | None
 
 
 def follow(address: str, leader: str, token_file: str | None, timeout: float, check_mode: bool = False) -> Outcome:
-    """Reset the election state of the orchestrator at `address` whenever it names another leader than `leader`."""
+    """Reset the election state of the orchestrator at `address` whenever it reports a leader other than `leader`."""
     cleared: list[str] = []
     deadline, stable_at = time.monotonic() + timeout, None
     while True:
         _status, health, error = http.get_json(address, "/health", REQUEST_TIMEOUT)
-        role, named = (health or {}).get("role"), (health or {}).get("leader_id")
+        role, reported_leader = (health or {}).get("role"), (health or {}).get("leader_id")
         if role == "leader":
-            # Only the quorum guard may take a leader away.
-            return Outcome(cleared, None if named == leader else "it acts as leader itself")
-        if isinstance(named, str) and named and named != leader:
+            # Only the quorum guard may decide that a leader steps down.
+            return Outcome(cleared, None if reported_leader == leader else "it acts as leader itself")
+        if isinstance(reported_leader, str) and reported_leader and reported_leader != leader:
             if not check_mode:
                 token = http.read_token(token_file, health)
                 _status, _body, error = http.post_json(address, "/election/reset", {}, REQUEST_TIMEOUT, token)
                 if error:
-                    return Outcome(cleared, f"it follows {named}, and the reset failed: {error}")
-            cleared, stable_at = list(dict.fromkeys([*cleared, named])), None
-        elif named == leader and stable_at is None:
+                    return Outcome(cleared, f"it follows {reported_leader}, and the reset failed: {error}")
+            cleared, stable_at = list(dict.fromkeys([*cleared, reported_leader])), None
+        elif reported_leader == leader and stable_at is None:
             stable_at = time.monotonic() + STABLE_SECONDS
         now = time.monotonic()
         if check_mode or now >= min(deadline, stable_at or deadline):
-            return Outcome(cleared, None if stable_at else error or f"it names {named or 'no leader'}")
+            return Outcome(cleared, None if stable_at else error or f"it follows {reported_leader or 'no leader'}")
         time.sleep(INTERVAL)

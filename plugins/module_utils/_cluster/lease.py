@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lease that keeps two runs from restarting nodes at the same time.
+"""The lease that prevents two runs from restarting nodes at the same time.
 
-Its age is measured by the node's uptime, so that a change of the clock can't end it.
+Its age is measured by the node's uptime, so that a change of the system clock can't make it expire.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ import typing as t
 
 from .._node import command, files, formats, procfs
 
-# All releases can read it.
+# Every release can read this format.
 FORMAT = 1
 
 
 class Holder(t.TypedDict):
-    """A run: its process on the controller."""
+    """The identity of a run, which is that of its process on the controller."""
 
     run_id: str
     user: str
@@ -35,8 +35,10 @@ class Holder(t.TypedDict):
 
 
 class Lease(t.TypedDict):
+    """A lease, as this release writes it."""
+
     holder: Holder
-    # Epoch seconds.
+    # These two times are in epoch seconds.
     acquired_at: float
     renewed_at: float
     renewed_uptime: float
@@ -45,18 +47,35 @@ class Lease(t.TypedDict):
 
 
 class Clock(t.TypedDict):
-    """The time on a node."""
+    """The current time, uptime and boot ID of a node."""
 
     time: float
     uptime: float
     boot_id: str | None
 
 
-# A lease or a holder that was read: another release may have written it, so any key may be missing.
-Stored = t.Mapping[str, t.Any]
+# The keys of a `Holder` from a file or a module's options. Any of them may be missing or have another type.
+HolderFields = t.Mapping[str, object]
+
+
+class StoredLease(t.TypedDict, total=False):
+    """A lease that was read from a file. Another release may have written it, so any key may be missing."""
+
+    holder: HolderFields
+    acquired_at: float
+    renewed_at: float
+    renewed_uptime: float
+    node_boot_id: str | None
+    time_to_live: float
+
+
+# A lease from a file, or one that this release has just built.
+Stored = t.Union[StoredLease, Lease]
 
 
 class Decision(t.TypedDict):
+    """What to do with a lease, and why."""
+
     decision: str
     reason: str
 
@@ -66,20 +85,20 @@ _SYSTEM_KEYS = ("machine_id", "boot_id", "pid_namespace")
 _PROCESS_KEYS = (*_SYSTEM_KEYS, "pid", "pid_start")
 
 
-def holder_faults(holder: Stored) -> list[str]:
-    """Everything that is wrong with the identity of a holder."""
-    faults = [f"holder.{key} is missing" for key in HOLDER_KEYS[1:] if key not in holder]
+def holder_faults(holder: HolderFields) -> list[str]:
+    """Validate the identity of a holder, and return one message for each error."""
+    errors = [f"holder.{key} is missing" for key in HOLDER_KEYS[1:] if key not in holder]
     if not isinstance(holder.get("run_id"), str) or not holder.get("run_id"):
-        faults.append("holder.run_id must name the run")
-    return faults
+        errors.append("holder.run_id must be a non-empty string")
+    return errors
 
 
-def _same(one: Stored, other: Stored, keys: t.Iterable[str]) -> bool:
+def _same(one: HolderFields, other: HolderFields, keys: t.Iterable[str]) -> bool:
     return all(one.get(key) is not None and one.get(key) == other.get(key) for key in keys)
 
 
 def expires_in(lease: Stored, clock: Clock) -> float:
-    """Seconds until the lease expires; negative if it has. `clock` is the node's."""
+    """Return the seconds until the lease expires by the node's `clock`. The result is negative if it has expired."""
     renewed = lease.get("renewed_uptime")
     if clock["boot_id"] and lease.get("node_boot_id") == clock["boot_id"] and isinstance(renewed, (int, float)):
         age = clock["uptime"] - renewed
@@ -89,7 +108,7 @@ def expires_in(lease: Stored, clock: Clock) -> float:
 
 
 def describe(lease: Stored, clock: Clock) -> str:
-    """The lease's holder in words."""
+    """Describe the holder of a lease for a message."""
     holder = lease.get("holder") or {}
     return (
         f"run {holder.get('run_id')} of {holder.get('user')} on {holder.get('controller')} (pid {holder.get('pid')}), "
@@ -97,11 +116,11 @@ def describe(lease: Stored, clock: Clock) -> str:
     )
 
 
-def decide(current: Stored | None, holder: Stored, clock: Clock, dead: t.Iterable[Stored] = ()) -> Decision:
-    """Whether `holder` may acquire the lease: acquire, renew, take_over or refuse.
+def decide(current: Stored | None, holder: HolderFields, clock: Clock, dead: t.Iterable[HolderFields] = ()) -> Decision:
+    """Decide whether `holder` gets the lease: `acquire`, `renew`, `take_over` or `refuse`.
 
-    `current` is the lease on the node, `dead` are holders whose process is proven to have ended. The proof only counts
-    if the holder ran on the same machine, boot and PID namespace as the one that asks.
+    `current` is the lease on the node, and `dead` lists holders whose process is proven to have exited. That proof only
+    counts if the dead holder ran on the same machine, boot and PID namespace as `holder`.
     """
     if current is None:
         return {"decision": "acquire", "reason": "nobody holds it"}
@@ -113,13 +132,16 @@ def decide(current: Stored | None, holder: Stored, clock: Clock, dead: t.Iterabl
     if _same(other, holder, _SYSTEM_KEYS) and any(_same(other, proof, _PROCESS_KEYS) for proof in dead):
         return {
             "decision": "take_over",
-            "reason": f"run {other.get('run_id')} (pid {other.get('pid')}) has ended without releasing it",
+            "reason": f"run {other.get('run_id')} (pid {other.get('pid')}) exited without releasing it",
         }
     return {"decision": "refuse", "reason": f"held by {describe(current, clock)}"}
 
 
-def decide_release(current: Stored | None, run_id: str) -> Decision:
-    """Whether `run_id` may release the lease: release, absent or keep. Another run's lease is kept."""
+def decide_release(current: Stored | t.Mapping[str, HolderFields] | None, run_id: str) -> Decision:
+    """Decide whether `run_id` may release the lease: `release`, `absent`, or `keep` if another run holds it.
+
+    Only the holder of `current` is read.
+    """
     if current is None:
         return {"decision": "absent", "reason": "nobody holds it"}
     other = (current.get("holder") or {}).get("run_id")
@@ -128,8 +150,8 @@ def decide_release(current: Stored | None, run_id: str) -> Decision:
     return {"decision": "release", "reason": "this run holds it"}
 
 
-def new_lease(current: Stored | None, decision: str, holder: Stored, clock: Clock, time_to_live: float) -> Lease:
-    """The lease to write if `decide` allows it."""
+def new_lease(current: Stored | None, decision: str, holder: HolderFields, clock: Clock, time_to_live: float) -> Lease:
+    """Build the lease to write after `decide` has allowed it."""
     acquired = current.get("acquired_at") if current and decision == "renew" else None
     return {
         "holder": t.cast(Holder, {key: holder.get(key) for key in HOLDER_KEYS}),
@@ -148,12 +170,11 @@ def lease_suffices(
     touches_voters: bool,
     majority_alive: bool = False,
 ) -> bool:
-    """Whether a run may restart nodes with the leases that it holds (`held`).
+    """Return whether the leases that a run holds allow it to restart nodes.
 
-    With leases on a majority of the voters, no second run can have the same right. With fewer, only workers may
-    restart, and only if the voters are out of reach over SSH but a majority of them answers over HTTP
-    (`majority_alive`). If a `reachable` voter refused its lease, another run holds it, and this run may restart
-    nothing.
+    With leases on a quorum of the voters, no second run can have the same right. With fewer, only workers may restart,
+    and only if the other voters are unreachable over SSH while a quorum responds over HTTP (`majority_alive`). If a
+    `reachable` voter has refused its lease, another run holds it, and this run may restart nothing.
     """
     voters = set(voters)
     held = voters & set(held)
@@ -166,33 +187,36 @@ def lease_suffices(
 
 
 def node_clock() -> Clock:
-    """The time on this system."""
+    """Read the clocks of this machine."""
     uptime = time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic()
     return {"time": time.time(), "uptime": uptime, "boot_id": procfs.boot_id()}
 
 
 def _output_of(*argv: str) -> str:
-    """The output of a command. Empty if it can't be run."""
+    """Return the output of a command, or an empty string if it can't be run."""
     with contextlib.suppress(OSError):
         return command.run(argv, 5.0, environment={"LC_ALL": "C"}).output.strip()
     return ""
 
 
 def _process_start(pid: int) -> int | None:
-    """The start of a process, which tells it from a later one with the same PID. None if it has ended."""
+    """Return the start time of a process, which distinguishes it from a later one with its PID.
+
+    None if it has exited.
+    """
     if procfs.boot_id():
         return procfs.start_ticks(pid)
-    # A controller may be a Mac, which has no /proc.
-    moment = _output_of("/bin/ps", "-o", "lstart=", "-p", str(pid))
+    # The controller may be a Mac, which has no /proc.
+    start_text = _output_of("/bin/ps", "-o", "lstart=", "-p", str(pid))
     # Unlike `time.strptime`, this reads English names whatever the controller's locale is.
     from email.utils import parsedate
 
-    parsed = parsedate(moment) if moment else None
+    parsed = parsedate(start_text) if start_text else None
     return int(time.mktime(parsed)) if parsed else None
 
 
 def identity(pid: int, run_id: str | None = None) -> Holder:
-    """The identity of the run with the process `pid` on this system."""
+    """Return the identity of the run whose process on this machine is `pid`."""
     host, boot_id, start = socket.gethostname(), procfs.boot_id(), _process_start(pid)
     machine = (files.Files().text("/etc/machine-id", 64) or "").strip()
     return {
@@ -207,54 +231,54 @@ def identity(pid: int, run_id: str | None = None) -> Holder:
     }
 
 
-def proven_dead(holder: Stored, own: Holder) -> bool:
-    """Whether the process of `holder` has certainly ended. `own` is an identity of this system."""
+def proven_dead(holder: HolderFields, local: Holder) -> bool:
+    """Return whether the process of `holder` has certainly exited. `local` is any identity from this machine."""
     pid, start = holder.get("pid"), holder.get("pid_start")
-    if not _same(holder, own, _SYSTEM_KEYS) or not isinstance(pid, int) or not isinstance(start, int):
+    if not _same(holder, local, _SYSTEM_KEYS) or not isinstance(pid, int) or not isinstance(start, int):
         return False
-    found = _process_start(pid)
-    # If `ps` gives no answer, it is only certain if no process has this PID.
-    return found != start if found or procfs.boot_id() else not procfs.exists(pid)
+    current_start = _process_start(pid)
+    # If `ps` prints nothing, the exit is only certain if no process has this PID.
+    return current_start != start if current_start or procfs.boot_id() else not procfs.exists(pid)
 
 
 def read_lease(path: str) -> Stored | None:
-    """The lease in the file. None if there is no file. Raises ValueError if it holds no lease, and OSError."""
+    """Read the lease in a file, or return None if there is no file. Raises OSError, and ValueError if it is invalid."""
     try:
         lease: Stored = json.loads(files.read(path))
     except FileNotFoundError:
         return None
-    numbers = ("renewed_at", "time_to_live")
+    numeric_keys = ("renewed_at", "time_to_live")
     has_holder = isinstance(lease, dict) and isinstance(lease.get("holder"), dict)
-    if not has_holder or not all(isinstance(lease.get(key, 0), (int, float)) for key in numbers):
-        raise ValueError("it holds no lease")
+    if not has_holder or not all(isinstance(lease.get(key, 0), (int, float)) for key in numeric_keys):
+        raise ValueError("the file does not contain a valid lease")
     formats.number(lease, FORMAT)
     return lease
 
 
 def write_lease(path: str, lease: Lease) -> None:
-    """Writes the lease in one step."""
+    """Write the lease atomically."""
     content = json.dumps({**lease, formats.KEY: FORMAT}, indent=1, sort_keys=True)
     files.write(path, f"{content}\n".encode(), mode=0o644)
 
 
 @contextlib.contextmanager
 def exclusive(path: str, wait: float) -> t.Iterator[None]:
-    """Locks a file beside the lease, so that two runs decide one after the other. The file stays.
+    """Lock a file next to the lease, so that two runs decide one after the other. The file is never removed.
 
-    A restart holds the lock until the node is back. So a run that takes over the lease of a killed run waits until that
-    run's last restart is finished. Raises BlockingIOError after `wait` seconds.
+    A restart holds this lock until the node has rejoined. So a run that takes over the lease of a killed run waits for
+    that run's last restart to finish. Raises BlockingIOError after `wait` seconds.
     """
     files.make_folders(os.path.dirname(path))
-    end = time.monotonic() + wait
+    deadline = time.monotonic() + wait
     with contextlib.ExitStack() as stack:
         while True:
             try:
                 stack.enter_context(files.locked(f"{path}.flock"))
                 break
-            except BlockingIOError as problem:
-                if time.monotonic() >= end:
+            except BlockingIOError as error:
+                if time.monotonic() >= deadline:
                     raise BlockingIOError(
-                        problem.errno, f"an act of another run on this node has not ended within {wait:g} s"
-                    ) from problem
+                        error.errno, f"an act of another run on this node has not ended within {wait:g} s"
+                    ) from error
                 time.sleep(0.1)
         yield

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The file that keeps runs from acting, on real files."""
+"""The pause file, which prevents runs from changing anything, with real files."""
 
 from __future__ import annotations
 
@@ -39,19 +39,19 @@ def test_a_pause_is_written_once_and_removed_once(run, path):
         "after": "who: anna on ctl\nwhy: changing disks\nsince: 2026-01-25T03:00:00Z\n",
     }
     assert json.loads(path.read_text()) == {**ANNA, "format": 1} and path.stat().st_mode & 0o777 == 0o644
-    # Whoever comes second finds them paused, and must not take the first one's reason away.
+    # A second pause must not overwrite the reason of the first one.
     again = run(state="paused", **BERT)
     assert not again["changed"] and again["pause"] == ANNA and "diff" not in again
     assert run()["pause"] == ANNA
     ended = run(state="resumed")
     assert ended["changed"] and ended["pause"] is None
     assert ended["done"] == ["ended the pause of anna on ctl: changing disks"]
-    # Nothing is left behind where there was nothing.
+    # No empty folder is left behind.
     assert not path.parent.exists()
     assert not run(state="resumed")["changed"]
 
 
-def test_looking_and_check_mode_change_nothing(run, path):
+def test_reading_and_check_mode_change_nothing(run, path):
     assert run() == {**run(), "changed": False, "pause": None, "done": []}
     assert run(check_mode=True, state="paused", **ANNA)["pause"] == ANNA and not path.parent.exists()
     run(state="paused", **ANNA)
@@ -66,20 +66,20 @@ def test_the_folder_of_generations_stays(run, path):
 
 
 @pytest.mark.parametrize("content", [b"", b"{", b"[1]", b'{"who": 1, "why": "x", "since": "y"}', b"\xff", b"[" * 9999])
-def test_a_file_that_holds_no_pause_pauses_until_it_is_removed(run, path, content):
+def test_an_invalid_pause_file_pauses_runs_until_it_is_removed(run, path, content):
     path.parent.mkdir()
     path.write_bytes(content)
     assert run()["pause"] == pauses.UNREADABLE
     assert run(state="resumed")["changed"] and run()["pause"] is None
 
 
-def test_what_can_not_be_looked_at_is_an_error_and_no_answer(run, path):
+def test_an_unreadable_pause_file_is_an_error(run, path):
     path.mkdir(parents=True)
     answer = run()
     assert answer["failed"] and "can't be read" in answer["msg"] and "pause" not in answer
 
 
-def test_a_pause_says_who_why_and_since_when(run, path):
+def test_a_pause_requires_who_why_and_since(run, path):
     answer = run(state="paused", why="x")
     assert answer["failed"] and "who" in answer["msg"] and not path.parent.exists()
 

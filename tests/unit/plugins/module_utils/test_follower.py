@@ -15,7 +15,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import follo
 
 @pytest.fixture
 def orchestrator(monkeypatch):
-    """A server that names the first of its `leaders`, and moves on to the next one with each reset."""
+    """Run a server that reports the first of its `leaders`, and moves on to the next one with each reset."""
     monkeypatch.setattr(follower, "INTERVAL", 0.01)
     monkeypatch.setattr(follower, "STABLE_SECONDS", 0.05)
 
@@ -65,9 +65,9 @@ def test_the_reset_needs_the_clusters_token(orchestrator, tmp_path):
     assert follower.follow(orchestrator.address, "new", str(tmp_path / "token"), 30) == (["old"], None)
 
 
-def test_a_node_without_a_leader_is_given_up_after_the_timeout(orchestrator):
+def test_waiting_for_a_leader_ends_after_the_timeout(orchestrator):
     orchestrator.leaders = [None]
-    assert follower.follow(orchestrator.address, "new", None, 0.05) == ([], "it names no leader")
+    assert follower.follow(orchestrator.address, "new", None, 0.05) == ([], "it follows no leader")
 
 
 def watched(leaders_of_b, required=None, **status):

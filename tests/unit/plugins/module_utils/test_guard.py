@@ -79,7 +79,7 @@ def test_voters_that_were_not_asked_count_as_down():
 @pytest.mark.parametrize(
     ("change", "reason"),
     [
-        ({"failures": 1}, "c left 1 of 6 questions unanswered"),
+        ({"failures": 1}, "c did not respond to 1 of 6 requests"),
         ({"samples": 1, "window": 5.0}, "c was asked 1 times"),
         ({"window": 2.0}, "c was asked 6 times over 2.0 s"),
         ({"answers": False, "error": "answers under the name c0ffee"}, "answers under the name c0ffee"),
@@ -174,8 +174,8 @@ class TestJoined:
         ("changes", "reason"),
         [
             (down("b"), "b does not answer"),
-            ({"b": {"leader_id": None}}, "b names no leader"),
-            ({"b": {"leader_id": "d"}}, "b names d"),
+            ({"b": {"leader_id": None}}, "b follows no leader"),
+            ({"b": {"leader_id": "d"}}, "b follows d"),
             (
                 {"b": {"voting": False, "election_fault": "election.journal is lost"}},
                 "b takes no part in the election (election.journal is lost)",

@@ -82,7 +82,7 @@ def test_candidates_are_tried_at_once_and_within_their_time() -> None:
     )
     assert entries[good]["milliseconds"] < 1500
     assert (
-        entries[other]["tcp"] and not entries[other]["health"] and "not as an orchestrator" in entries[other]["error"]
+        entries[other]["tcp"] and not entries[other]["health"] and "is not an orchestrator" in entries[other]["error"]
     )
     assert entries[bad]["tcp"] and not entries[bad]["health"] and "503" in entries[bad]["error"]
     assert not entries[dead]["tcp"] and "refused" in entries[dead]["error"]
@@ -143,7 +143,7 @@ def test_an_overlay_address_is_not_tried_again_from_outside_the_overlay(monkeypa
 
     monkeypatch.setattr(probe, "try_candidate", dead)
     monkeypatch.setattr(probe, "RETRY_AFTER", (0.0, 0.0))
-    probe.try_candidates(["100.64.0.9:8770", "203.0.113.9:8770"], in_overlay=False)
+    probe.try_candidates(["100.64.0.9:8770", "203.0.113.9:8770"], on_tailscale=False)
     assert (tried.count("100.64.0.9:8770"), tried.count("203.0.113.9:8770")) == (1, 3)
 
 
@@ -213,13 +213,13 @@ def test_a_peer_that_was_never_heard_of_in_a_whole_window_is_not_waited_for() ->
 
 def test_watches_that_run_together_share_what_they_hear() -> None:
     together = probe.Together()
-    first, second = (probe.Watch(name, ["a", "b", "c", "d"], 180.0, together=together) for name in ("a", "b"))
+    first, second = (probe.Watch(name, ["a", "b", "c", "d"], 180.0, group=together) for name in ("a", "b"))
     for beat in (100.0, 101.0):
         first.add(sample(b=beat, c=beat, d=100.0))
         second.add(sample(a=beat, c=100.0, d=100.0))
     assert not first.finished() and not second.finished()
     # A node that was asked itself, and does not answer, is not waited for.
-    together.unanswering.add("d")
+    together.unresponsive.add("d")
     assert first.finished() and second.finished()
     assert not second.peers()["c"]["moved"], "each reports only what it has heard itself"
 
@@ -250,7 +250,7 @@ def test_a_peer_is_silent_when_the_software_itself_has_given_it_up() -> None:
 
 def test_watches_that_disagree_on_the_leader_continue_until_an_election_would_be_over() -> None:
     together = probe.Together()
-    first, second = (probe.Watch(name, ["a", "b"], 180.0, together=together) for name in ("a", "b"))
+    first, second = (probe.Watch(name, ["a", "b"], 180.0, group=together) for name in ("a", "b"))
 
     def hear(time: float, leader: str) -> bool:
         for watch, lead in ((first, "b"), (second, leader)):
@@ -264,7 +264,7 @@ def test_watches_that_disagree_on_the_leader_continue_until_an_election_would_be
 def test_two_that_have_led_for_that_long_settle_it_for_all() -> None:
     """Those that follow may change sides for ever."""
     together = probe.Together()
-    first, second, third = (probe.Watch(name, ["a", "b", "c"], 180.0, together=together) for name in "abc")
+    first, second, third = (probe.Watch(name, ["a", "b", "c"], 180.0, group=together) for name in "abc")
 
     def hear(time: float) -> bool:
         beats = dict.fromkeys("abc", 100.0 + time)
@@ -283,9 +283,9 @@ def test_a_node_that_accepts_connections_and_does_not_answer_gets_a_minute(monke
     monkeypatch.setattr(probe, "PATIENCE", 2.0)
     with answering(lambda path, headers: 503) as address:
         started, together = time.monotonic(), probe.Together()
-        watch = probe.Watch("a", ["a", "b"], 60.0, together=together)
+        watch = probe.Watch("a", ["a", "b"], 60.0, group=together)
         view = probe.sample_view(address, watch).view
-    assert 2.0 <= time.monotonic() - started < 40.0 and together.unanswering == {"a"}
+    assert 2.0 <= time.monotonic() - started < 40.0 and together.unresponsive == {"a"}
     assert view["samples"] == view["failures"] >= probe.MISSES
 
 
@@ -453,13 +453,13 @@ def test_a_node_that_is_asked_from_afar_says_itself_since_when_it_could_have_hea
 
     with answering(up_for_long) as address:
         started = time.monotonic()
-        said = network._ask_other([address], probe.Watch("a", ["b", "never-heard-of"], 30.0))
+        said = network._sample_other_node([address], probe.Watch("a", ["b", "never-heard-of"], 30.0))
         assert time.monotonic() - started < 25.0
     assert said.view["peers"]["b"]["moved"]
 
 
 def test_a_node_is_only_known_to_be_mute_if_it_accepts_connections() -> None:
-    assert network._ask_other([unused()], probe.Watch("a", ["a"], 0.0)) is None
+    assert network._sample_other_node([unused()], probe.Watch("a", ["a"], 0.0)) is None
     with answering(lambda path, headers: 503) as address:
-        said = network._ask_other([unused(), address], probe.Watch("a", ["a"], 0.0))
+        said = network._sample_other_node([unused(), address], probe.Watch("a", ["a"], 0.0))
     assert said is not None and not said.view["answers"]

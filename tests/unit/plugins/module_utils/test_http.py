@@ -80,7 +80,7 @@ def test_a_proxy_of_the_environment_is_not_used(server, monkeypatch):
 def test_an_error_status_keeps_its_body(server):
     server.paths["/status"] = (401, {"error": "unauthorized"})
     status, body, problem = _http.get_json(server.address, "/status", 60)
-    assert status == 401 and body == {"error": "unauthorized"} and problem.endswith("answered 401")
+    assert status == 401 and body == {"error": "unauthorized"} and problem.endswith("responded with status 401")
 
 
 @pytest.mark.parametrize("answer", [b"", b"<html>", b"[1]", b"\xff\xfe", b'{"a":' * 100000])
@@ -129,7 +129,7 @@ def test_a_name_that_is_not_found_in_time_is_no_answer(monkeypatch):
 
     monkeypatch.setattr(socket, "getaddrinfo", slow)
     # It returns, though the name is never found.
-    assert "looking the name up" in _http.get_json("node.example", "/health", 0.3)[2]
+    assert "the name lookup timed out" in _http.get_json("node.example", "/health", 0.3)[2]
     over.set()
 
 

@@ -182,7 +182,7 @@ def test_lease_files(tmp_path):
     assert _lease.read_lease(path) == {**lease(), "format": 1}
     assert sorted(os.listdir(tmp_path / "folder")) == ["restart.lease", "restart.lease.flock"]
     (tmp_path / "folder" / "restart.lease").write_text("[]")
-    with pytest.raises(ValueError, match="holds no lease"):
+    with pytest.raises(ValueError, match="does not contain a valid lease"):
         _lease.read_lease(path)
     (tmp_path / "folder" / "restart.lease").write_text(json.dumps({**lease(), "format": 2}))
     with pytest.raises(ValueError, match="later release"):
