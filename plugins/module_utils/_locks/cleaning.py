@@ -1,11 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Frees stale lock files: claims are reset to their free form, and PID files are moved away. Both are kept in the
-quarantine.
+"""Clears stale lock files. A claim file is reset to "no owner", and a PID file is removed.
 
-Other processes may change a file at any time. So it is moved aside in one step, checked again, and put back if it is no
-longer the file that was judged. Modules, the program before each start and the embedded orchestrator all use this code.
+A copy of each file is kept in the quarantine folder. Other processes may change a file at any time, so it is first
+renamed atomically, then checked again, and put back if it is no longer the file that was evaluated. The modules, the
+lock guard and the embedded orchestrator all use this code.
 """
 
 from __future__ import annotations
@@ -30,9 +30,11 @@ _ATTEMPTS = 15
 
 
 class CleanedLock(Lock):
-    # `none`, `reset` (a claim), `quarantined` (a PID file) or `failed`.
+    """The evaluation of a lock file, and the action that was taken."""
+
+    # This is `none`, `reset` (a claim file), `quarantined` (a PID file) or `failed`.
     action: str
-    # Only if the action failed.
+    # This is only set if the action failed.
     error: str | None
 
 
@@ -47,134 +49,145 @@ def clean(
     accept_foreign: bool = False,
     log: t.Callable[[CleanedLock], None] | None = None,
 ) -> list[CleanedLock]:
-    """Judges every lock and frees the stale ones. Raises nothing because of a file or folder.
+    """Evaluate every lock and clear the stale ones. An error with a file or folder is reported, not raised.
 
-    For the folders, `paths` and `port` see `Observer`, and for `quarantine_dir` see `quarantine.folder`. If a file is
-    empty or half-written, it is read again after `settle` seconds. `check` changes nothing and returns what a run would
-    do. `accept_foreign` also frees locks that may belong to another host. `log` gets each result at once.
+    See `LockScanner` for the folders, `paths` and `port`, and `quarantine.choose_folder` for `quarantine_dir`. If a
+    file is empty or half-written, all files are read again after `settle` seconds. With `check`, nothing is changed and
+    the result is a prediction. `accept_foreign` also clears locks that may belong to another host. `log` is called with
+    each result as soon as it is known.
 
-    The verdict of a freed lock is the one that it was freed for.
+    A cleared lock is reported with the verdict that caused it to be cleared.
     """
-    verdicts = (STALE, FOREIGN) if accept_foreign else (STALE,)
-    entries: list[CleanedLock] = []
-    with Observer(coordination_dir, port) as observer:
-        found = observer.files(logs_dir, paths)
-        if settle and any(file.form in (JSON, PID) and file.claim is None for file in found):
+    verdicts_to_clear = (STALE, FOREIGN) if accept_foreign else (STALE,)
+    results: list[CleanedLock] = []
+    with Observer(coordination_dir, port) as scanner:
+        lock_files = scanner.files(logs_dir, paths)
+        if settle and any(file.format in (JSON, PID) and file.claim is None for file in lock_files):
             time.sleep(settle)
-            found = observer.files(logs_dir, paths)
-        context = observer.context(found)
-        for file in found:
-            judgement, action, error = judge(file, context), NONE, None
-            if judgement.verdict in verdicts and judgement.form in (JSON, PID):
+            lock_files = scanner.files(logs_dir, paths)
+        context = scanner.context(lock_files)
+        for file in lock_files:
+            evaluation, action, error = judge(file, context), NONE, None
+            if evaluation.verdict in verdicts_to_clear and evaluation.format in (JSON, PID):
                 try:
                     _check_folder(file)
-                    kept = quarantine.folder(quarantine_dir, observer.coordination_dir)
-                    action = _action(file, judgement)
+                    quarantine_folder = quarantine.folder(quarantine_dir, scanner.coordination_dir)
+                    action = _action_for(file, evaluation)
                     if not check:
-                        judgement, action = _free(file, observer, verdicts, kept)
+                        evaluation, action = _clear(file, scanner, verdicts_to_clear, quarantine_folder)
                 except OSError as exc:
                     action, error = FAILED, f"{exc.filename or file.path}: {exc.strerror}"
-            entries.append({**report(file, judgement), "action": action, "error": error})
+            results.append({**report(file, evaluation), "action": action, "error": error})
             if log:
-                log(entries[-1])
-    return entries
+                log(results[-1])
+    return results
 
 
-def _action(file: LockFile, judgement: Judgement) -> str:
-    return RESET if judgement.form == JSON and file.claim and file.claim.managed_by else QUARANTINED
+def _action_for(file: LockFile, evaluation: Judgement) -> str:
+    return RESET if evaluation.format == JSON and file.claim and file.claim.managed_by else QUARANTINED
 
 
 def _check_folder(file: LockFile) -> None:
-    """Raises PermissionError if it is known without trying that the file can't be moved."""
-    quarantine.check_writable(file.place)
-    folder = os.fstat(file.place.descriptor)
+    """Raise PermissionError if the permissions already show that the file can't be moved."""
+    quarantine.check_writable(file.folder)
+    folder = os.fstat(file.folder.descriptor)
     if folder.st_mode & stat.S_ISVTX and os.geteuid() not in (0, file.status.st_uid, folder.st_uid):
         raise PermissionError(1, f"the folder is sticky and the file belongs to uid {file.status.st_uid}", file.path)
 
 
-def _free(file: LockFile, observer: Observer, verdicts: t.Container[str], kept: str) -> tuple[Judgement, str]:
-    """Judges a lock again and frees it. Returns the last judgement and the action. Raises OSError."""
+def _clear(
+    file: LockFile, scanner: Observer, verdicts_to_clear: t.Container[str], quarantine_folder: str
+) -> tuple[Judgement, str]:
+    """Evaluate a lock again and clear it. Return the last evaluation and the action taken. Raises OSError."""
     for attempt in range(_ATTEMPTS):
         time.sleep(attempt * 0.002)
-        now = read_file(file.place, file.name)
-        if now is None:
-            return Judgement(FREE, "it is gone", file.form), NONE
-        judgement = judge(now, observer.context([now]))
-        if judgement.verdict not in verdicts:
-            return judgement, NONE
-        action = _action(now, judgement)
+        current = read_file(file.folder, file.name)
+        if current is None:
+            return Judgement(FREE, "it is gone", file.format), NONE
+        evaluation = judge(current, scanner.context([current]))
+        if evaluation.verdict not in verdicts_to_clear:
+            return evaluation, NONE
+        action = _action_for(current, evaluation)
         with contextlib.ExitStack() as stack:
-            if (now.name != CLAIM or _no_start_until(stack, now.place)) and _replace(now, judgement, action, kept):
-                return judgement, action
-    # Only a running process keeps taking a flock or writing a claim. The next run will judge what is left.
-    return judgement._replace(verdict=HELD, reason="another process keeps changing it"), NONE
+            if (current.name != CLAIM or _block_orchestrator_start(stack, current.folder)) and _replace(
+                current, evaluation, action, quarantine_folder
+            ):
+                return evaluation, action
+    # Only a running process keeps taking a flock or rewriting a claim. The next run evaluates the file again.
+    return evaluation._replace(verdict=HELD, reason="another process keeps changing it"), NONE
 
 
-def _no_start_until(stack: contextlib.ExitStack, place: files.Folder) -> bool:
-    """Holds the orchestrator's flock until `stack` ends. False if another process has it."""
+def _block_orchestrator_start(stack: contextlib.ExitStack, folder: files.Folder) -> bool:
+    """Hold the orchestrator's flock until `stack` closes, so that none starts. Return False if it is already held."""
     try:
-        stream = stack.enter_context(os.fdopen(files.open_in(place, ORCHESTRATOR_LOCK), "rb"))
+        stream = stack.enter_context(os.fdopen(files.open_in(folder, ORCHESTRATOR_LOCK), "rb"))
         fcntl.flock(stream, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
         return False
     except OSError:
-        # There is no such file, or no flock on this file system.
+        # The file does not exist, or this file system does not support flock.
         return True
     return True
 
 
-def _replace(file: LockFile, judgement: Judgement, action: str, kept: str) -> bool:
-    """Moves a file into quarantine, and writes a free claim if that is the action. False if the file has changed."""
-    aside = _move_aside(file)
-    if aside is None:
+def _replace(file: LockFile, evaluation: Judgement, action: str, quarantine_folder: str) -> bool:
+    """Move a file into quarantine, and write a free claim if the action is a reset.
+
+    Return False if the file changed.
+    """
+    hidden_name = _move_aside(file)
+    if hidden_name is None:
         return False
     try:
-        quarantine.keep(kept, file, judgement, action)
+        quarantine.keep(quarantine_folder, file, evaluation, action)
     except OSError:
-        _restore(file.place, aside, file.name)
+        _restore(file.folder, hidden_name, file.name)
         raise
     if action == RESET:
-        # Until now the claim was missing, which counts as free. The new one appears complete, because an orchestrator
-        # that starts writes into the file that it finds. If one has written a claim since, that one stays.
-        spare, owner = files.hidden_name(file.name), Actor(file.status.st_uid, file.status.st_gid)
-        files.create(file.place, spare, free_claim(time.time()), file.status.st_mode & 0o777, owner)
-        _restore(file.place, spare, file.name)
-    _unlink(file.place, aside)
+        # Until now the claim file was missing, which counts as free. The new file appears atomically, because a
+        # starting orchestrator writes into whatever file it finds. If one has written a claim in the meantime, that
+        # claim stays.
+        temporary_name, owner = files.hidden_name(file.name), Actor(file.status.st_uid, file.status.st_gid)
+        files.create(file.folder, temporary_name, free_claim(time.time()), file.status.st_mode & 0o777, owner)
+        _restore(file.folder, temporary_name, file.name)
+    _unlink(file.folder, hidden_name)
     return True
 
 
 def _move_aside(file: LockFile) -> str | None:
-    """Renames a file within its folder, and returns its new name.
+    """Rename a file to a hidden name in its folder, and return that name.
 
-    If it is no longer the judged file, puts it back and returns None.
+    If it is no longer the file that was evaluated, put it back and return None.
     """
-    place, aside = file.place, files.hidden_name(file.name)
-    with acting_as(place.actor):
+    folder, hidden_name = file.folder, files.hidden_name(file.name)
+    with acting_as(folder.actor):
         try:
-            os.rename(file.name, aside, src_dir_fd=place.descriptor, dst_dir_fd=place.descriptor)
+            os.rename(file.name, hidden_name, src_dir_fd=folder.descriptor, dst_dir_fd=folder.descriptor)
         except FileNotFoundError:
             return None
-    moved = read_file(place, aside, file.form)
+    moved = read_file(folder, hidden_name, file.format)
     if moved and moved.version == file.version:
-        return aside
-    _restore(place, aside, file.name)
+        return hidden_name
+    _restore(folder, hidden_name, file.name)
     return None
 
 
-def _restore(place: files.Folder, aside: str, name: str) -> None:
-    """Gives a file its name back. If another process has used the name since, its newer file stays."""
-    with acting_as(place.actor):
+def _restore(folder: files.Folder, hidden_name: str, name: str) -> None:
+    """Rename a hidden file to `name`, unless another process has created a file with that name in the meantime."""
+    with acting_as(folder.actor):
         try:
-            # Unlike a rename, a link never replaces a file.
-            os.link(aside, name, src_dir_fd=place.descriptor, dst_dir_fd=place.descriptor, follow_symlinks=False)
+            # Unlike a rename, a hard link never replaces an existing file.
+            os.link(
+                hidden_name, name, src_dir_fd=folder.descriptor, dst_dir_fd=folder.descriptor, follow_symlinks=False
+            )
         except FileExistsError:
             pass
         except OSError:
-            # Not every file system has hard links, and the kernel may forbid those to other users' files.
-            os.rename(aside, name, src_dir_fd=place.descriptor, dst_dir_fd=place.descriptor)
-    _unlink(place, aside)
+            # Not every file system has hard links, and the kernel may forbid links to other users' files.
+            os.rename(hidden_name, name, src_dir_fd=folder.descriptor, dst_dir_fd=folder.descriptor)
+    _unlink(folder, hidden_name)
 
 
-def _unlink(place: files.Folder, name: str) -> None:
-    with acting_as(place.actor), contextlib.suppress(FileNotFoundError):
-        os.unlink(name, dir_fd=place.descriptor)
+def _unlink(folder: files.Folder, name: str) -> None:
+    with acting_as(folder.actor), contextlib.suppress(FileNotFoundError):
+        os.unlink(name, dir_fd=folder.descriptor)

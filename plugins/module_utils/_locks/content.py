@@ -1,7 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The names and contents of lock files, and the owners that they name. Pure."""
+"""Defines the names and formats of lock files, and parses the owner that a file records.
+
+The *claim file*, `p2p_supervisor.json`, records which process currently manages the orchestrator. The other locks are
+PID files and flock files. The functions in this module are pure.
+"""
 
 from __future__ import annotations
 
@@ -24,12 +28,13 @@ DEFAULT_PATHS = (
     "/run/ringrift-p2p.pid",
     "/var/run/ringrift-p2p.pid",
 )
-# Larger than any lock file.
+# No lock file is this large.
 CONTENT_LIMIT = 65536
 
 JSON, PID, FLOCK, OTHER = "json", "pid", "flock", "other"
 
-# State, logs and switches next to lock files, some with matching names. They are never locks, whatever their content.
+# These state files, logs and flag files lie next to lock files, and some have matching names. They are never treated as
+# locks, whatever they contain.
 _NEVER_LOCKS = """
     *.log *.log.* *.txt *.db *.db-* *.sqlite* *.heartbeat *.sock p2p_status.json p2p_tunnel* voter_config.json
     EMERGENCY_HALT
@@ -38,19 +43,19 @@ _NEVER_BELOW = ("/tmp/ringrift_coordination*", "/dev/shm/ringrift", "*/p2p_state
 
 
 class Claim(t.NamedTuple):
-    """The owner that a lock file names."""
+    """The owner that a lock file records."""
 
     pid: int
     managed_by: str | None = None
 
     @property
     def is_free(self) -> bool:
-        """Whether the file says that it has no owner."""
+        """Whether the file states that it has no owner."""
         return self.managed_by == "none" and self.pid == 0
 
 
 def format_of(name: str) -> str:
-    """The format of a file with this name: `json`, `pid`, `flock`, or `other` if only its content can tell."""
+    """Return the format that a file name implies: `json`, `pid`, `flock`, or `other` if it depends on the content."""
     if name.endswith(".lock"):
         return FLOCK
     if name.endswith(".pid"):
@@ -59,25 +64,25 @@ def format_of(name: str) -> str:
 
 
 def is_protected(folder: str, name: str) -> bool:
-    """Whether a file is state, a log or a switch, and so never a lock."""
+    """Return whether a file is a state file, a log or a flag file, and therefore never a lock."""
     return any(fnmatch.fnmatchcase(name, pattern) for pattern in _NEVER_LOCKS) or any(
         fnmatch.fnmatchcase(folder, pattern) for pattern in _NEVER_BELOW
     )
 
 
 def blocks_by_existence(name: str) -> bool:
-    """Whether scripts may test with `-e` for a `.lock` file of this name. They don't for the known flock files."""
+    """Return whether scripts may treat the mere existence of this `.lock` file as a lock, unlike known flock files."""
     return name.startswith("p2p_") and name not in LOG_NAMES
 
 
 def parse_pid(content: bytes) -> int | None:
-    """The number in a PID or flock file, even if no process can have it. None for anything but ASCII digits."""
+    """Parse the number in a PID or flock file, even an impossible PID. Return None unless it is all ASCII digits."""
     text = content.strip(b" \t\r\n")
     return int(text) if re.match(rb"[0-9]{1,20}\Z", text) else None
 
 
 def parse_claim(content: bytes) -> Claim | None:
-    """The owner in a JSON file. None for anything but a JSON object with an integer `pid`."""
+    """Parse the owner in a JSON file. Return None unless it is a JSON object with an integer `pid`."""
     try:
         data = json.loads(content.decode("utf-8-sig"))
     except (ValueError, RecursionError):
@@ -94,16 +99,16 @@ def parse_claim(content: bytes) -> Claim | None:
     return Claim(pid, manager if isinstance(manager, str) and manager else None)
 
 
-def parse_owner(form: str, content: bytes) -> Claim | None:
-    """The owner that a file of this format names. None if it names nobody."""
-    if form in (PID, FLOCK):
+def parse_owner(file_format: str, content: bytes) -> Claim | None:
+    """Parse the owner in a file of the given format. Return None if it records no owner."""
+    if file_format in (PID, FLOCK):
         pid = parse_pid(content)
         return None if pid is None else Claim(pid)
     return parse_claim(content)
 
 
 def free_claim(now: float) -> bytes:
-    """The content of a claim without an owner. `now` is in epoch seconds."""
-    text = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(now))
-    data = {"managed_by": "none", "pid": 0, "started_at": text, "last_health_check": text}
+    """Return the content of a claim file without an owner. `now` is in epoch seconds."""
+    timestamp = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(now))
+    data = {"managed_by": "none", "pid": 0, "started_at": timestamp, "last_health_check": timestamp}
     return json.dumps(data, indent=2).encode("ascii")

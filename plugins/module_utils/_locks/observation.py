@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads lock files and everything that is needed to judge them. Changes nothing.
+"""Finds and reads lock files, and collects the facts that are needed to evaluate them. It changes nothing.
 
-Files below a user's folder are read with that user's rights, through the descriptor of their folder.
+Files in a user's folder are read with that user's permissions, through the descriptor of the folder.
 """
 
 from __future__ import annotations
@@ -27,18 +27,18 @@ from . import content
 from .judgement import FREE, HELD, UNKNOWN, Context, Judgement, Lock, LockFile, Owner, judge
 
 DEFAULT_PORT = 8770
-# Seconds for a whole answer on loopback.
+# This is the timeout in seconds for a complete response on loopback.
 ANSWER_TIMEOUT = 2.0
 _NETWORK_FILE_SYSTEMS = frozenset("nfs nfs4 cifs smb3 smbfs ceph lustre glusterfs beegfs gpfs afs orangefs".split())
-# Programs that are file systems serve others as a rule, such as the network volumes of RunPod. These are local.
+# Most FUSE file systems are shared with other hosts, such as RunPod's network volumes. These ones are local.
 _LOCAL_FUSE = re.compile(r"fuse(blk|ctl)\Z|fuse\.(lxcfs|fuse-overlayfs|snapfuse|squashfuse|portal|gvfsd-fuse)\Z")
 
 
 class Observer:
-    """Reads lock files. As a context manager, it opens each folder once and closes them at the end.
+    """Reads lock files. As a context manager, it opens each folder once and closes all of them on exit.
 
-    `coordination_dir` is the folder of the orchestrator's own locks. `port` is its HTTP port, which is only asked on
-    loopback, and only if a claim depends on it. None asks nothing.
+    `coordination_dir` is the folder with the orchestrator's own locks. `port` is its HTTP port, which is only probed on
+    loopback, and only if the verdict on a claim depends on it. None disables that probe.
     """
 
     def __init__(self, coordination_dir: str | None = None, port: int | None = DEFAULT_PORT) -> None:
@@ -54,43 +54,45 @@ class Observer:
         self._stack.close()
 
     def _folder(self, path: str | None) -> files.Folder | None:
-        """The opened folder. None if it is missing or unsafe."""
+        """Return the open folder, or None if it is missing or unsafe."""
         if path and path not in self._folders:
             with contextlib.suppress(OSError):
                 self._folders[path] = self._stack.enter_context(files.opened_folder(path))
         return self._folders.get(path or "")
 
     def files(self, logs_dir: str | None = None, paths: t.Sequence[str] | None = None) -> list[LockFile]:
-        """All lock files, and others that match. `paths` are globs that replace `content.DEFAULT_PATHS`."""
-        wanted: list[str] = []
+        """Read all lock files, and other files that match. `paths` are globs that replace `content.DEFAULT_PATHS`."""
+        candidates: list[str] = []
         for folder, names in ((self.coordination_dir, content.COORDINATION_NAMES), (logs_dir, content.LOG_NAMES)):
-            wanted += [os.path.join(_absolute(folder), name) for name in names if folder]
+            candidates += [os.path.join(_absolute(folder), name) for name in names if folder]
         for pattern in content.DEFAULT_PATHS if paths is None else paths:
-            wanted += sorted(glob.glob(_absolute(pattern)))
-        # Two patterns, or two names of a folder, may lead to the same file.
-        found: dict[tuple[int, int, str], LockFile] = {}
-        for above, name in map(os.path.split, wanted):
-            place = self._folder(above)
-            file = read_file(place, name) if place else None
+            candidates += sorted(glob.glob(_absolute(pattern)))
+        # Two patterns, or two paths of the same folder, may lead to the same file.
+        lock_files: dict[tuple[int, int, str], LockFile] = {}
+        for parent, name in map(os.path.split, candidates):
+            open_folder = self._folder(parent)
+            file = read_file(open_folder, name) if open_folder else None
             if file:
-                found.setdefault((file.status.st_dev, file.status.st_ino, name), file)
-        return list(found.values())
+                lock_files.setdefault((file.status.st_dev, file.status.st_ino, name), file)
+        return list(lock_files.values())
 
-    def context(self, found: t.Sequence[LockFile]) -> Context:
-        """The facts about the host that are needed to judge these files."""
-        claims = [(file.form, file.claim) for file in found]
-        pids = {claim.pid for _form, claim in claims if claim and 0 < claim.pid <= procfs.PID_LIMIT}
-        asks_port = any(form in (content.JSON, content.OTHER) and claim and claim.pid for form, claim in claims)
-        place = self._folder(self.coordination_dir)
-        beside = [read_file(place, name) for name in (content.ORCHESTRATOR_LOCK, content.MANAGER_LOCK) if place]
-        # Orchestrators run as the owner of their folder, but this process may run as root.
-        owner = {os.fstat(place.descriptor).st_uid} if place else set()
+    def context(self, lock_files: t.Sequence[LockFile]) -> Context:
+        """Collect the facts about the host that are needed to evaluate these files."""
+        claims = [(file.format, file.claim) for file in lock_files]
+        pids = {claim.pid for _format, claim in claims if claim and 0 < claim.pid <= procfs.PID_LIMIT}
+        needs_port_probe = any(
+            file_format in (content.JSON, content.OTHER) and claim and claim.pid for file_format, claim in claims
+        )
+        folder = self._folder(self.coordination_dir)
+        flock_files = [read_file(folder, name) for name in (content.ORCHESTRATOR_LOCK, content.MANAGER_LOCK) if folder]
+        # An orchestrator runs as the owner of its folder, but this process may run as root.
+        folder_owner = {os.fstat(folder.descriptor).st_uid} if folder else set()
         return Context(
             own_pids=procfs.ancestry(),
-            expected_uids=sorted({0, os.geteuid()} | owner),
+            expected_uids=sorted({0, os.geteuid()} | folder_owner),
             owners={pid: _read_owner(pid) for pid in sorted(pids)},
-            held=[file.name for file in beside if file and file.flock == HELD],
-            port=self._port if asks_port and self._port and port_answers(self._port) else None,
+            held=[file.name for file in flock_files if file and file.flock == HELD],
+            port=self._port if needs_port_probe and self._port and port_answers(self._port) else None,
         )
 
 
@@ -100,38 +102,41 @@ def _absolute(path: str) -> str:
 
 @functools.lru_cache(maxsize=None)
 def _network_devices() -> set[str]:
-    """The devices of the mounted network file systems, such as `0:52`."""
+    """Return the device numbers of the mounted network file systems, such as `0:52`."""
     return network_devices(files.Files().text("/proc/self/mountinfo") or "")
 
 
 def network_devices(mountinfo: str) -> set[str]:
-    """The devices of the network file systems in a text like `/proc/self/mountinfo`."""
+    """Return the device numbers of the network file systems in the text of `/proc/self/mountinfo`."""
     parts = [line.partition(" - ") for line in mountinfo.splitlines()]
-    return {left.split()[2] for left, _dash, right in parts if _is_network(right.split(" ")[0])}
+    return {mount.split()[2] for mount, _dash, file_system in parts if _is_network(file_system.split(" ")[0])}
 
 
-def _is_network(kind: str) -> bool:
-    return kind in _NETWORK_FILE_SYSTEMS or (kind.startswith("fuse") and not _LOCAL_FUSE.match(kind))
+def _is_network(file_system_type: str) -> bool:
+    return file_system_type in _NETWORK_FILE_SYSTEMS or (
+        file_system_type.startswith("fuse") and not _LOCAL_FUSE.match(file_system_type)
+    )
 
 
-def read_file(place: files.Folder, name: str, form: str | None = None) -> LockFile | None:
-    """The facts about one file. Follows no links, doesn't block on a FIFO, and reads no more than a lock can hold.
+def read_file(folder: files.Folder, name: str, file_format: str | None = None) -> LockFile | None:
+    """Read the facts about one file, or return None if it is missing.
 
-    None if it is missing. Its format is known from its name unless it is given.
+    This follows no links, does not block on a FIFO, and reads no more than a lock can contain. The format is derived
+    from the name unless it is given.
     """
-    file = LockFile(place, name, form or content.format_of(name))
+    file = LockFile(folder, name, file_format or content.format_of(name))
     try:
-        with acting_as(place.actor):
-            status = os.stat(name, dir_fd=place.descriptor, follow_symlinks=False)
+        with acting_as(folder.actor):
+            status = os.stat(name, dir_fd=folder.descriptor, follow_symlinks=False)
         device = f"{os.major(status.st_dev)}:{os.minor(status.st_dev)}"
         file = file._replace(status=status, network=device in _network_devices())
-        if not stat.S_ISREG(status.st_mode) or content.is_protected(place.path, name):
+        if not stat.S_ISREG(status.st_mode) or content.is_protected(folder.path, name):
             return file
-        with os.fdopen(files.open_in(place, name), "rb", 0) as stream:
-            flock = _flock_of(stream.fileno()) if file.form == content.FLOCK else None
+        with os.fdopen(files.open_in(folder, name), "rb", 0) as stream:
+            flock = _flock_state(stream.fileno()) if file.format == content.FLOCK else None
             data = stream.read(content.CONTENT_LIMIT + 1)
             status = os.fstat(stream.fileno())
-        # What is larger than any lock names no owner.
+        # A file that is larger than any lock is treated as having no owner.
         return file._replace(status=status, flock=flock, data=data if len(data) <= content.CONTENT_LIMIT else b"")
     except FileNotFoundError:
         return None
@@ -139,22 +144,23 @@ def read_file(place: files.Folder, name: str, form: str | None = None) -> LockFi
         return file._replace(error=exc.strerror)
 
 
-def _flock_of(descriptor: int) -> str:
-    """Whether a process holds a file's flock: `held`, `free` or `unknown`.
+def _flock_state(descriptor: int) -> str:
+    """Return the state of a file's flock: `held`, `free` or `unknown`.
 
-    The check itself takes the lock for microseconds. Another check may see that, so it tries again.
+    The check itself takes the lock for a few microseconds. A concurrent check could mistake that for an owner, so a
+    held lock is tried again.
     """
-    kind = fcntl.LOCK_EX
-    for pause in (0.0, 0.001, 0.004):
-        time.sleep(pause)
+    operation = fcntl.LOCK_EX
+    for delay in (0.0, 0.001, 0.004):
+        time.sleep(delay)
         try:
-            fcntl.flock(descriptor, kind | fcntl.LOCK_NB)
+            fcntl.flock(descriptor, operation | fcntl.LOCK_NB)
             fcntl.flock(descriptor, fcntl.LOCK_UN)
             return FREE
         except OSError as exc:
             if exc.errno == errno.EBADF:
-                # On NFS, an exclusive flock needs a file that is open for writing.
-                kind = fcntl.LOCK_SH
+                # On NFS, an exclusive flock requires a file that is open for writing.
+                operation = fcntl.LOCK_SH
             elif exc.errno not in (errno.EWOULDBLOCK, errno.EACCES):
                 return UNKNOWN
     return HELD
@@ -163,50 +169,50 @@ def _flock_of(descriptor: int) -> str:
 def _read_owner(pid: int) -> Owner:
     process = procfs.process(pid)
     if process is None:
-        # The mount option hidepid may hide a running process. kill(2) still finds it.
+        # The mount option hidepid may hide a running process, but kill(2) still finds it.
         return Owner(procfs.exists(pid))
     return Owner(True, process, command.kind(process))
 
 
 def port_answers(port: int, timeout: float = ANSWER_TIMEOUT) -> bool:
-    """Whether an orchestrator answers `/health` on loopback, healthy or not."""
-    limit = time.monotonic() + timeout
-    answer = b""
-    # If the server keeps the connection open, the answer counts once the time is over.
+    """Return whether an orchestrator responds to `/health` on loopback, whether it is healthy or not."""
+    deadline = time.monotonic() + timeout
+    response = b""
+    # If the server keeps the connection open, the data received before the timeout is used.
     with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), timeout) as connection:
-        # HTTP 1.0 sends the body without chunks.
+        # With HTTP 1.0, the body is not chunked.
         request = f"GET /health HTTP/1.0\r\nHost: 127.0.0.1:{port}\r\nConnection: close\r\n\r\n"
         connection.sendall(request.encode("ascii"))
-        while len(answer) < content.CONTENT_LIMIT and time.monotonic() < limit:
-            connection.settimeout(max(0.001, limit - time.monotonic()))
+        while len(response) < content.CONTENT_LIMIT and time.monotonic() < deadline:
+            connection.settimeout(max(0.001, deadline - time.monotonic()))
             block = connection.recv(8192)
             if not block:
                 break
-            answer += block
+            response += block
     try:
-        data = json.loads(answer.partition(b"\r\n\r\n")[2].decode("utf-8"))
+        data = json.loads(response.partition(b"\r\n\r\n")[2].decode("utf-8"))
     except (ValueError, RecursionError):
         return False
-    return answer.startswith(b"HTTP/") and isinstance(data, dict) and "healthy" in data
+    return response.startswith(b"HTTP/") and isinstance(data, dict) and "healthy" in data
 
 
-def report(file: LockFile, judgement: Judgement) -> Lock:
-    """The judgement of a file in a form that can be sent as JSON."""
+def report(file: LockFile, evaluation: Judgement) -> Lock:
+    """Convert the evaluation of a file to a form that can be sent as JSON."""
     return {
-        # JSON can't hold names that aren't UTF-8.
+        # JSON can't represent file names that are not UTF-8.
         "path": os.fsencode(file.path).decode("utf-8", "backslashreplace"),
-        "format": judgement.form,
-        "owner_pid": judgement.owner_pid,
-        "verdict": judgement.verdict,
-        "reason": judgement.reason,
+        "format": evaluation.format,
+        "owner_pid": evaluation.owner_pid,
+        "verdict": evaluation.verdict,
+        "reason": evaluation.reason,
     }
 
 
 def judge_all(
     coordination_dir: str | None, logs_dir: str | None, paths: t.Sequence[str] | None, port: int
 ) -> list[Lock]:
-    """The judgement of every lock file. Changes nothing."""
-    with Observer(coordination_dir, port) as observer:
-        found = observer.files(logs_dir, paths)
-        context = observer.context(found)
-        return [report(file, judge(file, context)) for file in found]
+    """Evaluate every lock file without changing anything."""
+    with Observer(coordination_dir, port) as scanner:
+        lock_files = scanner.files(logs_dir, paths)
+        context = scanner.context(lock_files)
+        return [report(file, judge(file, context)) for file in lock_files]

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lock guard: the program that frees stale locks before every start of the service (`python3 -I lock_guard.pyz`).
+"""The lock guard, a program that clears stale locks before every start of the service (`python3 -I lock_guard.pyz`).
 
-It prints a line for each lock. It exits with 0 even after an error of its own, so that it never prevents a start. Only
-wrong arguments end with 2.
+It prints one line for each lock. It exits with 0 even after an internal error, so that it never prevents a start. Only
+invalid arguments make it exit with 2.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from . import cleaning
 
 
 def main(arguments: t.Sequence[str] | None = None) -> int:
-    """Runs the program and returns its exit status."""
+    """Run the program and return its exit status."""
     options = _parser().parse_args(arguments)
 
-    def log(entry: cleaning.CleanedLock) -> None:
-        _print(log_line(entry, options.node))
+    def log(lock: cleaning.CleanedLock) -> None:
+        _print(log_line(lock, options.node))
 
     try:
         cleaning.clean(
@@ -37,12 +37,12 @@ def main(arguments: t.Sequence[str] | None = None) -> int:
     return 0
 
 
-def log_line(entry: cleaning.CleanedLock, node: str | None = None) -> str:
-    """The log line for one lock."""
+def log_line(lock: cleaning.CleanedLock, node: str | None = None) -> str:
+    """Format the log line for one lock."""
     name = f"lock_guard[{node}]" if node else "lock_guard"
-    place = "".join(character if character.isprintable() else "?" for character in entry["path"])
-    error = f" ({entry['error']})" if entry["error"] else ""
-    return f"{name}: {entry['verdict']} {place}: {entry['reason']}; {entry['action']}{error}"
+    path = "".join(character if character.isprintable() else "?" for character in lock["path"])
+    error = f" ({lock['error']})" if lock["error"] else ""
+    return f"{name}: {lock['verdict']} {path}: {lock['reason']}; {lock['action']}{error}"
 
 
 def _print(line: str) -> None:
@@ -50,12 +50,12 @@ def _print(line: str) -> None:
         sys.stdout.write(line.encode("ascii", "backslashreplace").decode("ascii") + "\n")
         sys.stdout.flush()
     except OSError:
-        # Keep freeing locks even if the log can't be written.
+        # Keep clearing locks even if the log can't be written.
         return
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(prog="lock_guard", description="Free the stale lock files of a p2p orchestrator.")
+    parser = argparse.ArgumentParser(prog="lock_guard", description="Clear the stale lock files of a P2P orchestrator.")
     add = parser.add_argument
     add("--coordination-dir", required=True, help="folder of p2p_supervisor.json and the flock files")
     add("--logs-dir", help="folder of p2p.pid and p2p_keepalive.lock")

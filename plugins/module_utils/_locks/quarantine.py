@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The quarantine keeps files that were replaced or moved, by day, each with a record of why."""
+"""Keeps a copy of each cleared lock file in a folder per day, together with a record of the reason."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ from .._node.rights import acting_as
 from .judgement import Judgement, LockFile
 
 DEFAULT = "/var/lib/ringrift-p2p/quarantine"
-# Of the records. Only people read them.
+# This is the format of the records, which only people read.
 FORMAT = 1
 
 
 def folder(path: str | None, coordination_dir: str | None) -> str:
-    """The folder that keeps the files: `path`, or a system folder, or one beside the claim if that can't be written.
+    """Return the quarantine folder: `path`, else the system folder, else a subfolder of `coordination_dir`.
 
-    Raises OSError if none can be used, as far as that is known without trying.
+    Raises OSError if the permissions show that the folder can't be used.
     """
     if path is None and coordination_dir:
         with contextlib.suppress(OSError):
@@ -35,20 +35,20 @@ def folder(path: str | None, coordination_dir: str | None) -> str:
         existing = os.path.dirname(existing)
     with files.opened_folder(existing) as opened:
         if existing == path and os.fstat(opened.descriptor).st_mode & stat.S_IWOTH:
-            raise PermissionError(errno.EPERM, "the quarantine can't be used, because every user may write to it", path)
+            raise PermissionError(errno.EPERM, "the quarantine can't be used, because it is world-writable", path)
         check_writable(opened)
     return path
 
 
-def check_writable(place: files.Folder) -> None:
-    """Raises PermissionError if no file can be created in an opened folder."""
-    with acting_as(place.actor):
-        if not os.access(".", os.W_OK | os.X_OK, dir_fd=place.descriptor, effective_ids=True):
-            raise PermissionError(errno.EACCES, "the folder can't be written", place.path)
+def check_writable(open_folder: files.Folder) -> None:
+    """Raise PermissionError if no file can be created in an open folder."""
+    with acting_as(open_folder.actor):
+        if not os.access(".", os.W_OK | os.X_OK, dir_fd=open_folder.descriptor, effective_ids=True):
+            raise PermissionError(errno.EACCES, "the folder can't be written", open_folder.path)
 
 
-def keep(path: str, file: LockFile, judgement: Judgement, action: str) -> None:
-    """Keeps a file's content below the quarantine `path`, with a record of why it was removed. Raises OSError."""
+def keep(path: str, file: LockFile, evaluation: Judgement, action: str) -> None:
+    """Save a file's content in the quarantine folder `path`, with a record of why it was cleared. Raises OSError."""
     now = time.gmtime()
     path = os.path.join(path, time.strftime("%Y-%m-%d", now))
     files.make_folders(path, 0o700)
@@ -56,9 +56,9 @@ def keep(path: str, file: LockFile, judgement: Judgement, action: str) -> None:
     record = {
         "format": FORMAT,
         "path": file.path,
-        "verdict": judgement.verdict,
-        "reason": judgement.reason,
-        "owner_pid": judgement.owner_pid,
+        "verdict": evaluation.verdict,
+        "reason": evaluation.reason,
+        "owner_pid": evaluation.owner_pid,
         "action": action,
         "mode": f"{stat.S_IMODE(file.status.st_mode):04o}",
         "uid": file.status.st_uid,

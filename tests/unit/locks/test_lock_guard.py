@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lock guard as nodes have it: one file that root runs before each start, next to folders of other users."""
+"""The lock guard as installed on nodes: one file that root runs before each start, next to other users' folders."""
 
 from __future__ import annotations
 
@@ -140,7 +140,7 @@ def test_a_user_who_keeps_swapping_locks_and_folders_gains_nothing():
         assert {path.stat().st_uid for path in (ground / "quarantine").rglob("*")} == {0}
 
 
-def test_a_lock_that_keeps_changing_is_left_alone(tmp_path, monkeypatch):
+def test_a_lock_that_keeps_changing_is_skipped(tmp_path, monkeypatch):
     claim = tmp_path / content.CLAIM
     claim.write_text('{"managed_by": "manual", "pid": 4194304}')
     monkeypatch.setattr(cleaning, "_move_aside", lambda file: None)
