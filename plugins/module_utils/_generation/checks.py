@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks on the node before a generation is written."""
+"""Preflight checks that run on the node before a generation is written."""
 
 from __future__ import annotations
 
@@ -15,31 +15,31 @@ from .._node import command
 from .._node.files import ids_of, user_name
 from .._starts import on_start
 
-_PARSE_SECONDS = 20.0
+_SYNTAX_CHECK_TIMEOUT = 20.0
 
 
 def shell_fault(path: str, text: str) -> str | None:
-    """Why a script's own shell can't parse it. None if it can."""
+    """Check the syntax of a script with its own shell. Return an error message, or None if the script is valid."""
     argv = on_start.checker(text)
     argv[0] = shutil.which(argv[0]) or "/bin/sh"
     try:
-        parsed = command.run(argv, _PARSE_SECONDS, environment={"PATH": "/usr/bin:/bin"}, input_text=text)
+        result = command.run(argv, _SYNTAX_CHECK_TIMEOUT, environment={"PATH": "/usr/bin:/bin"}, input_text=text)
     except (OSError, TimeoutError) as exc:
         return f"{path}: {argv[0]} can't check the edited script ({exc}); edit it by hand"
-    if parsed.status == 0:
+    if result.status == 0:
         return None
-    reason = (parsed.errors.strip().splitlines() or ["no reason given"])[0]
+    reason = (result.errors.strip().splitlines() or ["no reason given"])[0]
     return (
-        f"{path}: {argv[0]} can't parse the edited script ({reason}), so it was left as it is. "
+        f"{path}: {argv[0]} can't parse the edited script ({reason}), so it was not changed. "
         "Remove the start of the orchestrator by hand"
     )
 
 
 def unwritable(user: str | int, patterns: t.Sequence[str]) -> list[str]:
-    """The paths that `user` can't write to, one message each. A child process with that user's rights finds out.
+    """Return one message for each path that `user` can't write to. A child process checks the paths as that user.
 
-    `patterns` are absolute paths, which may contain `*`. For a path that doesn't exist, the nearest existing folder
-    counts. Only root can check another user. Raises LookupError with a message if there is no such user.
+    `patterns` are absolute paths, which may contain `*`. For a path that does not exist, the nearest existing folder is
+    checked. Only root can check another user. Raises LookupError if there is no such user.
     """
     uid, gid = ids_of(user)
     reader, writer = os.pipe()
@@ -55,20 +55,20 @@ def unwritable(user: str | int, patterns: t.Sequence[str]) -> list[str]:
             os._exit(0)
     os.close(writer)
     with os.fdopen(reader, "rb") as stream:
-        answer = stream.read()
+        output = stream.read()
     os.waitpid(child, 0)
-    if not answer:
+    if not output:
         return [f"can't check what {user} may write; run as root on a host that lets root act as that user"]
-    return [f"{user_name(uid)}, who would run the orchestrator, can't write to {path}" for path in json.loads(answer)]
+    return [f"{user_name(uid)}, who would run the orchestrator, can't write to {path}" for path in json.loads(output)]
 
 
 def _unwritable_paths(patterns: t.Iterable[str]) -> list[str]:
-    found: list[str] = []
+    unwritable_paths: list[str] = []
     for pattern in patterns:
         for path in glob.glob(pattern) or [pattern.split("*")[0]]:
             while not os.path.lexists(path) and path not in ("/", ""):
                 path = os.path.dirname(path)
-            wanted = os.W_OK | (os.X_OK if os.path.isdir(path) else 0)
-            if not os.access(path, wanted) and path not in found:
-                found.append(path)
-    return found[:20]
+            access_mode = os.W_OK | (os.X_OK if os.path.isdir(path) else 0)
+            if not os.access(path, access_mode) and path not in unwritable_paths:
+                unwritable_paths.append(path)
+    return unwritable_paths[:20]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Edits of files that belong to somebody else. Disabled lines stay in the file. Pure functions."""
+"""Edits text files that the collection does not own. Disabled lines stay in the file. The functions are pure."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ import typing as t
 from .._starts.on_start import MARKER, with_block, with_block_at_end
 from .entries import Entry
 
-# A command that does nothing. In a shell script, a block with only comments would be a syntax error.
+# This marker is a no-op command, because a shell block that contains only comments is a syntax error.
 COMMAND = f": {MARKER}"
 
 
 def edited(text: str, entry: Entry) -> str:
-    """Applies an entry that has `at_end`, `disable_lines`, or a `block` without `on_start`."""
+    """Apply an entry that has `at_end`, `disable_lines`, or a `block` without `on_start`, and return the new text."""
     at_end, block = entry.get("at_end"), entry.get("block")
     if at_end:
         return with_block_at_end(text, at_end)
@@ -26,25 +26,27 @@ def edited(text: str, entry: Entry) -> str:
 
 
 def without_lines(text: str, patterns: t.Iterable[str], marker: str = MARKER) -> str:
-    """Puts `marker` before each line that matches one of `patterns`. A second time changes nothing.
+    """Prefix each line that matches one of `patterns` with `marker`. Applying this twice changes nothing.
 
-    A line that ends in a backslash is treated as one with the next line.
+    A line that ends in a backslash is treated as one line with the next.
     """
     expressions = [re.compile(pattern) for pattern in patterns]
-    kept: list[str] = []
-    group: list[str] = []
-    # Not `splitlines`: it would also split at other characters. Each line keeps its own line end.
+    result: list[str] = []
+    continued_lines: list[str] = []
+    # `splitlines` would also split at other characters. Each line keeps its own line ending.
     for line in re.findall(r"[^\n]*\n|[^\n]+\Z", text):
-        group.append(line)
+        continued_lines.append(line)
         if not line.rstrip("\r\n").endswith("\\") or line.lstrip().startswith("#"):
-            kept += _disabled(group, expressions, marker)
-            group = []
-    kept += _disabled(group, expressions, marker)
-    return "".join(kept)
+            result += _disable_if_matching(continued_lines, expressions, marker)
+            continued_lines = []
+    result += _disable_if_matching(continued_lines, expressions, marker)
+    return "".join(result)
 
 
-def _disabled(group: list[str], expressions: t.Iterable[re.Pattern[str]], marker: str) -> list[str]:
-    joined = " ".join(line.rstrip("\r\n").rstrip("\\") for line in group)
+def _disable_if_matching(
+    continued_lines: list[str], expressions: t.Iterable[re.Pattern[str]], marker: str
+) -> list[str]:
+    joined = " ".join(line.rstrip("\r\n").rstrip("\\") for line in continued_lines)
     if joined.lstrip().startswith(("#", COMMAND)) or not any(expression.search(joined) for expression in expressions):
-        return group
-    return [f"{line[: len(line) - len(line.lstrip())]}{marker}{line.lstrip()}" for line in group]
+        return continued_lines
+    return [f"{line[: len(line) - len(line.lstrip())]}{marker}{line.lstrip()}" for line in continued_lines]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The entries of a generation: the wanted files, as in the option `files` of `node_config`. Pure functions."""
+"""Defines and validates the entries of a generation: the desired files, as in the `files` option of `node_config`."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ class Command(t.TypedDict):
     directory: str
 
 
-class _CommandDetails(t.TypedDict, total=False):
-    # The names of the options and variables that our files set.
+class _OptionalCommandKeys(t.TypedDict, total=False):
+    # These are the names of the options and variables that the managed files set.
     overridden: t.Sequence[str]
 
 
-class CommandOf(_CommandDetails):
-    """The service whose command is wanted, and the command to use if the node has none."""
+class CommandOf(_OptionalCommandKeys):
+    """The service whose original command is requested, and the command to use if the node has none."""
 
     service: str
     port: int
@@ -38,23 +38,27 @@ class CommandOf(_CommandDetails):
 
 
 class Entry(t.TypedDict, total=False):
-    """A wanted file. Exactly one of the forms in `FORMS`, or an edit, is given. The others are missing or None."""
+    """A desired file.
+
+    Exactly one of the keys in `CONTENT_KEYS`, or one edit, is set. The others are missing or None.
+    """
 
     path: str
-    # The whole file.
+    # These keys give the content of the whole file.
     content: str | None
     content_base64: str | None
     secret: str | None
     environment: t.Mapping[str, str] | None
-    # The target of a symbolic link.
+    # This makes the file a symbolic link with this target.
     link: str | None
-    # The commit of a git checkout, and its branch.
+    # These are the commit and the branch of a git checkout.
     revision: str | None
     branch: str | None
-    # The command that the node started its orchestrator with, see `own_command`.
+    # This requests the command with which the node originally started its orchestrator. See `original_command`.
     command_of: CommandOf | None
-    # Edits of somebody else's file: of a script that a container runs at its start (with `block` and `without`), of
-    # settings where the last one counts, of any text (with `block`), and of the lists of seeds in Python source.
+    # These keys edit a file that the collection does not own. `on_start` edits a container's on-start script, using
+    # `block` and `without`. `at_end` appends to a file in which the last setting wins. `disable_lines` and `block` edit
+    # any text, and `seeds` edits the seed lists in Python source.
     on_start: bool
     at_end: str | None
     disable_lines: t.Sequence[str]
@@ -65,11 +69,11 @@ class Entry(t.TypedDict, total=False):
     mode: str | None
     owner: str | None
     group: str | None
-    # A user whose primary group is used as `group`.
+    # This user's primary group is used as `group`.
     readable_by: str | None
-    # No diff shows the content.
+    # If this is set, a diff never shows the content.
     sensitive: bool
-    # A diff shows only digests.
+    # If this is set, a diff shows only digests.
     brief: bool
 
 
@@ -78,64 +82,68 @@ EDITS = ("on_start", "at_end", "disable_lines", "seeds")
 
 
 class GenerationError(Exception):
-    """A generation can't be written or restored. `faults` are all reasons, each with its place and what to do."""
+    """A generation can't be written or restored. `faults` has every reason, each with its location and a fix."""
 
-    def __init__(self, faults: str | t.Iterable[str]) -> None:
-        self.faults = [faults] if isinstance(faults, str) else list(faults)
+    def __init__(self, reasons: str | t.Iterable[str]) -> None:
+        self.faults = [reasons] if isinstance(reasons, str) else list(reasons)
         super().__init__("; ".join(self.faults))
 
 
 def digest(content: bytes) -> str:
-    """The hexadecimal SHA-256 of bytes."""
+    """Return the hexadecimal SHA-256 of bytes."""
     return hashlib.sha256(content).hexdigest()
 
 
 def is_secret(entry: Entry) -> bool:
-    """Whether only the owner of the file may read it."""
+    """Return whether only the owner of the file may read it."""
     return any(entry.get(name) is not None for name in ("secret", "environment", "command_of"))
 
 
 def is_edit(entry: Entry) -> bool:
-    """Whether an entry edits an existing file instead of replacing it."""
+    """Return whether an entry edits an existing file instead of replacing it."""
     return any(entry.get(name) for name in EDITS) or entry.get("block") is not None
 
 
 def content_of(entry: t.Mapping[str, object]) -> bytes:
-    """The content of an entry for a whole file."""
-    wanted = t.cast(Entry, entry)
-    secret, environment, encoded = wanted.get("secret"), wanted.get("environment"), wanted.get("content_base64")
+    """Return the content of an entry that describes a whole file."""
+    typed_entry = t.cast(Entry, entry)
+    secret, environment, encoded = (
+        typed_entry.get("secret"),
+        typed_entry.get("environment"),
+        typed_entry.get("content_base64"),
+    )
     if secret is not None:
-        # Secrets come with and without a newline at the end.
+        # A secret may be given with or without a trailing newline.
         return (str(secret).rstrip("\n") + "\n").encode("utf-8")
     if environment is not None:
         return format_environment(environment).encode("utf-8")
     if encoded is not None:
         return base64.b64decode(encoded, validate=True)
-    return str(wanted["content"]).encode("utf-8")
+    return str(typed_entry["content"]).encode("utf-8")
 
 
 def generation_id(entries: t.Iterable[Entry], remove: t.Iterable[str]) -> str:
-    """The identity of a generation if the caller gives none: a digest of all its entries."""
+    """Return the default identity of a generation, which is a digest of all its entries."""
     texts = sorted(json.dumps(dict(entry), sort_keys=True, default=str) for entry in entries)
     return digest("\n".join([*texts, *sorted(remove)]).encode("utf-8"))
 
 
 def faults_of(entries: t.Sequence[Entry], remove: t.Sequence[str]) -> list[str]:
-    """Everything that is wrong with the entries themselves."""
-    faults: list[str] = []
+    """Validate the entries without accessing the node, and return one message for each error."""
+    errors: list[str] = []
     seen: set[str] = set()
     for position, entry in enumerate(entries):
         path = entry.get("path") or ""
-        place = f"files[{position}] ({path})"
-        faults += [f"{place}: {fault}" for fault in [*_path_faults(path, seen), *_form_faults(entry)]]
+        location = f"files[{position}] ({path})"
+        errors += [f"{location}: {error}" for error in [*_path_errors(path, seen), *_content_errors(entry)]]
         seen.add(path)
     for position, path in enumerate(remove):
-        faults += [f"remove[{position}] ({path}): {fault}" for fault in _path_faults(path, seen)]
+        errors += [f"remove[{position}] ({path}): {error}" for error in _path_errors(path, seen)]
         seen.add(path)
-    return faults
+    return errors
 
 
-def _path_faults(path: str, seen: t.Container[str]) -> t.Iterator[str]:
+def _path_errors(path: str, seen: t.Container[str]) -> t.Iterator[str]:
     if not os.path.isabs(path) or os.path.normpath(path) != path or path == "/":
         yield "the path must be absolute, without '.', '..', and double or trailing slashes"
     if "\0" in path or "\n" in path:
@@ -144,12 +152,12 @@ def _path_faults(path: str, seen: t.Container[str]) -> t.Iterator[str]:
         yield "the path is listed twice; list it once, in files or in remove"
 
 
-def _form_faults(entry: Entry) -> t.Iterator[str]:
+def _content_errors(entry: Entry) -> t.Iterator[str]:
     edits = [name for name in EDITS if entry.get(name)]
     if not edits and entry.get("block") is not None:
         edits = ["block"]
-    given = [name for name in FORMS if entry.get(name) is not None] + edits
-    if len(given) != 1:
+    content_keys = [name for name in FORMS if entry.get(name) is not None] + edits
+    if len(content_keys) != 1:
         yield f"give exactly one of {', '.join(FORMS)}, or an edit ({', '.join(EDITS)})"
     if entry.get("seeds"):
         from .._release.seed_edit import seed_faults

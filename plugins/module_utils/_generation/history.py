@@ -1,15 +1,16 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The history of a node's generations, and the steps back and forward in it. Pure functions.
+"""The history of a node's generations, and the rules for rolling back and reapplying them. The functions are pure.
 
-A generation is *proved* when a process ran with it and joined the cluster. The restart notes that. If there was no
-cluster to join then, the `situation` of the next generation can prove it later. Only the newest generation can be
-unproved, because the next one replaces it. So each step back leads to a generation that has worked, or to the origin.
+A generation is *proved* once a process has run with it and joined the cluster, which the restart records. If there was
+no cluster to join at that time, the `situation` of the next generation can prove it later. Only the newest generation
+can be unproved, because the next one replaces it. So every rollback leads to a generation that has worked, or to the
+*origin*: the files as they were before the first generation.
 
-Generations without a `situation` are those of an operator's own playbook, which proves none. They are never replaced.
-
-Each run that changes a file writes a record, also if only seeds or relays differ and the generation keeps its name.
+Generations without a `situation` come from an operator's own playbook, which never proves them. They are never
+replaced. Every run that changes a file adds a record, even if only seeds or relays differ and the generation keeps its
+name.
 """
 
 from __future__ import annotations
@@ -19,23 +20,23 @@ import typing as t
 
 from .states import State, States
 
-# `withdrawn` is how earlier releases noted that a generation was rolled back before it was proved.
+# Earlier releases used `withdrawn` for a generation that was rolled back before it was proved.
 Status = t.Literal["applied", "replaced", "rolled_back", "withdrawn"]
 
 
 class Situation(t.TypedDict, total=False):
-    """The node's situation when a generation was written. Other keys are kept as they are."""
+    """The state of the node when a generation was written. Unknown keys are preserved."""
 
-    # Whether a process of this generation was connected to the cluster.
+    # This is true if a process that ran `generation` was connected to the cluster.
     connected: bool
     answered: bool
     generation: str | None
 
 
-class _Record(t.TypedDict):
+class _RequiredRecordKeys(t.TypedDict):
     sequence: int
     generation: str
-    # Epoch seconds.
+    # These two times are in epoch seconds.
     time: float
     proved: float | None
     situation: Situation | None
@@ -44,41 +45,44 @@ class _Record(t.TypedDict):
     status: Status
 
 
-class Record(_Record, total=False):
+class Record(_RequiredRecordKeys, total=False):
     """What the node stores about a generation."""
 
-    # The run that wrote it, and the oldest run that a step back from it undoes, see `runs_of`.
+    # These are the run that wrote the record, and the oldest run that rolling it back undoes. See `runs_undone_by`.
     run: str
     since: str
-    # Once the generation is no longer applied: the time of that, and the state of its files just before.
+    # Once the generation is no longer applied, these are the time of that change and the state of its files just
+    # before.
     left: float
     found: States
 
 
 class Pending(t.TypedDict):
-    """A change that is not finished: the states before it, and its temporary files."""
+    """An unfinished change, with the states before it and its temporary files."""
 
     before: States
     staged: list[str]
 
 
 class History(t.TypedDict):
-    # In the order of `sequence`.
+    """The content of `history.json`."""
+
+    # The records are ordered by `sequence`.
     records: list[Record]
-    # The state of each path before our first generation.
+    # This is the state of each path before the first generation.
     origin: States
     pending: Pending | None
 
 
 class Runs(t.NamedTuple):
-    """The runs that a step back undoes. Their names sort by time."""
+    """The range of runs that a rollback undoes. Run names sort by time."""
 
     oldest: str
     newest: str
 
 
 class Step(t.NamedTuple):
-    """A step back or forward: its records, the states that it restores, and the generation that it leads to."""
+    """A rollback or a reapplication: the records it affects, the states it restores, and the resulting generation."""
 
     records: list[Record]
     states: States
@@ -86,27 +90,27 @@ class Step(t.NamedTuple):
 
 
 def applied(history: History) -> list[Record]:
-    """The applied records, newest first."""
+    """Return the applied records, newest first."""
     return [record for record in reversed(history["records"]) if record["status"] == "applied"]
 
 
 def current(history: History) -> Record | None:
-    """The record of the current generation."""
+    """Return the record of the current generation, or None if there is none."""
     return next(iter(applied(history)), None)
 
 
 def runs_of(record: Record) -> Runs:
-    """The runs that a step back from a record undoes.
+    """Return the runs that rolling back a record undoes.
 
-    Earlier releases didn't note them. There, times stand for their names, without fractions of a second.
+    Earlier releases did not record run names. For their records, the names are derived from times, in whole seconds.
     """
     written_at, proved_at = record["time"], record["proved"]
-    # They joined records of the same generation. So the first one was proved before the last one was written.
-    oldest = record.get("since") or _name(min(written_at, proved_at or written_at))
-    return Runs(oldest, record.get("run") or _name(written_at))
+    # Those releases merged records of the same generation, so the first one was proved before the last one was written.
+    oldest = record.get("since") or _run_name_at(min(written_at, proved_at or written_at))
+    return Runs(oldest, record.get("run") or _run_name_at(written_at))
 
 
-def _name(seconds: float) -> str:
+def _run_name_at(seconds: float) -> str:
     return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(seconds))
 
 
@@ -120,14 +124,14 @@ def written(
     keep: int,
     run: str | None = None,
 ) -> History:
-    """The history after `run` has changed the files of `generation` from `before` to `after`."""
-    connected = situation.get("generation") if situation and situation.get("connected") else None
-    if connected:
-        history = proved(history, connected, now) or history
-    top = current(history)
-    run = run or _name(now)
+    """Return the history after `run` has changed the files of `generation` from `before` to `after`."""
+    connected_generation = situation.get("generation") if situation and situation.get("connected") else None
+    if connected_generation:
+        history = proved(history, connected_generation, now) or history
+    current_record = current(history)
+    run = run or _run_name_at(now)
     record: Record = {
-        "sequence": 1 + max([item["sequence"] for item in history["records"]], default=0),
+        "sequence": 1 + max([other["sequence"] for other in history["records"]], default=0),
         "generation": generation,
         "time": now,
         "proved": None,
@@ -139,23 +143,23 @@ def written(
         "since": run,
     }
     records = list(history["records"])
-    if top is not None and top["situation"] is not None and not top["proved"]:
-        replaced: Record = {**top, "status": "replaced", "left": now, "found": before}
-        records = [replaced if item is top else item for item in records]
-        record = _joined(top, record)
-    elif top is not None and top["generation"] == generation and not _moves_code(after):
-        # The same configuration with other code is not proved yet.
-        record["proved"] = top["proved"]
+    if current_record is not None and current_record["situation"] is not None and not current_record["proved"]:
+        replaced: Record = {**current_record, "status": "replaced", "left": now, "found": before}
+        records = [replaced if other is current_record else other for other in records]
+        record = _merge(current_record, record)
+    elif current_record is not None and current_record["generation"] == generation and not _changes_checkout(after):
+        # The configuration is unchanged, so it stays proved. With different code, it would have to be proved again.
+        record["proved"] = current_record["proved"]
     origin = {**before, **history["origin"]}
-    return {"records": _newest([*records, record], keep), "origin": origin, "pending": None}
+    return {"records": _prune([*records, record], keep), "origin": origin, "pending": None}
 
 
-def _moves_code(after: States) -> bool:
+def _changes_checkout(after: States) -> bool:
     return any(state["kind"] == "checkout" for state in after.values())
 
 
-def _joined(older: Record, newer: Record) -> Record:
-    """The newer record, whose step back also undoes the older one."""
+def _merge(older: Record, newer: Record) -> Record:
+    """Merge two records into one whose rollback undoes both."""
     return {
         **newer,
         "before": {**newer["before"], **older["before"]},
@@ -165,69 +169,73 @@ def _joined(older: Record, newer: Record) -> Record:
     }
 
 
-def _newest(records: list[Record], keep: int) -> list[Record]:
-    """The newest `keep` applied records, the last of them joined with all older ones, and as many others."""
+def _prune(records: list[Record], keep: int) -> list[Record]:
+    """Keep the newest `keep` applied records and as many others. Older applied records are merged into the oldest."""
     keep = max(1, keep)
-    in_force = [record for record in records if record["status"] == "applied"]
+    applied_records = [record for record in records if record["status"] == "applied"]
     others = [record for record in records if record["status"] != "applied"]
-    while len(in_force) > keep:
-        in_force[:2] = [_joined(*in_force[:2])]
-    return sorted([*in_force, *others[-keep:]], key=lambda record: int(record["sequence"]))
+    while len(applied_records) > keep:
+        applied_records[:2] = [_merge(*applied_records[:2])]
+    return sorted([*applied_records, *others[-keep:]], key=lambda record: int(record["sequence"]))
 
 
 def step_back(history: History, generation: str | None, unproved_only: bool, run: str | None = None) -> Step | None:
-    """The step from the current generation to the proved one before it, or to the origin.
+    """Plan a rollback from the current generation to the previous proved one, or to the origin.
 
-    With `run`, it leads to the generation from before that run. None if there is nothing to undo: no current generation
-    or another one than `generation`, a proved one with `unproved_only`, or only generations from before `run`.
+    With `run`, the rollback leads to the generation from before that run. The result is None if:
+
+    - there is no current generation, or it is not `generation`;
+    - the current generation is proved and `unproved_only` is set;
+    - all generations are older than `run`.
     """
     records = applied(history)
     if not records or (generation is not None and records[0]["generation"] != generation):
         return None
     if unproved_only and records[0]["proved"]:
         return None
-    count = 1 if run is None else _number_since(run, records)
+    count = 1 if run is None else _count_since(run, records)
     if count == len(records):
         return step_to_origin(history)
     states = {path: state for record in records[:count] for path, state in record["before"].items()}
     return Step(records[:count], states, records[count]["generation"]) if count else None
 
 
-def _number_since(run: str, records: t.Sequence[Record]) -> int:
-    """How many of the `records`, newest first, `run` and later runs have written."""
+def _count_since(run: str, records: t.Sequence[Record]) -> int:
+    """Count how many of the `records`, which are sorted newest first, were written by `run` and later runs."""
     written_by = [(number, runs_of(record)) for number, record in enumerate(records, 1)]
-    # The clocks of two controllers may differ. So the record of the run itself comes first.
+    # The clocks of two controllers may differ, so a record of the run itself takes precedence over a comparison of
+    # times.
     exact = [number for number, runs in written_by if run in runs]
     return max(exact or [number for number, runs in written_by if runs.newest >= run], default=0)
 
 
 def step_to_origin(history: History) -> Step | None:
-    """The step back to the state before our first generation. None if nothing of ours is there."""
+    """Plan a rollback to the state before the first generation. Return None if no generation is applied."""
     records = applied(history)
     return Step(records, history["origin"], None) if records else None
 
 
-def after_step_back(history: History, step: Step, found: States, now: float) -> History:
-    """The history after a step back. `found` are the states before it."""
+def after_step_back(history: History, step: Step, before: States, now: float) -> History:
+    """Return the history after a rollback. `before` has the states of the files before it."""
     records: list[Record] = [
-        {**record, "status": "rolled_back", "left": now, "found": found} if record in step.records else record
+        {**record, "status": "rolled_back", "left": now, "found": before} if record in step.records else record
         for record in history["records"]
     ]
     return {"records": records, "origin": history["origin"] if step.generation else {}, "pending": None}
 
 
 def step_forward(history: History) -> Step | None:
-    """The step that undoes the last step back. None if something else happened since."""
+    """Plan how to reapply what the last rollback undid. Return None if anything else has happened since."""
     last = next(reversed(history["records"]), None)
     if last is None or last["status"] not in ("rolled_back", "withdrawn"):
         return None
-    same_time = [record for record in history["records"] if record.get("left") == last["left"]]
-    records = [record for record in same_time if record["status"] != "replaced"]
+    undone_together = [record for record in history["records"] if record.get("left") == last["left"]]
+    records = [record for record in undone_together if record["status"] != "replaced"]
     return Step(records, last["found"], last["generation"])
 
 
 def after_step_forward(history: History, step: Step, before: States) -> History:
-    """The history after a step forward. `before` are the states before it."""
+    """Return the history after a reapplication. `before` has the states of the files before it."""
     records = [record.copy() for record in history["records"]]
     for record in records:
         if record in step.records:
@@ -237,20 +245,20 @@ def after_step_forward(history: History, step: Step, before: States) -> History:
 
 
 def proved(history: History, generation: str, now: float) -> History | None:
-    """The history with `generation` marked as proved. None if it is not the current one or already proved."""
-    top = current(history)
-    if top is None or top["generation"] != generation or top["proved"]:
+    """Return the history with `generation` marked as proved, or None if it is not current or is already proved."""
+    current_record = current(history)
+    if current_record is None or current_record["generation"] != generation or current_record["proved"]:
         return None
-    marked: Record = {**top, "proved": now}
-    records = [marked if record is top else record for record in history["records"]]
+    marked: Record = {**current_record, "proved": now}
+    records = [marked if record is current_record else record for record in history["records"]]
     return {**history, "records": records}
 
 
 def contents_used(history: History) -> set[str]:
-    """The digests of all contents that the history refers to."""
-    groups: list[t.Mapping[str, State]] = [history["origin"]]
+    """Return the digests of all file contents that the history refers to."""
+    state_maps: list[t.Mapping[str, State]] = [history["origin"]]
     if history["pending"]:
-        groups.append(history["pending"]["before"])
+        state_maps.append(history["pending"]["before"])
     for record in history["records"]:
-        groups += [record["before"], record["after"], record.get("found") or {}]
-    return {state["sha256"] for group in groups for state in group.values() if state["kind"] == "file"}
+        state_maps += [record["before"], record["after"], record.get("found") or {}]
+    return {state["sha256"] for state_map in state_maps for state in state_map.values() if state["kind"] == "file"}

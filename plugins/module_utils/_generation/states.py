@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The states of managed paths, and how they differ. Pure functions."""
+"""Describes the state of a managed path, and compares two states. The functions are pure."""
 
 from __future__ import annotations
 
@@ -14,36 +14,36 @@ Mark = t.Literal["sensitive", "brief", "seeds"]
 MARKS: tuple[Mark, ...] = ("sensitive", "brief", "seeds")
 
 
-class _Kind(t.TypedDict):
-    # `other` is never replaced. `lost` is left alone: an earlier release deleted the copy of its content.
+class _RequiredStateKeys(t.TypedDict):
+    # A path of kind `other` is never replaced. A `lost` path is skipped, because an earlier release deleted its backup.
     kind: t.Literal["file", "link", "checkout", "absent", "other", "lost"]
 
 
-class State(_Kind, total=False):
-    """What is at a path."""
+class State(_RequiredStateKeys, total=False):
+    """The state of a path: a file, a link, a git checkout, or nothing."""
 
-    # Of a file. The mode is text, such as "0644".
+    # These keys describe a file. The mode is octal text, such as "0644".
     sha256: str
     mode: str
     uid: int
     gid: int
-    # Of a link.
+    # This is the target of a link.
     target: str
-    # Of a git checkout. The branch is None if HEAD is detached.
+    # These keys describe a git checkout. The branch is None if HEAD is detached.
     revision: str
     branch: str | None
-    # What a path of the kind `other` is, such as a directory.
+    # This describes a path of kind `other`, for example "directory".
     what: str
-    # No diff shows the content.
+    # If this is set, a diff never shows the content.
     sensitive: bool
-    # A diff shows only digests.
+    # If this is set, a diff shows only digests.
     brief: bool
-    # Somebody else's source in which we edit lists of seeds. A diff shows only these lists.
+    # This marks source code in which the collection only edits seed lists. A diff shows only those lists.
     seeds: bool
 
 
 class Diff(t.TypedDict):
-    """A difference in the format of Ansible."""
+    """A diff in Ansible's format."""
 
     before_header: str
     after_header: str
@@ -51,7 +51,7 @@ class Diff(t.TypedDict):
     after: str
 
 
-# The state of each path.
+# This maps each path to its state.
 States = t.Dict[str, State]
 
 ABSENT: State = {"kind": "absent"}
@@ -59,7 +59,7 @@ UNIT_FOLDERS = ("/etc/systemd/system/", "/usr/lib/systemd/system/", "/lib/system
 
 
 def same(path: str, first: State, second: State) -> bool:
-    """Whether two states of `path` are the same. Links are the same if they lead to the same place."""
+    """Return whether two states of `path` are equal. Two links are equal if they point to the same absolute path."""
     if first["kind"] != second["kind"]:
         return False
     if first["kind"] == "link":
@@ -68,17 +68,17 @@ def same(path: str, first: State, second: State) -> bool:
 
 
 def link_target(path: str, state: State) -> str:
-    """The absolute path that a link at `path` points to."""
+    """Return the absolute path that a link at `path` points to."""
     return os.path.normpath(os.path.join(os.path.dirname(path), state["target"]))
 
 
 def changed(before: States, after: States) -> list[str]:
-    """The paths whose states differ."""
+    """Return the paths whose states differ."""
     return [path for path in after if not same(path, before[path], after[path])]
 
 
 def action(path: str, before: State, after: State) -> str:
-    """What happens to `path`: `unchanged`, `created`, `changed` or `removed`."""
+    """Return what happens to `path`: `unchanged`, `created`, `changed` or `removed`."""
     if same(path, before, after):
         return "unchanged"
     if before["kind"] == "absent":
@@ -87,15 +87,15 @@ def action(path: str, before: State, after: State) -> str:
 
 
 def needs_daemon_reload(paths: t.Iterable[str]) -> bool:
-    """Whether systemd has to reload its units after these paths have changed."""
+    """Return whether systemd must reload its units after these paths have changed."""
     return any(path.startswith(UNIT_FOLDERS) for path in paths)
 
 
 def diff(path: str, before: State, after: State, content: t.Callable[[str], bytes]) -> Diff:
-    """The difference between two states. `content` returns the bytes that have a digest."""
-    sensitive, brief, seeds = (bool(before.get(mark) or after.get(mark)) for mark in MARKS)
+    """Build the diff between two states. `content` returns the stored bytes for a digest."""
+    sensitive, brief, seeds = (bool(before.get(flag) or after.get(flag)) for flag in MARKS)
 
-    def shown(state: State, word: str) -> str:
+    def render(state: State, label: str) -> str:
         if state["kind"] == "link":
             return f"link to {state['target']}\n"
         if state["kind"] == "checkout":
@@ -103,7 +103,7 @@ def diff(path: str, before: State, after: State, content: t.Callable[[str], byte
         if state["kind"] != "file":
             return ""
         if sensitive:
-            return f"(sensitive, {word})\n"
+            return f"(sensitive, {label})\n"
         if seeds:
             from .._release.seed_edit import list_lines
 
@@ -114,10 +114,10 @@ def diff(path: str, before: State, after: State, content: t.Callable[[str], byte
             text = None
         if text is None:
             return f"(sha256 {state['sha256']})\n"
-        # The lines `name=value` in supervisord's file are settings, not variables.
+        # In supervisord's configuration, `name=value` lines are settings rather than variables.
         return secrets.text(text) if path.endswith("/supervisord.conf") else secrets.assignments(text)
 
-    texts = [shown(before, "as it is"), shown(after, "as wanted")]
+    texts = [render(before, "as it is"), render(after, "as wanted")]
     if texts[0] == texts[1] and before.get("sha256") != after.get("sha256"):
         texts[1] += "(only hidden values differ)\n"
     headers = [_header(path, state) for state in (before, after)]
@@ -130,13 +130,14 @@ def _header(path: str, state: State) -> str:
     return f"{path} ({state['kind']})"
 
 
-# Each of these files runs or reads those before it. Other files in their folder come first, files elsewhere last.
-_OWN_FOLDER = "/etc/ringrift/"
+# Each file in `_CALL_ORDER` runs or reads those before it. The other files in this folder are written first, and files
+# elsewhere last.
+_MANAGED_FOLDER = "/etc/ringrift/"
 _CALL_ORDER = ("keeper", "start", "on-start")
 _UNDO_PROGRAM = "undo.pyz"
 
 
-def in_safe_order(group: States) -> list[tuple[str, State]]:
+def in_safe_order(changes: States) -> list[tuple[str, State]]:
     """Return changes in an order that leaves a node able to start after any of them, as after a power cut.
 
     A file is written before the files that refer to it, and removed after them. The undo program is removed last.
@@ -144,13 +145,13 @@ def in_safe_order(group: States) -> list[tuple[str, State]]:
 
     def position(change: tuple[str, State]) -> tuple[int, int]:
         path, state = change
-        _above, is_own, name = path.rpartition(_OWN_FOLDER)
+        _prefix, is_managed, name = path.rpartition(_MANAGED_FOLDER)
         if state["kind"] == "checkout":
-            # It is the most likely to fail.
+            # A checkout comes first, because it is the most likely to fail.
             return 0, 0
-        if not is_own:
+        if not is_managed:
             return (3, 0) if state["kind"] == "absent" else (2, 0)
         depth = -1 if name == _UNDO_PROGRAM else _CALL_ORDER.index(name) + 1 if name in _CALL_ORDER else 0
         return (4, -depth) if state["kind"] == "absent" else (1, depth)
 
-    return sorted(group.items(), key=position)
+    return sorted(changes.items(), key=position)

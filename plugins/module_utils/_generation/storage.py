@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stores the history of generations, and changes files together with the history."""
+"""Stores the generation history, and changes files and history together in one transaction."""
 
 from __future__ import annotations
 
@@ -20,17 +20,19 @@ from .history import History
 from .states import ABSENT, State, States
 from .written import FIRST_RECORDS, LARGEST_FILE
 
-# The format of the history. The second has no number, and the first has several files, see `first_format`.
+# This is the format version of the history. Version 2 has no version key, and version 1 has several files (see
+# `legacy_history`).
 FORMAT = 3
-# Runs with the changed paths when the files are in place. If it raises GenerationError, the change is undone.
+# This hook is called with the changed paths once the files are in place. If it raises GenerationError, the change is
+# undone.
 Finish = t.Callable[[t.Sequence[str]], None]
 
 
 class Storage:
-    """`history.json` and `blobs/SHA256` in a folder that only its owner can read.
+    """Keeps `history.json` and `blobs/SHA256` in a folder that only its owner can read.
 
-    Before the first file is changed, the history lists the change as pending. The last step renames the next version of
-    the history into place. If a run is killed before that, the next run undoes its change.
+    Before the first file is changed, the history records the change as pending. The last step renames the next version
+    of the history into place. If a run is killed before that step, the next run undoes its change.
     """
 
     def __init__(self, folder: str, finish: Finish | None = None) -> None:
@@ -40,7 +42,7 @@ class Storage:
 
     @contextlib.contextmanager
     def opened(self, check_mode: bool) -> t.Iterator[History]:
-        """The history, locked against other writers. An unfinished change of a killed run is undone first."""
+        """Lock the history against other writers and yield it. An unfinished change of a killed run is undone first."""
         try:
             with contextlib.ExitStack() as stack:
                 if not check_mode:
@@ -48,13 +50,13 @@ class Storage:
                     files.make_folders(self._path("blobs"), 0o700)
                     stack.enter_context(files.locked(self._path("lock")))
                     self._convert()
-                past = self._history()
-                if past["pending"] and check_mode:
+                stored_history = self._read_history()
+                if stored_history["pending"] and check_mode:
                     raise GenerationError(
                         f"{self._path('history.json')}: an earlier run was killed while it changed files. "
                         "Run without check mode to undo its changes"
                     )
-                yield self._undo(past)
+                yield self._undo(stored_history)
         except BlockingIOError as exc:
             raise GenerationError(
                 f"{self._path('lock')} is held: another run is changing this node's files; wait for it to finish"
@@ -65,24 +67,24 @@ class Storage:
                 "free some space, run as root, or set another state_dir"
             ) from exc
 
-    def save(self, past: History) -> None:
-        """Writes the history."""
-        files.write(self._path("history.json"), _json(past), 0o600)
+    def save(self, new_history: History) -> None:
+        """Write the history."""
+        files.write(self._path("history.json"), _serialize(new_history), 0o600)
 
-    def content(self, name: str) -> bytes:
-        """The bytes that have this digest. Raises OSError."""
-        if name not in self.contents:
-            self.contents[name] = files.read(self._path("blobs", name), LARGEST_FILE)
-        return self.contents[name]
+    def content(self, digest: str) -> bytes:
+        """Return the stored content with this digest. Raises OSError."""
+        if digest not in self.contents:
+            self.contents[digest] = files.read(self._path("blobs", digest), LARGEST_FILE)
+        return self.contents[digest]
 
     def remember(self, content: bytes) -> str:
-        """Keeps bytes in memory for `content`, and returns their digest."""
-        name = entries.digest(content)
-        self.contents[name] = content
-        return name
+        """Keep bytes in memory for `content`, and return their digest."""
+        digest = entries.digest(content)
+        self.contents[digest] = content
+        return digest
 
     def state_of(self, path: str, checkout: bool = False) -> State:
-        """The current state of `path`. Of a folder, only a git `checkout` has a state."""
+        """Read the current state of `path`. With `checkout`, the path is read as a git checkout."""
         if checkout:
             try:
                 position = Checkout(path).position()
@@ -90,12 +92,12 @@ class Storage:
             except ReleaseError as exc:
                 raise GenerationError(str(exc)) from exc
         try:
-            found = files.status(path)
-            if stat.S_ISLNK(found.st_mode):
+            metadata = files.status(path)
+            if stat.S_ISLNK(metadata.st_mode):
                 return {"kind": "link", "target": files.target_of(path)}
-            if not stat.S_ISREG(found.st_mode):
-                what = "directory" if stat.S_ISDIR(found.st_mode) else "device, socket or pipe"
-                return {"kind": "other", "what": what}
+            if not stat.S_ISREG(metadata.st_mode):
+                description = "directory" if stat.S_ISDIR(metadata.st_mode) else "device, socket or pipe"
+                return {"kind": "other", "what": description}
             content = files.read(path, LARGEST_FILE + 1)
         except (FileNotFoundError, NotADirectoryError):
             return ABSENT.copy()
@@ -107,51 +109,54 @@ class Storage:
             raise GenerationError(
                 f"{path} is too large to back up (more than {LARGEST_FILE} bytes); move it away first"
             )
-        return self.file_with(content, stat.S_IMODE(found.st_mode), rights.Actor(found.st_uid, found.st_gid))
+        return self.file_with(content, stat.S_IMODE(metadata.st_mode), rights.Actor(metadata.st_uid, metadata.st_gid))
 
     def file_with(self, content: bytes, mode: int, owner: rights.Actor) -> State:
-        """The state of a file with this content, which is kept in memory."""
-        name = self.remember(content)
-        return {"kind": "file", "sha256": name, "mode": f"{mode:04o}", "uid": owner.uid, "gid": owner.gid}
+        """Return the state of a file with this content, and keep the content in memory."""
+        digest = self.remember(content)
+        return {"kind": "file", "sha256": digest, "mode": f"{mode:04o}", "uid": owner.uid, "gid": owner.gid}
 
-    def change(self, before: States, after: States, past: History, later: History) -> None:
-        """Changes all files and the history, or nothing. New files are written beside their place, then renamed."""
-        self._write_contents(self._not_written(before))
-        new = self._not_written(after)
-        staged = {path: _beside(path) for path in after}
-        spare = _beside(self._path("history.json"))
-        blobs = [self._path("blobs", name) for name in new]
-        past = {**past, "pending": {"before": before, "staged": [spare, *staged.values(), *blobs]}}
-        self.save(past)
+    def change(self, before: States, after: States, old_history: History, new_history: History) -> None:
+        """Change all files and the history, or nothing. New files are staged in their folder and then renamed."""
+        self._write_contents(self._missing_digests(before))
+        new_digests = self._missing_digests(after)
+        staged = {path: _staging_path(path) for path in after}
+        staged_history = _staging_path(self._path("history.json"))
+        blobs = [self._path("blobs", digest) for digest in new_digests]
+        old_history = {
+            **old_history,
+            "pending": {"before": before, "staged": [staged_history, *staged.values(), *blobs]},
+        }
+        self.save(old_history)
         path = self._path("history.json")
-        with files.opened_folder(self.folder) as own:
+        with files.opened_folder(self.folder) as state_folder:
             try:
-                self._write_contents(new)
-                files.create(own, os.path.basename(spare), _json(later), 0o600)
+                self._write_contents(new_digests)
+                files.create(state_folder, os.path.basename(staged_history), _serialize(new_history), 0o600)
                 for path, state in after.items():
                     self._stage(path, staged[path], state)
                 for path, state in states.in_safe_order(after):
                     self._put_in_place(path, staged[path], state)
                 if self.finish is not None:
                     self.finish(list(after))
-                files.land(own, os.path.basename(spare), "history.json")
+                files.land(state_folder, os.path.basename(staged_history), "history.json")
             except (OSError, GenerationError, ReleaseError) as exc:
-                self._undo(past)
+                self._undo(old_history)
                 if isinstance(exc, GenerationError):
                     raise
                 if isinstance(exc, ReleaseError):
                     raise GenerationError(f"{exc}; nothing was changed") from exc
                 raise GenerationError(f"{path} can't be written: {exc.strerror or exc}; nothing was changed") from exc
-        self._remove_unused(past, later)
+        self._remove_unused(old_history, new_history)
 
-    def _not_written(self, group: States) -> list[str]:
-        """The digests of contents that are not stored yet."""
-        names = dict.fromkeys(state["sha256"] for state in group.values() if state["kind"] == "file")
-        return [name for name in names if not os.path.exists(self._path("blobs", name))]
+    def _missing_digests(self, state_map: States) -> list[str]:
+        """Return the digests of the contents that are not stored yet."""
+        digests = dict.fromkeys(state["sha256"] for state in state_map.values() if state["kind"] == "file")
+        return [digest for digest in digests if not os.path.exists(self._path("blobs", digest))]
 
-    def _write_contents(self, names: t.Iterable[str]) -> None:
-        for name in names:
-            files.write(self._path("blobs", name), self.content(name), 0o600)
+    def _write_contents(self, digests: t.Iterable[str]) -> None:
+        for digest in digests:
+            files.write(self._path("blobs", digest), self.content(digest), 0o600)
 
     def _stage(self, path: str, staged: str, state: State) -> None:
         if state["kind"] in ("absent", "checkout"):
@@ -171,134 +176,139 @@ class Storage:
             return
         if state["kind"] == "absent":
             files.remove(path)
-            # Don't leave an empty folder of drop-ins behind.
+            # Remove a drop-in folder once it is empty.
             if os.path.dirname(path).endswith(".service.d"):
                 files.remove_empty_folder(os.path.dirname(path))
             return
         with files.opened_folder(os.path.dirname(path)) as folder:
             files.land(folder, os.path.basename(staged), os.path.basename(path))
 
-    def _undo(self, past: History) -> History:
-        """The history after its pending change, if any, is undone.
+    def _undo(self, old_history: History) -> History:
+        """Undo the pending change, if there is one, and return the resulting history.
 
-        Raises GenerationError at the end if a file can't be restored.
+        If a file can't be restored, the others are still tried, and GenerationError is raised at the end.
         """
-        pending = past["pending"]
+        pending = old_history["pending"]
         if pending is None:
-            return past
+            return old_history
         for path in pending["staged"]:
             with contextlib.suppress(OSError):
                 files.remove(path)
         before = pending["before"]
-        faults: list[str] = []
+        errors: list[str] = []
         for path, state in states.in_safe_order(before):
             try:
                 if not states.same(path, self.state_of(path, state["kind"] == "checkout"), state):
-                    staged = _beside(path)
+                    staged = _staging_path(path)
                     self._stage(path, staged, state)
                     self._put_in_place(path, staged, state)
             except (OSError, GenerationError, ReleaseError) as exc:
-                copy = self._path("blobs", state.get("sha256", "none"))
-                faults.append(f"{path} could not be restored ({exc}); a copy of its content is in {copy}")
-        if faults:
-            raise GenerationError(faults)
+                backup = self._path("blobs", state.get("sha256", "none"))
+                errors.append(f"{path} could not be restored ({exc}); a copy of its content is in {backup}")
+        if errors:
+            raise GenerationError(errors)
         if self.finish is not None:
             with contextlib.suppress(GenerationError):
                 self.finish(list(before))
-        later: History = {**past, "pending": None}
-        self.save(later)
-        self._remove_unused(past, later)
-        return later
+        new_history: History = {**old_history, "pending": None}
+        self.save(new_history)
+        self._remove_unused(old_history, new_history)
+        return new_history
 
     def _path(self, *names: str) -> str:
         return os.path.join(self.folder, *names)
 
-    def _history(self) -> History:
+    def _read_history(self) -> History:
         path = self._path("history.json")
         try:
-            found = json.loads(files.read(path, LARGEST_FILE))
+            stored = json.loads(files.read(path, LARGEST_FILE))
         except (FileNotFoundError, NotADirectoryError):
-            found = None
+            stored = None
         except (OSError, ValueError) as exc:
             raise GenerationError(f"{path} can't be read: {exc}; move it away to continue without it") from exc
         try:
-            is_current = bool(found) and formats.number(found, FORMAT, without=2) == FORMAT
+            is_current = bool(stored) and formats.number(stored, FORMAT, default=2) == FORMAT
         except ValueError as exc:
             raise GenerationError(f"{path}: {exc}") from exc
-        return t.cast(History, found) if is_current else self._with_first_format(found)
+        return t.cast(History, stored) if is_current else self._with_first_format(stored)
 
     def _with_first_format(self, later: History | None) -> History:
-        """The history of the second release, if there is one, combined with that of the first."""
+        """Merge the history of the second release, if there is one, with that of the first."""
         try:
             first = first_format.read(self.folder)
         except (OSError, ValueError, KeyError) as exc:
-            place = self._path(FIRST_RECORDS)
-            raise GenerationError(f"{place} can't be read: {exc!r}; move it away to continue without it") from exc
+            records_folder = self._path(FIRST_RECORDS)
+            raise GenerationError(
+                f"{records_folder} can't be read: {exc!r}; move it away to continue without it"
+            ) from exc
         if first:
             first["origin"].update(self._edited_sources(first))
         if later is None or first is None:
             return later or first or {"records": [], "origin": {}, "pending": None}
-        return first_format.combined(first, later, lambda path, name: self._can_restore(path, name, later))
+        return first_format.combined(first, later, lambda path, digest: self._can_restore(path, digest, later))
 
-    def only_seeds_differ(self, found: State, kept: State) -> bool:
-        """Whether source and its stored copy differ only in their lists of seeds."""
+    def only_seeds_differ(self, current: State, stored: State) -> bool:
+        """Return whether a source file and its stored copy differ only in their seed lists."""
         from .._release.seed_edit import same_except_seeds
 
         try:
-            return found["kind"] == "file" and same_except_seeds(
-                self.content(found["sha256"]), self.content(kept["sha256"])
+            return current["kind"] == "file" and same_except_seeds(
+                self.content(current["sha256"]), self.content(stored["sha256"])
             )
         except OSError:
             return False
 
     def _edited_sources(self, first: History) -> States:
-        """The original state of source whose seeds the first release edited, unless it was changed since then."""
-        found: States = {}
-        for path, copy in first_format.backups(first["origin"]):
+        """Return the original states of the files whose seeds the first release edited, unless they changed since."""
+        originals: States = {}
+        for path, backup in first_format.backups(first["origin"]):
             with contextlib.suppress(OSError, GenerationError):
                 state = self.state_of(path)
-                before: State = {**state, "sha256": self.remember(files.read(copy, LARGEST_FILE)), "seeds": True}
-                if path not in found and self.only_seeds_differ(state, before):
-                    found[path] = before
-        return found
+                before: State = {**state, "sha256": self.remember(files.read(backup, LARGEST_FILE)), "seeds": True}
+                if path not in originals and self.only_seeds_differ(state, before):
+                    originals[path] = before
+        return originals
 
-    def _can_restore(self, path: str, name: str, later: History) -> bool:
-        """Whether the content `name` of `path` is stored, or can be restored from a later content."""
-        if name in self.contents or os.path.exists(self._path("blobs", name)):
+    def _can_restore(self, path: str, digest: str, later: History) -> bool:
+        """Return whether the content of `path` with this digest is stored, or can be derived from a later version."""
+        if digest in self.contents or os.path.exists(self._path("blobs", digest)):
             return True
         after = later["origin"].get(path)
         with contextlib.suppress(OSError, GenerationError):
             state = after if after and after["kind"] == "file" else self.state_of(path)
             if state["kind"] == "file":
                 return any(
-                    self.remember(item) == name
-                    for item in first_format.possible_originals(self.content(state["sha256"]))
+                    self.remember(candidate) == digest
+                    for candidate in first_format.possible_originals(self.content(state["sha256"]))
                 )
         return False
 
     def _convert(self) -> None:
-        """Converts the history of an earlier release to today's format."""
+        """Convert the history of an earlier release to the current format."""
         if os.path.isdir(self._path(FIRST_RECORDS)):
-            past = self._history()
-            self._write_contents(name for name in self._not_written(past["origin"]) if name in self.contents)
-            self.save(past)
-            # The second release writes a history without a number. If it runs again, these must not be read once more.
+            converted = self._read_history()
+            self._write_contents(
+                digest for digest in self._missing_digests(converted["origin"]) if digest in self.contents
+            )
+            self.save(converted)
+            # The second release writes a history without a version. If it runs again, these records must not be merged
+            # a second time.
             with contextlib.suppress(OSError):
                 os.rename(self._path(FIRST_RECORDS), self._path(f"{FIRST_RECORDS}-read"))
 
-    def _remove_unused(self, past: History, later: History) -> None:
-        """Deletes contents that only the `past` history refers to.
+    def _remove_unused(self, old_history: History, new_history: History) -> None:
+        """Delete the contents that only `old_history` refers to.
 
         Unknown files stay. Another release may have written them, and they may be the only copy of the original files.
         """
         with contextlib.suppress(OSError):
-            for name in history.contents_used(past) - history.contents_used(later):
-                files.remove(self._path("blobs", name))
+            for digest in history.contents_used(old_history) - history.contents_used(new_history):
+                files.remove(self._path("blobs", digest))
 
 
-def _beside(path: str) -> str:
+def _staging_path(path: str) -> str:
     return os.path.join(os.path.dirname(path), files.hidden_name(os.path.basename(path)))
 
 
-def _json(past: History) -> bytes:
-    return json.dumps({**past, formats.KEY: FORMAT}, indent=1, sort_keys=True).encode("utf-8")
+def _serialize(new_history: History) -> bytes:
+    return json.dumps({**new_history, formats.KEY: FORMAT}, indent=1, sort_keys=True).encode("utf-8")

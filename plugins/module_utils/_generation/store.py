@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Writes a node's configuration as a generation: a set of files that change together or not at all.
 
-`Store` keeps the previous files and can restore them.
+`Store` keeps the previous files and can restore them. Its public methods implement the states of `node_config`.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class ChangedFile(t.TypedDict):
     action: str
 
 
-class _Result(t.TypedDict):
+class _RequiredResultKeys(t.TypedDict):
     changed: bool
     generation: str | None
     previous: str | None
@@ -44,28 +44,28 @@ class _Result(t.TypedDict):
     diff: list[Diff]
 
 
-class Result(_Result, total=False):
-    """The result of the module `node_config`. The optional keys are there if a generation is rolled back."""
+class Result(_RequiredResultKeys, total=False):
+    """The result of the module `node_config`. The optional keys are present after a rollback."""
 
     situation: Situation | None
-    # The oldest and the newest run that it undoes, and when the newest one wrote.
+    # These are the oldest and the newest run that the rollback undoes, and the time at which the newest one wrote.
     runs: list[str]
     written_at: float
 
 
 class Store:
-    """Writes generations and restores earlier ones. `history` decides, and `storage` does it."""
+    """Writes generations and restores earlier ones. `history` plans each change, and `storage` carries it out."""
 
     def __init__(self, folder: str, clock: t.Callable[[], float] = time.time, finish: Finish | None = None) -> None:
-        """`folder` stores the generations, and `clock` returns epoch seconds."""
+        """Keep the generations in `folder`. `clock` returns epoch seconds."""
         self.clock = clock
         self.storage = Storage(folder, finish)
 
-    # --- the states of the module. Each returns its result, or changes nothing and raises GenerationError ------------
+    # --- module states: each returns its result, or changes nothing and raises GenerationError -----------------------
 
     def present(
         self,
-        wanted: t.Sequence[Entry],
+        desired: t.Sequence[Entry],
         remove: t.Sequence[str] = (),
         generation: str | None = None,
         keep: int = 5,
@@ -74,167 +74,175 @@ class Store:
         writable_by: WritableBy | None = None,
         run: str | None = None,
     ) -> Result:
-        """Writes the `wanted` files. `situation` and `run` are stored, and returned when this is rolled back."""
-        faults = entries.faults_of(wanted, remove)
-        if faults:
-            raise GenerationError(faults)
-        generation = generation or entries.generation_id(wanted, remove)
-        with self.storage.opened(check) as past:
-            before, after = self._wanted_states(wanted, remove, check, writable_by)
+        """Write the `desired` files. `situation` and `run` are stored, and a later rollback returns them."""
+        errors = entries.faults_of(desired, remove)
+        if errors:
+            raise GenerationError(errors)
+        generation = generation or entries.generation_id(desired, remove)
+        with self.storage.opened(check) as old_history:
+            before, after = self._desired_states(desired, remove, check, writable_by)
             changed = states.changed(before, after)
-            top = history.current(past)
-            previous = top["generation"] if top else None
+            current_record = history.current(old_history)
+            previous = current_record["generation"] if current_record else None
             if changed and not check:
-                old, new = ({path: group[path] for path in changed} for group in (before, after))
-                later = history.written(past, generation, old, new, situation, self.clock(), keep, run)
-                self.storage.change(old, new, past, later)
+                old, new = ({path: state_map[path] for path in changed} for state_map in (before, after))
+                new_history = history.written(old_history, generation, old, new, situation, self.clock(), keep, run)
+                self.storage.change(old, new, old_history, new_history)
             current = generation if changed or previous is None else previous
             result = self._result(before, after, current, previous, f"wrote generation {current}")
-            sources = [path for path in changed if after[path].get("seeds")]
-            # These files are usually tracked, so the edit shows up in `git status` and can block a `git pull`.
-            result["done"] += [f"edited source code: the seed lists in {', '.join(sources)}"] if sources else []
+            edited_sources = [path for path in changed if after[path].get("seeds")]
+            # Git usually tracks these files, so the edit shows up in `git status` and can block a `git pull`.
+            result["done"] += (
+                [f"edited source code: the seed lists in {', '.join(edited_sources)}"] if edited_sources else []
+            )
             return result
 
     def rolled_back(self, generation: str | None = None, check: bool = False, run: str | None = None) -> Result:
-        """Goes back to the proved generation before the current one, or before `run`, or to the original files."""
-        return self._take_step(check, lambda past: history.step_back(past, generation, False, run))
+        """Roll back to the last proved generation before the current one or before `run`, or to the original files."""
+        return self._apply_transition(check, lambda old_history: history.step_back(old_history, generation, False, run))
 
     def withdrawn(self, generation: str | None = None, check: bool = False) -> Result:
-        """Does the same, but only if the current generation is not proved."""
-        return self._take_step(check, lambda past: history.step_back(past, generation, True))
+        """Roll back like `rolled_back`, but only if the current generation is not proved."""
+        return self._apply_transition(check, lambda old_history: history.step_back(old_history, generation, True))
 
     def absent(self, check: bool = False) -> Result:
-        """Restores the original files, from before the first generation."""
-        return self._take_step(check, history.step_to_origin)
+        """Restore the original files, as they were before the first generation."""
+        return self._apply_transition(check, history.step_to_origin)
 
     def forward(self, check: bool = False) -> Result:
-        """Undoes the last step back, for example because the restored files don't run."""
-        return self._take_step(check, history.step_forward, forward=True)
+        """Reapply what the last rollback undid, for example because the restored files do not work."""
+        return self._apply_transition(check, history.step_forward, forward=True)
 
     def proved(self, generation: str, check: bool = False) -> Result:
-        """Notes that a process with `generation` joined the cluster. No file of the generation changes."""
-        with self.storage.opened(check) as past:
-            noted = history.proved(past, generation, self.clock())
-            if noted is not None and not check:
-                self.storage.save(noted)
-            return self._unchanged(noted or past)
+        """Record that a process with `generation` has joined the cluster. The generation's files do not change."""
+        with self.storage.opened(check) as old_history:
+            new_history = history.proved(old_history, generation, self.clock())
+            if new_history is not None and not check:
+                self.storage.save(new_history)
+            return self._unchanged(new_history or old_history)
 
     def has_proved_generation(self) -> bool:
         """Return whether an orchestrator has joined the cluster with any generation that is still applied."""
-        with self.storage.opened(True) as past:
-            return any(record["proved"] for record in history.applied(past))
+        with self.storage.opened(True) as old_history:
+            return any(record["proved"] for record in history.applied(old_history))
 
     def recover(self) -> None:
         """Undo the unfinished change of a run that was killed or lost power, if there is one."""
         with self.storage.opened(False):
             pass
 
-    # --- steps back and forward --------------------------------------------------------------------------------------
+    # --- rollback and reapplication ----------------------------------------------------------------------------------
 
-    def _take_step(self, check: bool, find: t.Callable[[History], Step | None], forward: bool = False) -> Result:
-        """Takes the step that `find` returns."""
-        with self.storage.opened(check) as past:
-            step = find(past)
-            if step is None:
-                return self._unchanged(past)
-            before, after = self._states_of_step(step)
+    def _apply_transition(self, check: bool, plan: t.Callable[[History], Step | None], forward: bool = False) -> Result:
+        """Carry out the transition that `plan` returns for the current history."""
+        with self.storage.opened(check) as old_history:
+            transition = plan(old_history)
+            if transition is None:
+                return self._unchanged(old_history)
+            before, after = self._states_of_transition(transition)
             if not check:
                 changed = {path: before[path] for path in states.changed(before, after)}
                 if forward:
-                    later = history.after_step_forward(past, step, changed)
+                    new_history = history.after_step_forward(old_history, transition, changed)
                 else:
-                    later = history.after_step_back(past, step, before, self.clock())
-                self.storage.change(changed, {path: after[path] for path in changed}, past, later)
-            top = history.current(past)
-            previous = top["generation"] if top else None
+                    new_history = history.after_step_back(old_history, transition, before, self.clock())
+                self.storage.change(changed, {path: after[path] for path in changed}, old_history, new_history)
+            current_record = history.current(old_history)
+            previous = current_record["generation"] if current_record else None
             if forward:
-                act = f"went forward again to {step.generation}"
-                return self._result(before, after, step.generation, previous, act)
-            to = step.generation or "the original files"
-            # A generation that differs only in its code has the same name.
-            act = "went back" + (f" from generation {previous} to {to}" if to != previous else " one generation")
-            result = self._result(before, after, step.generation, previous, act)
-            lost = sorted(path for path, state in step.states.items() if state["kind"] == "lost")
+                summary = f"went forward again to {transition.generation}"
+                return self._result(before, after, transition.generation, previous, summary)
+            target = transition.generation or "the original files"
+            # A generation that differs only in its code revision has the same name.
+            summary = "went back" + (
+                f" from generation {previous} to {target}" if target != previous else " one generation"
+            )
+            result = self._result(before, after, transition.generation, previous, summary)
+            lost = sorted(path for path, state in transition.states.items() if state["kind"] == "lost")
             if lost:
                 result["done"].append(f"could not restore files that an earlier release deleted: {', '.join(lost)}")
-            oldest, newest = step.records[-1], step.records[0]
+            oldest, newest = transition.records[-1], transition.records[0]
             result["situation"] = oldest["situation"]
             result["runs"] = [history.runs_of(oldest).oldest, history.runs_of(newest).newest]
             result["written_at"] = newest["time"]
             return result
 
-    def _states_of_step(self, step: Step) -> tuple[States, States]:
-        """The current and the restored states of a step. Raises GenerationError if a state can't be restored.
+    def _states_of_transition(self, transition: Step) -> tuple[States, States]:
+        """Return the current and the restored states of a transition. Raises GenerationError if one can't be restored.
 
-        Source that has a new version since then is left out, because its old copy doesn't fit the new code.
+        A source file that has been updated in the meantime is skipped, because its old copy would not fit the new code.
         """
         before: States = {}
         after: States = {}
-        for path, state in step.states.items():
+        for path, state in transition.states.items():
             if state["kind"] == "lost":
                 continue
-            found = self.storage.state_of(path, state["kind"] == "checkout")
-            if not state.get("seeds") or self.storage.only_seeds_differ(found, state):
-                for mark in MARKS:
-                    if state.get(mark):
-                        found[mark] = True
-                before[path], after[path] = found, state
-        faults = self._obstacles(before, after)
-        if faults:
-            raise GenerationError(faults)
+            current_state = self.storage.state_of(path, state["kind"] == "checkout")
+            if not state.get("seeds") or self.storage.only_seeds_differ(current_state, state):
+                for flag in MARKS:
+                    if state.get(flag):
+                        current_state[flag] = True
+                before[path], after[path] = current_state, state
+        errors = self._restore_errors(before, after)
+        if errors:
+            raise GenerationError(errors)
         return before, after
 
-    def _obstacles(self, before: States, after: States) -> list[str]:
-        """Why earlier states can't be restored."""
-        faults: list[str] = []
+    def _restore_errors(self, before: States, after: States) -> list[str]:
+        """Return the reasons why earlier states can't be restored."""
+        errors: list[str] = []
         for path, state in after.items():
             if before[path]["kind"] == "other":
-                faults.append(f"{path} is a {before[path]['what']} now; move it away, then repeat the run")
+                errors.append(f"{path} is a {before[path]['what']} now; move it away, then repeat the run")
             if state["kind"] == "link" and not os.path.lexists(states.link_target(path, state)):
-                faults.append(f"{path} pointed to {state['target']}, which is gone; install it, then repeat the run")
+                errors.append(f"{path} pointed to {state['target']}, which is gone; install it, then repeat the run")
             if state["kind"] == "file":
                 try:
                     self.storage.content(state["sha256"])
                 except OSError as exc:
-                    faults.append(f"{path}: the copy of its old content is gone ({exc.strerror}); restore it by hand")
-        return faults
+                    errors.append(f"{path}: the copy of its old content is gone ({exc.strerror}); restore it by hand")
+        return errors
 
-    # --- the wanted states -------------------------------------------------------------------------------------------
+    # --- desired states ----------------------------------------------------------------------------------------------
 
-    def _wanted_states(
-        self, wanted: t.Sequence[Entry], remove: t.Sequence[str], check: bool, writable_by: WritableBy | None
+    def _desired_states(
+        self, desired: t.Sequence[Entry], remove: t.Sequence[str], check: bool, writable_by: WritableBy | None
     ) -> tuple[States, States]:
-        """The current and the wanted state of each path. Raises GenerationError with everything that is in the way."""
-        faults: list[str] = []
+        """Return the current and the desired state of each path. Raises GenerationError with all errors at once."""
+        errors: list[str] = []
         before: States = {}
         after: States = {}
-        written = {entry["path"] for entry in wanted if entry.get("link") is None}
+        written_paths = {entry["path"] for entry in desired if entry.get("link") is None}
         removed: list[Entry] = [{"path": path} for path in remove]
-        for entry in [*wanted, *removed]:
+        for entry in [*desired, *removed]:
             path = entry["path"]
             try:
-                found = before[path] = self.storage.state_of(path, entry.get("revision") is not None)
-                if found["kind"] == "other":
-                    raise GenerationError(f"{path} is a {found['what']} and is not replaced; move it away first")
-                after[path] = ABSENT.copy() if path in remove else self._wanted_state(entry, found, check, written)
+                current_state = before[path] = self.storage.state_of(path, entry.get("revision") is not None)
+                if current_state["kind"] == "other":
+                    raise GenerationError(
+                        f"{path} is a {current_state['what']} and is not replaced; move it away first"
+                    )
+                after[path] = (
+                    ABSENT.copy() if path in remove else self._desired_state(entry, current_state, check, written_paths)
+                )
                 if entries.is_secret(entry) or entry.get("sensitive"):
-                    found["sensitive"] = after[path]["sensitive"] = True
+                    current_state["sensitive"] = after[path]["sensitive"] = True
                 if entry.get("brief") or entry.get("content_base64") is not None:
-                    found["brief"] = after[path]["brief"] = True
+                    current_state["brief"] = after[path]["brief"] = True
             except GenerationError as exc:
-                faults += exc.faults
+                errors += exc.faults
             except LookupError as exc:
-                faults.append(f"{path}: {exc.args[0]}")
+                errors.append(f"{path}: {exc.args[0]}")
         if writable_by:
             try:
-                faults += checks.unwritable(writable_by["user"], writable_by["paths"])
+                errors += checks.unwritable(writable_by["user"], writable_by["paths"])
             except LookupError as exc:
-                faults.append(str(exc.args[0]))
-        if faults:
-            raise GenerationError(faults)
+                errors.append(str(exc.args[0]))
+        if errors:
+            raise GenerationError(errors)
         return before, after
 
-    def _wanted_state(self, entry: Entry, before: State, check: bool, written: t.Container[str]) -> State:
+    def _desired_state(self, entry: Entry, before: State, check: bool, written_paths: t.Container[str]) -> State:
         path = entry["path"]
         revision, link, command_of = entry.get("revision"), entry.get("link"), entry.get("command_of")
         if revision is not None:
@@ -242,28 +250,30 @@ class Store:
         if link is not None:
             state: State = {"kind": "link", "target": link}
             target = states.link_target(path, state)
-            if not check and target not in written and not os.path.exists(target):
+            if not check and target not in written_paths and not os.path.exists(target):
                 raise GenerationError(f"{path} should point to {target}, which doesn't exist; install it first")
             return state
         if entries.is_edit(entry):
-            return self._edited(entry, before)
+            return self._edited_state(entry, before)
         mode = entry.get("mode") or ("0600" if entries.is_secret(entry) else "0644")
         reader = entry.get("readable_by")
         group = entry.get("group") if reader is None else files.ids_of(reader).gid
         owner = files.ids_of(entry.get("owner"), group)
         if command_of is not None:
-            return self._file_state(path, self._own_command(command_of, before), entry.get("mode") or "0700", owner)
+            return self._file_state(
+                path, self._original_command(command_of, before), entry.get("mode") or "0700", owner
+            )
         return self._file_state(path, entries.content_of(entry), mode, owner)
 
-    def _own_command(self, wanted: CommandOf, before: State) -> bytes:
-        """The script with the node's own command. An existing one is kept."""
+    def _original_command(self, request: CommandOf, before: State) -> bytes:
+        """Return the script with the node's original command. An existing script is kept."""
         from . import own_command
 
         existing = self.storage.content(before["sha256"]) if before["kind"] == "file" else b""
-        script = own_command.content(existing.decode("utf-8", "surrogateescape"), wanted, self.storage.folder)
+        script = own_command.content(existing.decode("utf-8", "surrogateescape"), request, self.storage.folder)
         return script.encode("utf-8", "surrogateescape")
 
-    def _edited(self, entry: Entry, before: State) -> State:
+    def _edited_state(self, entry: Entry, before: State) -> State:
         path = entry["path"]
         if entry.get("seeds"):
             return self._with_seeds(path, entry["seeds"], before)
@@ -277,18 +287,18 @@ class Store:
             text, mode = "#!/bin/sh\n", entry.get("mode") or "0755"
             owner = files.ids_of(entry.get("owner"), entry.get("group"))
         else:
-            # surrogateescape keeps the bytes of other lines, whatever their encoding is.
+            # surrogateescape preserves the bytes of all other lines, whatever their encoding is.
             text = self.storage.content(before["sha256"]).decode("utf-8", "surrogateescape")
             if "\0" in text:
                 raise GenerationError(f"{path} is not a text file; edit it by hand")
             mode, owner = before["mode"], rights.Actor(before["uid"], before["gid"])
-        edited = self._edited_on_start(entry, text) if entry.get("on_start") else edits.edited(text, entry)
+        edited = self._edit_on_start_script(entry, text) if entry.get("on_start") else edits.edited(text, entry)
         return self._file_state(path, edited.encode("utf-8", "surrogateescape"), mode, owner)
 
     def _with_seeds(self, path: str, seeds: t.Sequence[str], before: State) -> State:
-        """Source with the seeds first in its lists.
+        """Return the state of a source file with `seeds` at the front of its seed lists.
 
-        Source that can't be edited stays as it is, because the command line has the seeds as well.
+        A file that can't be edited stays unchanged, because the seeds are on the command line as well.
         """
         from .._release import seed_edit
         from .._release.seed_literals import SeedLiteralsError
@@ -306,20 +316,23 @@ class Store:
         owner = rights.Actor(before["uid"], before["gid"])
         return {**self._file_state(path, edited, before["mode"], owner), "seeds": True}
 
-    def _edited_on_start(self, entry: Entry, text: str) -> str:
+    def _edit_on_start_script(self, entry: Entry, text: str) -> str:
         scripts = script_reader(files.Files(home="/root"))
         edited = on_start.edit(text, entry.get("block") or "", entry.get("without") or (), scripts)
-        fault = checks.shell_fault(entry["path"], edited.text) if edited.text != text else None
-        faults = [*(f"{entry['path']}, {refusal}" for refusal in edited.refusals), *([fault] if fault else [])]
-        if faults:
-            raise GenerationError(faults)
+        syntax_error = checks.shell_fault(entry["path"], edited.text) if edited.text != text else None
+        errors = [
+            *(f"{entry['path']}, {refusal}" for refusal in edited.refusals),
+            *([syntax_error] if syntax_error else []),
+        ]
+        if errors:
+            raise GenerationError(errors)
         return edited.text
 
     def _file_state(self, path: str, content: bytes, mode: str, owner: rights.Actor) -> State:
-        """The state of a file. In a user's folder, the file always belongs to that user."""
+        """Return the desired state of a file. A file in a user's folder always belongs to that user."""
         if os.geteuid() == 0:
-            place = files.actor_at(os.path.dirname(path))
-            owner = place if place.uid else owner
+            folder_owner = files.actor_at(os.path.dirname(path))
+            owner = folder_owner if folder_owner.uid else owner
         elif owner != rights.current():
             raise GenerationError(
                 f"{path}: only root can change its owner to {files.user_name(owner.uid)}; run as root"
@@ -328,23 +341,25 @@ class Store:
 
     # --- results -----------------------------------------------------------------------------------------------------
 
-    def _result(self, before: States, after: States, generation: str | None, previous: str | None, act: str) -> Result:
+    def _result(
+        self, before: States, after: States, generation: str | None, previous: str | None, summary: str
+    ) -> Result:
         changed = states.changed(before, after)
         actions: list[ChangedFile] = [
             {"path": path, "action": states.action(path, before[path], after[path])} for path in before
         ]
-        shown = ", ".join(f"{item['path']} ({item['action']})" for item in actions if item["action"] != "unchanged")
+        changes = ", ".join(f"{file['path']} ({file['action']})" for file in actions if file["action"] != "unchanged")
         return {
             "changed": bool(changed),
             "generation": generation,
             "previous": previous,
             "files": actions,
-            "done": [f"{act}: {shown}"] if shown else [],
+            "done": [f"{summary}: {changes}"] if changes else [],
             "daemon_reload": states.needs_daemon_reload(changed),
             "diff": [states.diff(path, before[path], after[path], self.storage.content) for path in changed],
         }
 
-    def _unchanged(self, past: History) -> Result:
-        top = history.current(past)
-        generation = top["generation"] if top else None
+    def _unchanged(self, old_history: History) -> Result:
+        current_record = history.current(old_history)
+        generation = current_record["generation"] if current_record else None
         return self._result({}, {}, generation, generation, "")

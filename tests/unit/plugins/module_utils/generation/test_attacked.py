@@ -31,7 +31,7 @@ pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="acts as another user,
 
 @pytest.fixture
 def scene(tmp_path):
-    """`home`, where the user swaps `config`, `releases` and `scripts` for links to `private`, which is root's."""
+    """Create `home`, where the user swaps `config`, `releases` and `scripts` for links to root's `private`."""
     for above in [one for one in tmp_path.parents if "pytest-" in str(one)]:
         above.chmod(0o755)
     tmp_path.chmod(0o755)
@@ -54,7 +54,7 @@ def scene(tmp_path):
 
 
 def swap(home, private):
-    """Swaps folders and links without end, as the user."""
+    """Keep swapping folders and links, as the user."""
     os.setgroups([])
     os.setresgid(USER, USER, USER)
     os.setresuid(USER, USER, USER)
@@ -75,7 +75,7 @@ def swap(home, private):
 
 
 def seen(folder):
-    """All files in a folder that only root may change."""
+    """Return all files in a folder that only root may change."""
     found = {}
     for path in [folder, *folder.rglob("*")]:
         status = path.lstat()

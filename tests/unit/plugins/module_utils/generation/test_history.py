@@ -25,12 +25,12 @@ def store(tmp_path):
 
 
 def write(store, place, generation, content=None, **more):
-    """As a run writes a generation, with the node's situation."""
+    """Write a generation as a run does, with the node's situation."""
     files = [{"path": str(place), "content": content or f"{generation}\n"}]
     return store.present(files, (), generation, **{"situation": {}, **more})
 
 
-def test_generations_of_ones_own_playbook_need_no_proof(store, place):
+def test_generations_from_an_operators_playbook_need_no_proof(store, place):
     for generation in ("g1", "g2", "g3"):
         write(store, place, generation, situation=None)
     assert [store.rolled_back("g3")["generation"], store.rolled_back()["generation"]] == ["g2", "g1"]
@@ -50,7 +50,7 @@ def test_a_rollback_skips_generations_that_were_never_proved(store, place):
 
 
 def test_a_generation_that_is_connected_when_the_next_is_written_is_proved(store, place):
-    """It was started while there was no majority to join. A rollback must not skip it."""
+    """It was started while there was no quorum to join. A rollback must not skip it."""
     write(store, place, "g1")
     write(store, place, "g2", situation={"connected": True, "generation": "g1"})
     write(store, place, "g3", situation={"connected": False, "generation": "g2"})
@@ -74,7 +74,7 @@ def test_withdrawing_only_undoes_a_generation_that_is_not_proved(store, place):
     assert not store.withdrawn("g1")["changed"]
     assert store.withdrawn("g2")["generation"] == "g1" and place.read_text() == "g1\n"
     assert not store.withdrawn("g2")["changed"] and not store.withdrawn()["changed"]
-    # A rollback after it goes on from g1.
+    # A later rollback continues from g1.
     assert store.rolled_back()["generation"] is None and place.read_text() == "own\n"
 
 
@@ -100,8 +100,8 @@ def test_a_rollback_can_not_be_undone_after_another_change(store, place):
     assert not store.forward()["changed"] and place.read_text() == "g2\n"
 
 
-def test_a_run_that_keeps_the_generation_is_a_step_of_its_own(store, place):
-    """It changed seeds or relays, which don't decide over a restart, or put a hand edit right."""
+def test_a_run_that_keeps_the_generation_is_rolled_back_separately(store, place):
+    """The run changed seeds or relays, which do not cause a restart, or corrected a manual edit."""
     write(store, place, "g1")
     store.proved("g1")
     for content in ("seeds 1", "seeds 2", "seeds 3"):
@@ -112,12 +112,12 @@ def test_a_run_that_keeps_the_generation_is_a_step_of_its_own(store, place):
     assert store.rolled_back()["generation"] is None and place.read_text() == "own\n"
 
 
-def test_a_rollback_says_which_runs_it_undoes(store, place):
+def test_a_rollback_reports_which_runs_it_undoes(store, place):
     write(store, place, "g1", run="run 1")
     store.proved("g1")
     write(store, place, "g2", run="run 2")
     write(store, place, "g3", run="run 3")
-    # No process ran with g2, so it is no place to go back to.
+    # No process ran with g2, so a rollback must not lead to it.
     assert store.rolled_back(check=True)["runs"] == ["run 2", "run 3"]
     assert store.rolled_back()["generation"] == "g1"
     assert store.rolled_back(check=True)["runs"] == ["run 1", "run 1"]
@@ -132,12 +132,12 @@ def test_a_rollback_to_before_a_run_also_undoes_the_later_ones(store, place):
     assert (back["generation"], back["runs"], back["situation"]) == ("g2", ["run 3", "run 5"], {"connected": False})
     assert place.read_text() == "g2\n"
     assert store.forward()["generation"] == "g5" and place.read_text() == "g5\n"
-    # Another controller's run that this node has not seen.
+    # This run came from another controller, and never reached this node.
     assert store.rolled_back(run="run 4b")["runs"] == ["run 5", "run 5"]
     assert store.rolled_back(run="0")["generation"] is None and place.read_text() == "own\n"
 
 
-def test_what_is_no_longer_kept_as_a_step_is_part_of_the_last_one(store, place, tmp_path):
+def test_pruned_records_are_merged_into_the_oldest_kept_one(store, place, tmp_path):
     other = {"path": str(tmp_path / "other"), "content": "written once"}
     store.present([other], (), "g0", run="run 0")
     store.proved("g0")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A store of generations is killed, or runs out of space, at each call that changes the disk."""
+"""The generation store is killed, or runs out of space, at each call that changes the disk."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def files_of(etc, number):
 
 @pytest.fixture
 def start(tmp_path, monkeypatch):
-    """A node with its own files. `fsync` is left out, because no test loses power."""
+    """Create a node with its original files. `fsync` is skipped, because no test loses power."""
     monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
     etc = tmp_path / "start" / "etc"
     (etc / "r1").mkdir(parents=True)
@@ -75,7 +75,7 @@ def start(tmp_path, monkeypatch):
 
 
 def prepared(store, etc, act):
-    """Prepares the store for the action of this name."""
+    """Prepare the store for the action with this name."""
     store.present(files_of(etc, 1), (), "g1")
     store.proved("g1")
     if act != "present":

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What earlier releases added to an orchestrator's command is never taken for the node's own."""
+"""Options that earlier releases added to an orchestrator's command are never mistaken for the original ones."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ PORT = 28772
 NAMED = ["--node-id", "vast-1", "--port", str(PORT)]
 PATH = ["--ringrift-path", "/root/ring rift"]
 ADDRESSES = ["--advertise-host", "203.0.113.5", "--peers", "old:1", "--relay-peers", "old:1"]
-# As 30be9b4 started it: an option of the node's own, our port, and two extra arguments.
+# This is how 30be9b4 started it: one original option, the managed port, and two extra arguments.
 ARGUMENTS = [
     *NAMED,
     *PATH,
@@ -47,7 +47,7 @@ sys.stdin.read()
         ([*NAMED, *PATH, "--force-supervisor", "--kill-duplicates"], (), PATH),
         ([*NAMED, *PATH, "--training-only", "--force-supervisor"], (), [*PATH, "--training-only"]),
         ([*NAMED, *PATH, "--training-only", "--force-supervisor"], ["--training-only"], PATH),
-        # Today's form, as on a node whose saved command somebody has deleted.
+        # This is the current form, as on a node whose saved command has been deleted.
         (
             ["--node-id", "x", "--mine", *NAMED, *ADDRESSES, "--force-supervisor"],
             ["--mine"],
@@ -58,7 +58,7 @@ sys.stdin.read()
         ([], (), None),
     ],
 )
-def test_the_nodes_own_arguments_are_separated_from_ours(arguments, overridden, own):
+def test_original_arguments_are_separated_from_managed_ones(arguments, overridden, own):
     parts = our_options.split(arguments, overridden)
     assert (parts and parts.own) == own
 
@@ -118,7 +118,7 @@ def container(tmp_path, monkeypatch):
     return Container(tmp_path, monkeypatch)
 
 
-def test_a_command_that_an_earlier_release_started_is_saved_without_our_part(container):
+def test_a_command_that_an_earlier_release_started_is_saved_without_managed_settings(container):
     container.set_up_by_earlier_release()
     start = container.start
     words = [*start.program, start.script, *start.arguments]
@@ -131,7 +131,7 @@ def test_a_command_that_an_earlier_release_started_is_saved_without_our_part(con
     container.assert_starts_with_its_own_command()
 
 
-def test_a_command_that_was_saved_with_our_part_is_corrected_once_and_can_be_rolled_back(container):
+def test_a_command_saved_with_managed_settings_is_corrected_once_and_can_be_rolled_back(container):
     container.set_up_by_earlier_release()
     saved = own_command.script(container.start, {})
     container.write([{"path": str(container.command), "content": saved, "mode": "0700"}], "5-1")
@@ -143,7 +143,7 @@ def test_a_command_that_was_saved_with_our_part_is_corrected_once_and_can_be_rol
     assert container.command.read_text() == saved
 
 
-def test_a_nodes_own_command_that_only_resembles_ours_is_left_alone(container):
+def test_an_original_command_that_only_resembles_a_managed_one_is_kept(container):
     saved = own_command.script(container.start, {})
     container.write([{"path": str(container.command), "content": saved, "mode": "0700"}], "5-1")
     assert not container.write_command()["changed"]

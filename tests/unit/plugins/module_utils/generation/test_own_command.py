@@ -42,7 +42,7 @@ def test_the_running_command_is_saved_once_and_never_shown(tmp_path):
     text = place.read_text()
     assert "export RINGRIFT_CLUSTER_AUTH_TOKEN='planted it'\"'\"'s'\n" in text and "--auth-token" not in text
     assert f":-{folder}" in text and f' -u "${{{own_command.SCRIPT}:-scripts/p2p_orchestrator.py}}" --port ' in text
-    # It stays, whatever runs now.
+    # The saved command stays, whatever is running now.
     assert not store.present([{"path": str(place), "command_of": ASKED}], (), "two")["changed"]
     store.absent()
     assert not place.exists()
@@ -53,12 +53,12 @@ def test_a_node_without_an_orchestrator_gets_the_standard_command():
     assert f'exec "${{{own_command.PYTHON}:-{sys.executable}}}"' in text and text.endswith(' --x "$@"\n')
 
 
-def test_a_paused_cron_job_still_says_how_the_node_starts(tmp_path):
+def test_the_command_is_read_from_a_paused_cron_job(tmp_path):
     usual = own_command.Start(["python3"], "scripts/p2p_orchestrator.py", ["--x"], {}, "/srv")
     for command, arguments in (("--port 1 --host ::", ["--port", "1", "--host", "::"]), ("$ARGUMENTS", ["--x"])):
         job = f"* * * * * cd /srv && python3 scripts/p2p_orchestrator.py {command}"
         tree = {"/var/spool/cron/crontabs/root": f"CUDA_VISIBLE_DEVICES=1\n{on_start.MARKER}{job}\n"}
-        files = own_command._AsBefore(str(planted(tmp_path / command[:5], tree).root), "/root")
+        files = own_command._FilesBeforePause(str(planted(tmp_path / command[:5], tree).root), "/root")
         found = own_command._next_start("ringrift-p2p", usual, files)
         assert found.arguments == arguments and found.environment["CUDA_VISIBLE_DEVICES"] == "1"
 

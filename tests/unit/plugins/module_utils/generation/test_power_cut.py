@@ -14,7 +14,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 DROP_IN = "etc/systemd/system/ringrift-p2p.service.d/ours.conf"
-# {file: the files that it runs or reads}
+# This maps each file to the files that it runs or reads.
 NEEDS = {
     DROP_IN: ["etc/ringrift/keeper", "etc/ringrift/start"],
     "root/onstart.sh": ["etc/ringrift/on-start"],
@@ -26,7 +26,7 @@ NEEDS = {
 
 @settings(derandomize=True, max_examples=10, deadline=None)
 @given(order=st.permutations(list(NEEDS)))
-def test_no_file_is_ever_in_place_without_what_it_needs(tmp_path_factory, order):
+def test_no_file_is_ever_in_place_without_its_dependencies(tmp_path_factory, order):
     root, put_in_place, states = tmp_path_factory.mktemp("node"), storage.Storage._put_in_place, []
 
     def observed(*arguments):

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Systemd decides whether our drop-in has an effect. The answers here are those of version 252."""
+"""Systemd decides whether the managed drop-in has an effect. The outputs here are those of version 252."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Root writes in a user's folder with the user's rights. The tests use real users, by number, and real links."""
+"""Root writes in a user's folder with the user's permissions. The tests use real user IDs and real links."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="acts as other users, 
 
 @pytest.fixture
 def home(tmp_path):
-    """A user's folder, beside a folder that only root can enter."""
+    """Create a user's folder, next to a folder that only root can enter."""
     for name, owner, mode in (("home", USER, 0o755), ("private", 0, 0o700)):
         (tmp_path / name).mkdir()
         (tmp_path / name).chmod(mode)
@@ -78,7 +78,7 @@ def test_paths_that_the_user_can_not_write_are_refused_first(home, store, tmp_pa
         store.present(wanted, writable_by={"user": "nobody-of-that-name", "paths": paths})
 
 
-def test_the_rights_of_the_users_groups_count(home):
+def test_the_permissions_of_the_users_groups_count(home):
     (home / "data").mkdir(mode=0o775)
     (home / "data").chmod(0o775)
     os.chown(str(home / "data"), 0, USER)

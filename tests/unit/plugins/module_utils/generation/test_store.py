@@ -123,7 +123,7 @@ def test_a_rollback_to_a_broken_link_is_refused(etc, store):
     assert tree(etc) == before
 
 
-def test_rolling_back_a_named_generation_twice_goes_back_once(etc, store):
+def test_rolling_back_a_named_generation_twice_only_rolls_back_once(etc, store):
     store.present([entry(etc / "a", "1\n")], (), "g1")
     store.proved("g1")
     store.present([entry(etc / "a", "2\n")], (), "g2")
@@ -133,7 +133,7 @@ def test_rolling_back_a_named_generation_twice_goes_back_once(etc, store):
     assert (etc / "a").read_text() == "1\n"
 
 
-def test_a_rollback_returns_the_situation_of_that_time(etc, store):
+def test_a_rollback_returns_the_situation_that_was_stored_with_the_generation(etc, store):
     path = str(etc / "node.conf")
     store.present([{"path": path, "content": "one\n"}], generation="first", situation={"connected": False})
     store.proved("first")
@@ -227,7 +227,7 @@ def test_an_undone_change_leaves_no_content_behind(etc, store):
     assert blobs(store) == [] and (etc / "a").read_text() == "own\n"
 
 
-def test_all_faults_are_reported_at_once_and_nothing_is_written(etc, store):
+def test_all_errors_are_reported_at_once_and_nothing_is_written(etc, store):
     (etc / "folder").mkdir()
     with pytest.raises(GenerationError) as caught:
         store.present(
@@ -307,7 +307,7 @@ def test_an_unfinished_change_is_undone_by_the_next_run(etc, store):
 
 def test_an_error_of_the_last_step_undoes_the_change(etc, store):
     def refuse(paths):
-        raise GenerationError("systemctl daemon-reload ended with 1")
+        raise GenerationError("systemctl daemon-reload exited with 1")
 
     store.storage.finish = refuse
     with pytest.raises(GenerationError, match="daemon-reload"):
@@ -353,7 +353,7 @@ def test_an_environment_file_is_private_and_read_correctly(etc, store):
     assert (etc / "secrets.conf").stat().st_mode & 0o777 == 0o600 and "one" not in json.dumps(result["diff"])
     with pytest.raises(entries.GenerationError) as refused:
         store.present([{"path": str(etc / "secrets.conf"), "environment": {"A\nB": "the value"}}])
-    assert "can't name a variable" in str(refused.value) and "the value" not in str(refused.value)
+    assert "can't be a variable name" in str(refused.value) and "the value" not in str(refused.value)
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a file to another group")
@@ -370,7 +370,7 @@ def test_a_secret_always_ends_with_one_newline(etc, store):
     assert not store.present([{"path": str(etc / "token"), "secret": "s3cret"}])["changed"]
 
 
-def test_a_diff_says_that_hidden_values_differ(etc, store):
+def test_a_diff_reports_that_masked_values_differ(etc, store):
     (etc / ".env.local").write_text("AWS_THING=one\n")
     (difference,) = store.present([entry(etc / ".env.local", "AWS_THING=two\n")])["diff"]
     assert "one" not in str(difference) and "two" not in str(difference)
@@ -393,7 +393,7 @@ def test_a_brief_file_is_shown_by_its_digest(etc, store):
     )
 
 
-def test_links_to_the_same_place_are_the_same(etc, store):
+def test_links_to_the_same_path_are_equal(etc, store):
     (etc / "wants").mkdir()
     (etc / "x.service").write_text("")
     os.symlink("../x.service", str(etc / "wants" / "x.service"))
@@ -449,7 +449,7 @@ def test_a_start_that_can_not_be_replaced_safely_is_refused_with_its_line(etc, s
     assert "by hand" in str(caught.value) and tree(etc) == before
 
 
-def test_a_script_with_a_syntax_error_is_left_alone(etc, store):
+def test_a_script_with_a_syntax_error_is_not_edited(etc, store):
     script = etc / "onstart.sh"
     script.write_text("#!/bin/bash\npython3 scripts/p2p_orchestrator.py &\nif true; then\n")
     before = tree(etc)
@@ -546,7 +546,7 @@ def test_files_can_be_restored_by_hand_with_the_documented_commands(etc, store):
     store.present([entry(etc / "old", "one\n"), entry(etc / "new", "1\n"), link], [str(etc / "gone")], "g1")
     store.proved("g1")
     store.present([entry(etc / "old", "two\n"), entry(etc / "newer", "2\n")], (), "g2")
-    # The manual of release 1.2.0, "Undo by hand", step 3.
+    # These commands are from the manual of release 1.2.0, "Undo by hand", step 3.
     for path, state in history_of(store)["origin"].items():
         if state["kind"] == "file":
             rights = ["-m", state["mode"], "-o", str(state["uid"]), "-g", str(state["gid"])]
@@ -572,7 +572,7 @@ def test_edited_seeds_are_rolled_back_with_their_generation(etc, store):
     assert store.forward()["changed"] and "203.0.113.1" in (etc / "p2p.py").read_text()
 
 
-def test_a_rollback_leaves_source_alone_that_was_changed_since(etc, store):
+def test_a_rollback_skips_source_that_has_changed_since(etc, store):
     (etc / "p2p.py").write_text(SOURCE)
     store.present([{"path": str(etc / "p2p.py"), "seeds": ["203.0.113.1:8770"]}, entry(etc / "a", "1\n")], (), "g1")
     (etc / "p2p.py").write_text(SOURCE + "# a new version\n")
@@ -580,7 +580,7 @@ def test_a_rollback_leaves_source_alone_that_was_changed_since(etc, store):
     assert (etc / "p2p.py").read_text() == SOURCE + "# a new version\n"
 
 
-def test_restoring_the_original_files_brings_no_old_source_back(etc, store):
+def test_restoring_the_original_files_does_not_restore_outdated_source(etc, store):
     wanted = {"path": str(etc / "p2p.py"), "seeds": ["203.0.113.1:8770"]}
     (etc / "p2p.py").write_text(SOURCE)
     store.present([wanted], (), "g1")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The content of a folder, for comparisons."""
+"""Snapshots of a folder's content, for comparisons."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import os
 
 
 def tree(folder):
-    """The kind, the content or target, and the mode of every path below a folder."""
+    """Return the kind, the content or target, and the mode of every path below a folder."""
     found = {}
     for root, folders, names in os.walk(str(folder)):
         for name in folders + names:
