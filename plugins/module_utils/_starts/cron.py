@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads cron tables (crontab(5)). Pure."""
+"""Parses cron tables, as described in crontab(5)."""
 
 from __future__ import annotations
 
@@ -10,18 +10,20 @@ import typing as t
 
 
 class CronJob(t.TypedDict):
+    """One job in a cron table, with the variables that are set above it."""
+
     line: int
     schedule: str
-    # None in a user's own table.
+    # This is None in a user's own table.
     user: str | None
     command: str
     environment: dict[str, str]
 
 
 def parse_crontab(text: str, with_user: bool) -> list[CronJob]:
-    """The jobs of a cron table, without lines that cron rejects.
+    """Return the jobs of a cron table, without the lines that cron would reject.
 
-    `with_user`: the table has a column for the user, as `/etc/crontab` and files in `/etc/cron.d` do.
+    Set `with_user` if the table has a user column, as `/etc/crontab` and the files in `/etc/cron.d` do.
     """
     jobs: list[CronJob] = []
     environment: dict[str, str] = {}
@@ -36,17 +38,17 @@ def parse_crontab(text: str, with_user: bool) -> list[CronJob]:
                 value = value[1:-1]
             environment[match.group(1)] = value
             continue
-        fields = 1 if line.startswith("@") else 5
-        parts = re.split(r"[ \t]+", line, maxsplit=fields + (1 if with_user else 0))
-        if len(parts) != fields + (2 if with_user else 1):
+        schedule_fields = 1 if line.startswith("@") else 5
+        parts = re.split(r"[ \t]+", line, maxsplit=schedule_fields + (1 if with_user else 0))
+        if len(parts) != schedule_fields + (2 if with_user else 1):
             continue
         # An unescaped % ends the command. The rest is its standard input.
         command = re.split(r"(?<!\\)%", parts[-1])[0].replace("\\%", "%").strip()
         jobs.append(
             {
                 "line": number,
-                "schedule": " ".join(parts[:fields]),
-                "user": parts[fields] if with_user else None,
+                "schedule": " ".join(parts[:schedule_fields]),
+                "user": parts[schedule_fields] if with_user else None,
                 "command": command,
                 "environment": dict(environment),
             }

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What starts orchestrators on a node, and which of it comes first. Pure."""
+"""Describes the mechanisms that start orchestrators on a node, and decides which of them takes precedence."""
 
 from __future__ import annotations
 
@@ -18,46 +18,47 @@ _RANK = {"unit": 0, "supervisord": 1, "on_start": 2, "cron": 3}
 
 
 class Mechanism(t.NamedTuple):
-    """Something that starts an orchestrator, or sets its environment. Secrets are not masked yet."""
+    """Something that starts an orchestrator or sets its environment. Its secrets are not masked yet."""
 
-    # unit, drop_in, environment_file, supervisord, cron or on_start
+    # This is unit, drop_in, environment_file, supervisord, cron or on_start.
     kind: str
     location: str
     name: str | None = None
     line: int | None = None
-    # As written in the file.
+    # This is the command as it is written in the file.
     command: str | None = None
     environment: t.Mapping[str, str] = {}
     active: bool = False
-    # None if it runs as the manager's own user, which is root.
+    # This is None if it runs as the service manager's own user, which is root.
     user: str | None = None
-    # How it starts the orchestrator, as far as that is written down.
+    # This is the command with which it starts the orchestrator, as far as that can be determined statically.
     start: Start | None = None
     log_file: str | None = None
     group: str | None = None
-    # Whether it only runs where none of our files are left, so that it is no rival of ours.
+    # This is true if it only runs when none of the managed files are left, so that it can't conflict with them.
     alone: bool = False
 
 
 class CoordinatorEntry(t.NamedTuple):
-    """A place that sets the coordinator switch."""
+    """A line that sets the coordinator variable, as it was read."""
 
     location: str
     line: int | None
     value: str
-    # The mechanism that reads it. `dotenv` for `.env` files, which every mechanism reads.
+    # This identifies the mechanism that reads the line. It is `dotenv` for `.env` files, which apply to every
+    # mechanism.
     scope: str | None
-    # Whether the mechanism is in force.
+    # This is true if that mechanism is active.
     active: bool
 
 
 class CoordinatorSetting(t.TypedDict):
-    """A place that sets the coordinator switch."""
+    """A line that sets the coordinator variable, as it is reported."""
 
     location: str
     line: int | None
     value: str | None
-    # Whether it makes the node a coordinator at its next start.
+    # This is true if the line makes the node a coordinator at its next start.
     effective: bool
 
 
@@ -70,30 +71,30 @@ class SelfUpdate(t.TypedDict):
 
 
 class Found:
-    """What `reader` finds on a node."""
+    """Everything that `discovery` has found out about how a node starts its orchestrator."""
 
     def __init__(self) -> None:
         self.mechanisms: list[Mechanism] = []
         self.coordinator: list[CoordinatorEntry] = []
-        self.updating: list[SelfUpdate] = []
+        self.self_updates: list[SelfUpdate] = []
         self.programs: list[ConfiguredProgram] = []
-        # By supervisord's configuration file.
+        # This maps each supervisord configuration file to its socket.
         self.sockets: dict[str, Socket] = {}
         self.errors: list[str] = []
 
 
 def coordinator_settings(entries: t.Sequence[CoordinatorEntry]) -> list[CoordinatorSetting]:
-    """Which places make the node a coordinator at its next start.
+    """Determine which lines make the node a coordinator at its next start.
 
-    Of the places that a mechanism reads, the last one counts. A mechanism overrides the `.env` files.
+    Of the lines that a mechanism reads, the last one wins. A mechanism overrides the `.env` files.
     """
     last_values = {entry.scope: is_true(entry.value) for entry in entries if entry.scope and entry.active}
-    mechanisms = [value for scope, value in last_values.items() if scope not in ("dotenv", "process")]
-    if mechanisms and not any(mechanisms):
+    mechanism_values = [value for scope, value in last_values.items() if scope not in ("dotenv", "process")]
+    if mechanism_values and not any(mechanism_values):
         last_values["dotenv"] = False
     settings: dict[tuple[str, int | None], CoordinatorSetting] = {}
     for location, line, value, scope, active in entries:
-        # The orchestrator can read one place in two ways, such as a .env.local that its unit reads as well.
+        # One line can be read in two ways, such as a line in a .env.local that the unit reads as well.
         new: CoordinatorSetting = {"location": location, "line": line, "value": value, "effective": False}
         setting = settings.setdefault((location, line), new)
         setting["effective"] |= active and is_true(value) and last_values.get(scope or "", False)
@@ -101,11 +102,13 @@ def coordinator_settings(entries: t.Sequence[CoordinatorEntry]) -> list[Coordina
 
 
 def rank(kind: str, name: str | None, active: bool, service: str) -> tuple[bool, bool, int]:
-    """Sorts mechanisms by which starts the next orchestrator: active ones first, then our service, then by kind."""
+    """Return a sort key for mechanisms: active ones first, then the managed service, then by kind."""
     return not active, name not in (service, f"{service}.service"), _RANK.get(kind, 9)
 
 
 def in_charge(mechanisms: t.Iterable[Mechanism], service: str) -> Mechanism | None:
-    """The mechanism that would start the next orchestrator. None if there is none."""
-    starting = [item for item in mechanisms if item.start]
-    return min(starting, key=lambda item: rank(item.kind, item.name, item.active, service), default=None)
+    """Return the mechanism that would start the next orchestrator, or None if there is none."""
+    starting = [mechanism for mechanism in mechanisms if mechanism.start]
+    return min(
+        starting, key=lambda mechanism: rank(mechanism.kind, mechanism.name, mechanism.active, service), default=None
+    )

@@ -1,13 +1,14 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Separates the options that our start script has added to a command line from the node's own. Pure.
+"""Separates the options that the managed start script has added to a command line from the node's original ones.
 
 The script has had two forms. Both end with `--force-supervisor`, and some releases added `--kill-duplicates`:
 
 - Releases up to 1.2.0 wrote the whole command, except on systemd nodes in 1.2.0. It began with `--node-id`, `--port`
-  and `--ringrift-path`, followed by addresses, a few options of the node's own, and the operator's extra arguments.
-- Later releases append `--node-id`, `--port` and the rest to the node's own command.
+  and `--ringrift-path`, followed by addresses, a few of the node's original options, and the operator's extra
+  arguments.
+- Later releases append `--node-id`, `--port` and the other options to the node's original command.
 """
 
 from __future__ import annotations
@@ -15,11 +16,11 @@ from __future__ import annotations
 import shlex
 import typing as t
 
-_LAST = "--force-supervisor"
+_FINAL_OPTION = "--force-supervisor"
 _KILL_DUPLICATES = "--kill-duplicates"
-# Options that came from the run plan. Each has one value.
+# These options came from the run plan. Each takes one value.
 PLANNED = ("--advertise-host", "--peers", "--relay-peers")
-# The options that earlier releases carried over from the node's own command, with their number of values.
+# Earlier releases copied these options from the node's original command. Each is listed with its number of values.
 _CARRIED_OVER = {
     "--host": 1,
     "--advertise-port": 1,
@@ -33,49 +34,50 @@ _CARRIED_OVER = {
 
 
 class Parts(t.NamedTuple):
-    """The arguments of a command line that our start script has made."""
+    """The arguments of a command line that the managed start script has built."""
 
-    # The node's own. This includes an extra argument of an earlier release that can't be told from them.
+    # These are the node's original arguments. They include any extra argument from an earlier release that can't be
+    # distinguished from them.
     own: list[str]
-    # The rest, without `--node-id`, `--port` and the options at the end.
+    # These are the added arguments, without `--node-id`, `--port` and the final options.
     added: list[str]
-    # Whether the script wrote the whole command.
+    # This is true if the script wrote the whole command.
     whole_command: bool
 
 
 def split(arguments: t.Sequence[str], overridden: t.Container[str] = ()) -> Parts | None:
-    """Split the arguments after the script's name. Return None if they don't have the form that our script gives them.
+    """Split the arguments after the script's name. Return None if the managed start script did not build them.
 
-    `overridden` are the options that our script sets now. In a whole command, they don't count as the node's own.
+    `overridden` are the options that the managed script sets now. In a whole command, they do not count as original.
     """
     words = list(arguments[:-1] if arguments[-1:] == [_KILL_DUPLICATES] else arguments)
-    starts = [at for at in range(len(words) - 4) if words[at] == "--node-id" and words[at + 2] == "--port"]
-    if not starts or words[-1] != _LAST:
+    starts = [index for index in range(len(words) - 4) if words[index] == "--node-id" and words[index + 2] == "--port"]
+    if not starts or words[-1] != _FINAL_OPTION:
         return None
     start = starts[-1]
     rest = words[start + 4 : -1]
     if start > 0 or rest[:1] != ["--ringrift-path"]:
         return Parts(words[:start], rest, whole_command=False)
-    own, rest = rest[:2], rest[2:]
+    original, rest = rest[:2], rest[2:]
     added: list[str] = []
     while rest and rest[0] in PLANNED:
         added, rest = added + rest[:2], rest[2:]
     while rest and rest[0] in _CARRIED_OVER:
         length = 1 + _CARRIED_OVER[rest[0]]
-        (added if rest[0] in overridden else own).extend(rest[:length])
+        (added if rest[0] in overridden else original).extend(rest[:length])
         rest = rest[length:]
-    return Parts(own, added + rest, whole_command=True)
+    return Parts(original, added + rest, whole_command=True)
 
 
 def names(arguments: t.Iterable[object]) -> set[str]:
     """Return the names of the options among these arguments."""
-    return {str(word).partition("=")[0] for word in arguments if str(word).startswith("--")}
+    return {str(argument).partition("=")[0] for argument in arguments if str(argument).startswith("--")}
 
 
 def in_saved_command(script: str, overridden: t.Container[str] = ()) -> tuple[str, Parts] | None:
     """Find a managed command that an earlier release saved as the original one, in `/etc/ringrift/command`.
 
-    Returns the text of the script up to the arguments, and the arguments, or None if there is no such command.
+    Returns the text of the script up to the arguments, and the split arguments, or None if there is no such command.
     """
     start = script.find(" --node-id ", script.rfind("\nexec "))
     try:

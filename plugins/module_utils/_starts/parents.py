@@ -1,9 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the supervisors above an orchestrator: ancestors that start it again when it exits. Changes nothing.
+"""Detects the supervisors of an orchestrator, which are the ancestor processes that restart it when it exits.
 
-They are recognized by their position and their code, because operators give their own loops any name.
+They are recognized by their position and their code, because operators give their own restart loops arbitrary names.
+Nothing is changed.
 """
 
 from __future__ import annotations
@@ -22,9 +23,9 @@ _ORCHESTRATOR = re.compile(r"p2p[_-]orchestrator")
 
 
 def supervisors(orchestrator: int, files: Files, procfs_at: str = "/proc") -> list[procfs.Process]:
-    """Return the ancestors of an orchestrator that would start it again, outermost first.
+    """Return the ancestors of an orchestrator that would restart it, outermost first.
 
-    The search ends at anything that has other duties, such as a terminal, cron or the training pipeline.
+    The search stops at any process that has other duties, such as a terminal, cron or the training pipeline.
     """
     own_ancestors = set(procfs.ancestry(procfs_at)) - {1}
     result: list[procfs.Process] = []
@@ -34,7 +35,7 @@ def supervisors(orchestrator: int, files: Files, procfs_at: str = "/proc") -> li
         if process is None or _is_pipeline(process):
             break
         if process.pid == 1:
-            # It adopts every orphan, so only a known name shows that it supervises this one.
+            # PID 1 adopts every orphan, so only a known name shows that it supervises this orchestrator.
             if command.kind(process) == command.MANAGER:
                 result.append(process)
             break

@@ -3,11 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Disables watchdogs, pauses them for a run, and restores them.
 
-Lines of files are commented out and units are masked. A process is paused with SIGSTOP and disabled with SIGKILL. It
+Lines in files are commented out, and units are masked. A process is paused with SIGSTOP and disabled with SIGKILL. It
 never gets SIGTERM, because a supervisor passes that signal on to its orchestrator.
 
-Each change is recorded first, with the run that it belongs to, so the next run can restore what a killed run has
-paused. This module does not check whether an orchestrator or a job depends on a watchdog; `_service/watchdogs` does.
+Each change is recorded first, together with its run, so the next run can restore what a killed run has paused. This
+module does not check whether an orchestrator or a job depends on a watchdog; `_service/watchdogs` does that.
 """
 
 from __future__ import annotations
@@ -29,21 +29,22 @@ from .rivals import FORMAT, FORMAT_WITHOUT_SUSPENSION, RECORDS, Record, Rival, r
 
 _MASK_FOLDER = "/etc/systemd/system"
 _POLL_INTERVAL = 0.01
-# Seconds for SIGSTOP to take effect. A terminal multiplexer continues its children at once, so it may never be seen.
+# SIGSTOP gets this many seconds to take effect. A terminal multiplexer resumes its children immediately, so the stopped
+# state may never be seen.
 _SUSPEND_TIMEOUT = 1.0
-# The exit status for a command that timed out.
+# This exit status stands for a command that timed out.
 _TIMED_OUT = 124
 
-# A unit that never reports that it is ready stays `activating`, but runs.
+# A unit that never reports readiness stays `activating`, although it is running.
 _IS_RUNNING = "systemctl is-active \"$0\" | grep -qxE 'active|activating|reloading'"
 
 
 class RivalError(Exception):
-    """A rival could not be disabled or restored. The message names it, the reason and what to do."""
+    """A watchdog could not be disabled or restored. The message gives its name, the reason and what to do."""
 
 
 class Rivals:
-    """Disables and restores the rivals in one file tree. `run` calls a command and returns its exit status."""
+    """Disables and restores the watchdogs in one file tree. `run` executes a command and returns its exit status."""
 
     def __init__(
         self,
@@ -55,41 +56,47 @@ class Rivals:
         self.records, self.tree = records, tree or files.Files()
         self._run, self._stop_timeout = run or _exit_status, stop_timeout
 
-    def disable(self, rival: Rival, run: str | None = None) -> Record | None:
-        """Disable a watchdog, or pause it for `run`. Return its record, or None if it is gone. Raises RivalError."""
+    def disable(self, watchdog: Rival, run: str | None = None) -> Record | None:
+        """Disable a watchdog, or pause it for `run`. Return its record, or None if it is gone. Raises WatchdogError."""
         record: Record = {
-            "kind": rival["kind"],
-            "name": rival["name"],
-            "location": rival["location"],
-            "line": rival["line"],
+            "kind": watchdog["kind"],
+            "name": watchdog["name"],
+            "location": watchdog["location"],
+            "line": watchdog["line"],
             "time": time.time(),
             "paused": run is not None,
             "run": run,
         }
-        if rival.get("refusal"):
-            where = rival["location"] + (f":{rival['line']}" if rival["line"] else "")
-            raise RivalError(f"{rival['kind']} {rival['name']}: {where}: {rival['refusal']}")
-        disable = {"unit": self._disable_unit, "process": self._disable_process}.get(rival["kind"], self._disable_lines)
-        with self._errors_of(rival):
-            disable(rival, record)
+        if watchdog.get("refusal"):
+            location = watchdog["location"] + (f":{watchdog['line']}" if watchdog["line"] else "")
+            raise RivalError(f"{watchdog['kind']} {watchdog['name']}: {location}: {watchdog['refusal']}")
+        disable = {"unit": self._disable_unit, "process": self._disable_process}.get(
+            watchdog["kind"], self._disable_lines
+        )
+        with self._translate_errors(watchdog):
+            disable(watchdog, record)
         return record if "key" in record else None
 
     def recorded(self) -> list[Record]:
-        """The records, oldest first. Raises RivalError if one can't be read."""
-        found: list[Record] = []
+        """Return the records of all disabled and paused watchdogs, oldest first.
+
+        Raises WatchdogError if a record can't be read.
+        """
+        records: list[Record] = []
         for path in record_paths(self.records):
             try:
-                found.append({**read_record(path), "key": os.path.basename(path)[:-5]})
+                records.append({**read_record(path), "key": os.path.basename(path)[:-5]})
             except (OSError, ValueError, TypeError) as exc:
                 raise RivalError(
-                    f"{path}: this is not a record of a rival ({exc}); move it away and restore the rival by hand"
+                    f"{path}: this is not a valid watchdog record ({exc}); move it away, "
+                    "and restore the watchdog by hand"
                 ) from exc
-        return sorted(found, key=lambda record: (record.get("time", 0), record["key"]))
+        return sorted(records, key=lambda record: (record.get("time", 0), record["key"]))
 
     def keep_disabled(self, record: Record) -> None:
-        """Disable a paused watchdog permanently. Raises RivalError."""
+        """Disable a paused watchdog permanently. Raises WatchdogError."""
         disabled: Record = {**record, "paused": False, "run": None}
-        with self._errors_of(record):
+        with self._translate_errors(record):
             self._write_record(record["key"], disabled)
             if "suspended" in disabled:
                 self._kill(record, _suspended_processes(record))
@@ -99,76 +106,78 @@ class Rivals:
                 self._systemctl(record, "stop", record["name"])
 
     def restore(self, record: Record) -> None:
-        """Restores a rival and removes its record. Raises RivalError."""
+        """Restore a watchdog and remove its record. Raises WatchdogError."""
         restorers = {"unit": self._restore_unit, "process": self._restore_process}
         path = f"{self.records}/{record['key']}.json"
         try:
-            with self._errors_of(record):
+            with self._translate_errors(record):
                 restorers.get(record["kind"], self._restore_lines)(record)
                 files.remove(path)
         except KeyError as exc:
-            raise RivalError(f"{path}: the record lacks {exc}; restore the rival by hand") from exc
+            raise RivalError(f"{path}: the record lacks {exc}; restore the watchdog by hand") from exc
 
     @contextlib.contextmanager
-    def _errors_of(self, rival: Rival | Record) -> t.Iterator[None]:
-        """Turns an OSError into a RivalError that names the rival."""
+    def _translate_errors(self, watchdog: Rival | Record) -> t.Iterator[None]:
+        """Convert an OSError to a WatchdogError that identifies the watchdog."""
         try:
             yield
         except OSError as exc:
-            place = exc.filename or rival["location"]
-            raise RivalError(f"{rival['kind']} {rival['name']}: {place}: {exc.strerror or exc}") from exc
+            path = exc.filename or watchdog["location"]
+            raise RivalError(f"{watchdog['kind']} {watchdog['name']}: {path}: {exc.strerror or exc}") from exc
 
-    def _write_new_record(self, rival: Rival, record: Record) -> None:
+    def _write_new_record(self, watchdog: Rival, record: Record) -> None:
         files.make_folders(self.records, 0o700)
-        details = rival.get("before") or str(rival.get("pid", ""))
-        parts = "\0".join((rival["kind"], rival["location"], rival["name"], details))
+        details = watchdog.get("before") or str(watchdog.get("pid", ""))
+        parts = "\0".join((watchdog["kind"], watchdog["location"], watchdog["name"], details))
         key = hashlib.sha256(parts.encode("utf-8", "surrogateescape")).hexdigest()[:16]
         self._write_record(key, record)
         record["key"] = key
 
     def _write_record(self, key: str, record: Record) -> None:
-        number = FORMAT if "suspended" in record else FORMAT_WITHOUT_SUSPENSION
-        stored = {**{name: value for name, value in record.items() if name != "key"}, formats.KEY: number}
+        version = FORMAT if "suspended" in record else FORMAT_WITHOUT_SUSPENSION
+        stored = {**{name: value for name, value in record.items() if name != "key"}, formats.KEY: version}
         content = json.dumps(stored, indent=2, sort_keys=True).encode("ascii")
         files.write(f"{self.records}/{key}.json", content, 0o600)
 
-    # Lines of files.
+    # --- lines in files ----------------------------------------------------------------------------------------------
 
-    def _disable_lines(self, rival: Rival, record: Record) -> None:
-        text = read_text(self.tree, rival["location"])
-        # The line may have moved since it was found, also through changes of this run.
-        changed = None if text is None else _replace_lines(text, rival["before"], rival["after"], rival["line"])
+    def _disable_lines(self, watchdog: Rival, record: Record) -> None:
+        text = read_text(self.tree, watchdog["location"])
+        # The line may have moved since it was detected, possibly because of this run's own changes.
+        changed = (
+            None if text is None else _replace_lines(text, watchdog["before"], watchdog["after"], watchdog["line"])
+        )
         if changed is None:
             return
-        record.update({"before": _encoded(rival["before"]), "after": _encoded(rival["after"])})
-        self._write_new_record(rival, record)
+        record.update({"before": _to_base64(watchdog["before"]), "after": _to_base64(watchdog["after"])})
+        self._write_new_record(watchdog, record)
         self._write_file(record, changed)
 
     def _restore_lines(self, record: Record) -> None:
         text = read_text(self.tree, record["location"])
-        before, after = _decoded(record["before"]), _decoded(record["after"])
+        before, after = _from_base64(record["before"]), _from_base64(record["after"])
         restored = None if text is None else _replace_lines(text, after, before, record["line"])
-        # If somebody has changed the line by hand, it stays.
+        # If somebody has edited the line by hand, it is not touched.
         if restored is not None:
             self._write_file(record, restored)
 
     def _write_file(self, record: Record, text: str) -> None:
         path = record["location"]
-        real = self.tree.real(path)
-        if os.path.islink(real):
-            if os.lstat(real).st_uid != 0:
+        real_path = self.tree.real(path)
+        if os.path.islink(real_path):
+            if os.lstat(real_path).st_uid != 0:
                 raise RivalError(f"{path}: this link belongs to a user, not to root; change its target by hand")
-            real = os.path.realpath(real)
-        write = _write_table if record["kind"] == "cron" else files.write
-        write(real, text.encode("utf-8", "surrogateescape"))
+            real_path = os.path.realpath(real_path)
+        write = _write_cron_table if record["kind"] == "cron" else files.write
+        write(real_path, text.encode("utf-8", "surrogateescape"))
 
-    # Units.
+    # --- units -------------------------------------------------------------------------------------------------------
 
-    def _disable_unit(self, rival: Rival, record: Record) -> None:
-        name, processes = rival["name"], rival.get("processes", [])
+    def _disable_unit(self, watchdog: Rival, record: Record) -> None:
+        name, processes = watchdog["name"], watchdog.get("processes", [])
         mask = self.tree.real(f"{_MASK_FOLDER}/{name}")
         record["running"] = self._is_running(name)
-        # A timer fails when it triggers a masked service, so it has to be started again later.
+        # A timer fails when it triggers a masked service, so it must be started again later.
         record["timer"] = name.endswith(".service") and self._is_running(_timer_of(name))
         record["link"] = os.readlink(mask) if os.path.islink(mask) else None
         if os.path.lexists(mask) and record["link"] is None:
@@ -177,10 +186,10 @@ class Rivals:
             record.update({"mode": stat.S_IMODE(status.st_mode), "uid": status.st_uid, "gid": status.st_gid})
         if record["paused"] and processes:
             record.update({"suspended": processes, "boot_id": procfs.boot_id()})
-        self._write_new_record(rival, record)
+        self._write_new_record(watchdog, record)
         files.make_folders(os.path.dirname(mask))
         files.link(mask, "/dev/null")
-        # After this, systemd no longer knows the unit's stop commands, which may kill orchestrators.
+        # After the reload, systemd no longer knows the unit's stop commands, which might kill orchestrators.
         self._systemctl(record, "daemon-reload")
         if record["paused"] and name.endswith(".service"):
             _suspend(processes)
@@ -201,7 +210,7 @@ class Rivals:
             else:
                 files.remove(mask)
         self._systemctl(record, "daemon-reload")
-        # Don't wait, as some units never report that they are ready.
+        # The start does not block, because some units never report readiness.
         if record["running"]:
             self._systemctl(record, "start", "--no-block", name)
         if record.get("timer"):
@@ -217,20 +226,20 @@ class Rivals:
         if self._run(["systemctl", *arguments]) != 0:
             raise RivalError(f"unit {record['name']}: 'systemctl {' '.join(arguments)}' failed; run it by hand")
 
-    # Processes.
+    # --- processes ---------------------------------------------------------------------------------------------------
 
-    def _disable_process(self, rival: Rival, record: Record) -> None:
-        processes = [[rival["pid"], rival["start_ticks"]]]
-        captured = launch.capture(rival["pid"])
-        if procfs.start_ticks(rival["pid"]) != rival["start_ticks"]:
+    def _disable_process(self, watchdog: Rival, record: Record) -> None:
+        processes = [[watchdog["pid"], watchdog["start_ticks"]]]
+        captured = launch.capture(watchdog["pid"])
+        if procfs.start_ticks(watchdog["pid"]) != watchdog["start_ticks"]:
             return
         obstacle = launch.obstacle(captured) if captured else "its command line or environment can't be read"
         if obstacle and not record["paused"]:
-            raise RivalError(f"process {rival['name']}: it could not be restored later: {obstacle}; stop it by hand")
+            raise RivalError(f"process {watchdog['name']}: it could not be restored later: {obstacle}; stop it by hand")
         record.update(t.cast(Record, captured or {}))
         if record["paused"]:
             record.update({"suspended": processes, "boot_id": procfs.boot_id()})
-        self._write_new_record(rival, record)
+        self._write_new_record(watchdog, record)
         if record["paused"]:
             _suspend(processes)
         else:
@@ -269,44 +278,44 @@ def _suspend(processes: t.Sequence[t.Sequence[int]]) -> None:
 
 
 def _suspended_processes(record: Record) -> list[list[int]]:
-    """Return the processes that a record has suspended. After a reboot, their numbers belong to other processes."""
+    """Return the suspended processes of a record. After a reboot there are none, because the PIDs have been reused."""
     return record.get("suspended", []) if record.get("boot_id") == procfs.boot_id() else []
 
 
 def _resume(record: Record) -> bool:
-    """Continue the suspended processes of a record. Return whether any of them still existed."""
-    continued = [procfs.signal_process(pid, ticks, signal.SIGCONT) for pid, ticks in _suspended_processes(record)]
-    return any(continued)
+    """Resume the suspended processes of a record. Return whether any of them still existed."""
+    resumed = [procfs.signal_process(pid, ticks, signal.SIGCONT) for pid, ticks in _suspended_processes(record)]
+    return any(resumed)
 
 
-def _write_table(path: str, content: bytes) -> None:
-    """Replaces a cron table so that cron reads it.
+def _write_cron_table(path: str, content: bytes) -> None:
+    """Replace a cron table, and make sure that cron notices.
 
-    Cron reads what has another time than at its last look, and compares whole seconds. So each change gets a second of
-    its own, or cron would miss one in the very second of its look.
+    Cron reloads a table if its modification time differs from the one at the last check, and compares whole seconds.
+    Each change therefore gets a new second. Otherwise cron would miss a change made in the same second as its check.
     """
-    places = (path, os.path.dirname(path))
-    last = max(os.stat(place).st_mtime for place in places)
+    paths = (path, os.path.dirname(path))
+    last_modified = max(os.stat(touched).st_mtime for touched in paths)
     files.write(path, content)
-    changed = max(last, time.time()) + 1
-    for place in places:
-        os.utime(place, (changed, changed))
+    modified = max(last_modified, time.time()) + 1
+    for touched in paths:
+        os.utime(touched, (modified, modified))
 
 
 def _replace_lines(text: str, old: str, new: str, line: int | None) -> str | None:
-    """Replaces the lines `old` that are nearest to `line`. None if they aren't there."""
-    places = [match.start() for match in re.finditer(rf"(?m)^{re.escape(old)}$", text)]
-    if not places:
+    """Replace the occurrence of the lines `old` that is nearest to `line`. Return None if there is none."""
+    offsets = [match.start() for match in re.finditer(rf"(?m)^{re.escape(old)}$", text)]
+    if not offsets:
         return None
-    place = min(places, key=lambda start: abs(text.count("\n", 0, start) + 1 - (line or 1)))
-    return text[:place] + new + text[place + len(old) :]
+    offset = min(offsets, key=lambda start: abs(text.count("\n", 0, start) + 1 - (line or 1)))
+    return text[:offset] + new + text[offset + len(old) :]
 
 
-def _encoded(text: str) -> str:
+def _to_base64(text: str) -> str:
     return base64.b64encode(text.encode("utf-8", "surrogateescape")).decode("ascii")
 
 
-def _decoded(text: str) -> str:
+def _from_base64(text: str) -> str:
     return base64.b64decode(text).decode("utf-8", "surrogateescape")
 
 
@@ -314,7 +323,7 @@ def _exit_status(argv: list[str]) -> int:
     try:
         return command.run(argv, 60.0).status
     except FileNotFoundError:
-        # Without systemd there is only the unit's file to change.
+        # Without systemd, only the unit's file needs to change.
         return 127 if argv[1] == "start" else 0
     except TimeoutError:
         return _TIMED_OUT

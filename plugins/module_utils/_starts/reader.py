@@ -1,12 +1,12 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds everything on a node that starts an orchestrator or sets its environment. Runs nothing.
+"""Discovers everything on a node that starts an orchestrator or sets its environment, without running any of it.
 
-systemd says what its units do. Programs of supervisord, cron jobs and on-start scripts are read, together with the
-scripts that they call, up to the line that starts the orchestrator. This start matters while no orchestrator runs;
-otherwise, the process itself says how it was started. The files that were read on the way are searched for lines that
-set the coordinator switch or update the code.
+For units, systemd reports what they do. Supervisord programs, cron jobs and on-start scripts are parsed, together with
+the scripts that they call, up to the line that starts the orchestrator. That command only matters while no orchestrator
+is running; otherwise, the process itself shows how it was started. Every file that is read along the way is also
+searched for lines that set the coordinator variable or update the code.
 """
 
 from __future__ import annotations
@@ -55,18 +55,18 @@ ON_START_FILES = (
     "/etc/rc.local",
     OUR_ON_START,
 )
-# When RunPod starts a container, nothing else is left of what was there before.
+# This is the only folder that survives when RunPod starts a container again.
 RUNPOD_VOLUME = "/workspace/"
-# The orchestrator or its units may read these, even if no mechanism names them.
+# The orchestrator or its units may read these files, even if no mechanism refers to them.
 ENVIRONMENT_FILES = ("/etc/ringrift/node.conf", "/etc/default/ringrift-p2p")
 DOTENV_FILES = (".env.local", ".env")
-# Services don't read these, but they may explain where a variable comes from.
+# Services do not read these files, but they may explain where a variable comes from.
 PROFILE_FILES = ("/etc/environment", "/etc/profile.d/*.sh", "~/.profile", "~/.bashrc", "~/.bash_profile")
-_LIMIT = 256 * 1024
-# Programs of the distribution start no orchestrator. Those in /usr/local are the operator's.
-_SHIPPED = re.compile(r"/(usr/)?(s?bin|lib[0-9x]*|libexec|share)/(?!.*(ringrift|p2p))")
+_MAX_FILE_SIZE = 256 * 1024
+# The distribution's programs never start an orchestrator. Those in /usr/local are the operator's.
+_DISTRIBUTION_PATH = re.compile(r"/(usr/)?(s?bin|lib[0-9x]*|libexec|share)/(?!.*(ringrift|p2p))")
 _LOG_FILE = re.compile(r"(?m)^StandardOutput=(?:append|file|truncate):(.*\S)")
-_SWITCH = re.compile(rf"\b{COORDINATOR}\s*=\s*[\"']?([^\s\"',;]*)")
+_COORDINATOR_ASSIGNMENT = re.compile(rf"\b{COORDINATOR}\s*=\s*[\"']?([^\s\"',;]*)")
 
 
 def read(
@@ -76,85 +76,91 @@ def read(
     units: t.Mapping[str, t.Mapping[str, str]] | None,
     supervisord: t.Mapping[str, int],
 ) -> Found:
-    """Reads all start mechanisms of the node.
+    """Discover all start mechanisms of the node.
 
-    `service` is the name of our service. `units` has the properties of units, as `systemctl show` prints them. It is
-    None without systemd. `supervisord` maps configuration files to the PIDs of the daemons that use them.
+    `service` is the name of the managed service. `units` has the properties of each unit, as `systemctl show` prints
+    them, and is None without systemd. `supervisord` maps configuration files to the PIDs of the daemons that use them.
     """
-    reader = _Reader(files, service, Found())
-    for name, values in (units or {}).items():
-        reader.unit(name, values)
-    reader.supervisord(supervisord)
+    reader = _MechanismReader(files, service, Found())
+    for name, properties in (units or {}).items():
+        reader.read_unit(name, properties)
+    reader.read_supervisord(supervisord)
     for table, with_user in cron_tables(files):
-        reader.cron(table, with_user, cron_runs)
+        reader.read_cron(table, with_user, cron_runs)
     for script in dict.fromkeys(map(files.expand, ON_START_FILES)):
-        reader.on_start(script, units is None or (script == "/etc/rc.local" and files.is_executable(script)))
-    return reader.found
+        reader.read_on_start(script, units is None or (script == "/etc/rc.local" and files.is_executable(script)))
+    return reader.startup
 
 
-def read_environment(files: Files, found: Found, path: str | None) -> None:
-    """Adds the files that set variables without belonging to a mechanism. `path`: the absolute `ringrift_path`."""
-    reader = _Reader(files, "", found)
-    known = {item.location for item in found.mechanisms if item.kind == "environment_file"}
+def read_environment(files: Files, startup: Found, path: str | None) -> None:
+    """Add the files that set variables but belong to no mechanism. `path` is the absolute `ringrift_path`."""
+    reader = _MechanismReader(files, "", startup)
+    already_read = {mechanism.location for mechanism in startup.mechanisms if mechanism.kind == "environment_file"}
     folders = [path, path.rpartition("/")[0]] if path and path.endswith("/ai-service") else [path] if path else []
     dotenv = [f"{folder}/{name}" for folder in folders for name in DOTENV_FILES]
-    reader.note_switch(dotenv, "dotenv", True)
-    reader.note_switch({*ENVIRONMENT_FILES} - known, None, False)
-    reader.note_switch(matching(files, PROFILE_FILES), None, False)
+    reader.record_coordinator_lines(dotenv, "dotenv", True)
+    reader.record_coordinator_lines({*ENVIRONMENT_FILES} - already_read, None, False)
+    reader.record_coordinator_lines(matching(files, PROFILE_FILES), None, False)
     for location in [*ENVIRONMENT_FILES, *dotenv]:
-        text = files.text(location, _LIMIT)
-        if text is not None and location not in known:
+        text = files.text(location, _MAX_FILE_SIZE)
+        if text is not None and location not in already_read:
             variables, active = as_environment(parse_dotenv(text)), location in dotenv
-            found.mechanisms.append(Mechanism("environment_file", location, None, None, None, variables, active))
+            startup.mechanisms.append(Mechanism("environment_file", location, None, None, None, variables, active))
 
 
 def log_file_of_unit(text: str) -> str | None:
-    """The file that a unit writes its output to. `text`: its file and its drop-ins, in order."""
+    """Return the file that a unit writes its output to. `text` is the unit file followed by its drop-ins."""
     return next(reversed(_LOG_FILE.findall(text)), None)
 
 
 def unit_names(files: Files, service: str) -> list[str]:
-    """The units to ask systemd about: ours, the operator's, and others that are named like an orchestrator's."""
+    """List the units to query: the managed one, the operator's, and others whose name suggests an orchestrator."""
     names = {f"{service}.service"}
     for folder in UNIT_FOLDERS:
         for name in files.names(folder):
-            # systemd has no state for templates.
-            if name.endswith(".service") and "@." not in name:
-                names |= {name} if folder in UNIT_FOLDERS[:2] or re.search("ringrift|p2p", name) else set()
+            # Template units have no state in systemd.
+            is_service = name.endswith(".service") and "@." not in name
+            if is_service and (folder in UNIT_FOLDERS[:2] or re.search("ringrift|p2p", name)):
+                names.add(name)
     return sorted(names)
 
 
-def _assignments(text: str) -> dict[str, str]:
-    """The variables in the value of `Environment=`, which is quoted like the words of a shell."""
-    words = (word for command in parse_script(f"export {text}") for word in command.words[1:])
-    return {name: value for name, equals, value in (word.partition("=") for word in words) if equals}
+def _parse_unit_environment(text: str) -> dict[str, str]:
+    """Parse the value of `Environment=`, which is quoted like shell words."""
+    variables = {}
+    for command in parse_script(f"export {text}"):
+        for word in command.words[1:]:
+            name, equals, value = word.partition("=")
+            if equals:
+                variables[name] = value
+    return variables
 
 
 def script_reader(files: Files) -> Read:
-    """Returns the text of a script that is not part of the distribution."""
+    """Return a function that reads a script, unless the script is part of the distribution."""
 
     def text(path: str) -> str | None:
         path = files.expand(path)
-        return files.text(path, _LIMIT) if path.startswith("/") and not _SHIPPED.match(path) else None
+        return files.text(path, _MAX_FILE_SIZE) if path.startswith("/") and not _DISTRIBUTION_PATH.match(path) else None
 
     return text
 
 
-class _Reader:
-    """Reads one mechanism after the other."""
+class _MechanismReader:
+    """Reads start mechanisms one by one, and adds them to a `StartupConfiguration`."""
 
-    def __init__(self, files: Files, service: str, found: Found) -> None:
-        self.files, self.service, self.found = files, service, found
-        # The scripts that led to the last start.
-        self.called: list[str] = []
+    def __init__(self, files: Files, service: str, startup: Found) -> None:
+        self.files, self.service, self.startup = files, service, startup
+        # These scripts were read during the last search for a start command.
+        self.called_scripts: list[str] = []
 
-    def _start(self, text: str, environment: t.Mapping[str, str], directory: str | None) -> Start | None:
-        """The start of an orchestrator to which a command line or script leads."""
+    def _find_start(self, text: str, environment: t.Mapping[str, str], directory: str | None) -> Start | None:
+        """Return the command that starts an orchestrator in a command line or script, following called scripts."""
         script_text = script_reader(self.files)
-        self.called = []
+        self.called_scripts = []
 
         def read(path: str) -> str | None:
-            self.called.append(self.files.expand(path))
+            self.called_scripts.append(self.files.expand(path))
             return script_text(path)
 
         actions = find_actions(text, self.service, environment, directory, read)
@@ -162,7 +168,7 @@ class _Reader:
         return start and start._replace(directory=start.directory and self.files.expand(start.directory))
 
     def _add(self, mechanism: Mechanism, paths: t.Iterable[str]) -> None:
-        """Adds a mechanism that reads these files, and what they say about the coordinator switch and updates."""
+        """Add a mechanism, and any coordinator settings and self-updates in the files that it reads."""
         start, environment = mechanism.start, dict(mechanism.environment)
         if start:
             environment.update(start.environment)
@@ -170,134 +176,148 @@ class _Reader:
             user, log_file = start.user or mechanism.user, mechanism.log_file or output
             mechanism = mechanism._replace(user=user, log_file=log_file)
         environment.pop("HOME", None)
-        self.found.mechanisms.append(mechanism._replace(environment=environment))
-        self.note_switch([*paths, *self.called], f"{mechanism.location}:{mechanism.name}", mechanism.active)
-        self._note_updates([*paths, *self.called])
+        self.startup.mechanisms.append(mechanism._replace(environment=environment))
+        self.record_coordinator_lines(
+            [*paths, *self.called_scripts], f"{mechanism.location}:{mechanism.name}", mechanism.active
+        )
+        self._record_self_updates([*paths, *self.called_scripts])
 
     def _lines(self, paths: t.Iterable[str]) -> t.Iterator[tuple[str, int, str]]:
-        """The lines of these files with their places, without comments."""
+        """Yield the path, number and text of each line in these files that is not a comment."""
         for path in dict.fromkeys(paths):
-            for number, line in enumerate((self.files.text(path, _LIMIT) or "").split("\n"), 1):
+            for number, line in enumerate((self.files.text(path, _MAX_FILE_SIZE) or "").split("\n"), 1):
                 if line.lstrip()[:1] not in ("#", ";"):
                     yield path, number, line
 
-    def note_switch(self, paths: t.Iterable[str], scope: str | None, active: bool) -> None:
-        """Notes the lines of these files that set the coordinator switch."""
+    def record_coordinator_lines(self, paths: t.Iterable[str], scope: str | None, active: bool) -> None:
+        """Record the lines in these files that set the coordinator variable."""
         for path, number, line in self._lines(paths):
-            match = _SWITCH.search(line)
+            match = _COORDINATOR_ASSIGNMENT.search(line)
             if match:
-                self.found.coordinator.append(CoordinatorEntry(path, number, match.group(1), scope, active))
+                self.startup.coordinator.append(CoordinatorEntry(path, number, match.group(1), scope, active))
 
-    def _note_updates(self, paths: t.Iterable[str]) -> None:
+    def _record_self_updates(self, paths: t.Iterable[str]) -> None:
         for path, number, line in self._lines(paths):
-            entry: SelfUpdate = {"location": path, "line": number, "command": line.strip()}
-            if updates_source(line) and entry not in self.found.updating:
-                self.found.updating.append(entry)
+            update: SelfUpdate = {"location": path, "line": number, "command": line.strip()}
+            if updates_source(line) and update not in self.startup.self_updates:
+                self.startup.self_updates.append(update)
 
-    def unit(self, name: str, values: t.Mapping[str, str]) -> None:
-        """Reads a unit with its drop-ins and environment files."""
-        path, drop_ins = values.get("FragmentPath", ""), values.get("DropInPaths", "").split()
-        program = re.search(r"argv\[\]=(?:\S*sh (?:-\w+ )*-\w*c )?(.*?) ; ignore_errors=", values.get("ExecStart", ""))
-        if values.get("LoadState") != "loaded" or not (path and program):
+    def read_unit(self, name: str, properties: t.Mapping[str, str]) -> None:
+        """Read a unit with its drop-ins and environment files."""
+        path, drop_ins = properties.get("FragmentPath", ""), properties.get("DropInPaths", "").split()
+        program = re.search(
+            r"argv\[\]=(?:\S*sh (?:-\w+ )*-\w*c )?(.*?) ; ignore_errors=", properties.get("ExecStart", "")
+        )
+        if properties.get("LoadState") != "loaded" or not (path and program):
             return
-        patterns = re.findall(r"(\S.*?) \(ignore_errors=\w+\)", values.get("EnvironmentFiles", ""))
+        patterns = re.findall(r"(\S.*?) \(ignore_errors=\w+\)", properties.get("EnvironmentFiles", ""))
         environment_files = [path for pattern in patterns for path in (self.files.glob(pattern) or [pattern])]
-        own_texts = {item: self.files.text(item, _LIMIT) or "" for item in (path, *drop_ins)}
-        variables = {item: parse_environment_file(self.files.text(item, _LIMIT) or "") for item in environment_files}
-        environment = _assignments(values.get("Environment", ""))
-        environment.update(as_environment(item for found in variables.values() for item in found))
-        for unset in values.get("UnsetEnvironment", "").split():
+        unit_texts = {file_path: self.files.text(file_path, _MAX_FILE_SIZE) or "" for file_path in (path, *drop_ins)}
+        variables = {
+            file_path: parse_environment_file(self.files.text(file_path, _MAX_FILE_SIZE) or "")
+            for file_path in environment_files
+        }
+        environment = _parse_unit_environment(properties.get("Environment", ""))
+        for assignments in variables.values():
+            environment.update(as_environment(assignments))
+        for unset in properties.get("UnsetEnvironment", "").split():
             environment.pop(unset, None)
-        user, active = values.get("User") or None, runs_or_starts(values)
+        user, active = properties.get("User") or None, runs_or_starts(properties)
         home = self.files.home_of(user) if user else None
-        directory = values.get("WorkingDirectory", "").lstrip("!") or None
-        start = self._start(program.group(1), {**environment, **({"HOME": home} if home else {})}, directory)
+        directory = properties.get("WorkingDirectory", "").lstrip("!") or None
+        start = self._find_start(program.group(1), {**environment, **({"HOME": home} if home else {})}, directory)
         if not start and name != f"{self.service}.service":
             return
-        log_file = log_file_of_unit("\n".join(own_texts.values()))
+        log_file = log_file_of_unit("\n".join(unit_texts.values()))
         mechanism = Mechanism("unit", path, name, None, program.group(1), environment, active, user, start, log_file)
-        self._add(mechanism._replace(group=values.get("Group") or None), [*own_texts, *environment_files])
-        mechanisms = self.found.mechanisms
-        for item in drop_ins:
-            found = [directive for directive in parse_unit(own_texts[item], item) if directive.value]
-            command = next((directive.value for directive in found if directive.key == "ExecStart"), None)
-            lines = [directive.value for directive in found if directive.key.startswith("Environment")]
-            mechanisms.append(Mechanism("drop_in", item, name, None, command, _assignments(" ".join(lines)), active))
-        for item in environment_files:
-            exists = active and self.files.is_file(item)
-            own = as_environment(variables[item])
-            mechanisms.append(Mechanism("environment_file", item, name, None, None, own, exists))
+        self._add(mechanism._replace(group=properties.get("Group") or None), [*unit_texts, *environment_files])
+        mechanisms = self.startup.mechanisms
+        for file_path in drop_ins:
+            directives = [directive for directive in parse_unit(unit_texts[file_path], file_path) if directive.value]
+            command = next((directive.value for directive in directives if directive.key == "ExecStart"), None)
+            lines = [directive.value for directive in directives if directive.key.startswith("Environment")]
+            mechanisms.append(
+                Mechanism("drop_in", file_path, name, None, command, _parse_unit_environment(" ".join(lines)), active)
+            )
+        for file_path in environment_files:
+            exists = active and self.files.is_file(file_path)
+            file_variables = as_environment(variables[file_path])
+            mechanisms.append(Mechanism("environment_file", file_path, name, None, None, file_variables, exists))
 
-    def supervisord(self, running: t.Mapping[str, int]) -> None:
-        """Reads the programs of each supervisord."""
+    def read_supervisord(self, running: t.Mapping[str, int]) -> None:
+        """Read the programs of each supervisord."""
         seen: set[str] = set()
         for path in map(self.files.expand, [*running, *matching(self.files, SUPERVISORD_FILES)]):
             if path in seen or not self.files.is_file(path):
                 continue
-            # Imported here because most nodes have systemd instead.
+            # Imported here, because most nodes have systemd instead.
             from .supervisord import read_supervisord
 
             environment = procfs.environment(running[path], f"{self.files.root}/proc") if path in running else {}
             try:
-                found = read_supervisord(self.files, path, {"HOME": "/root", **environment}, socket.gethostname())
+                configuration = read_supervisord(
+                    self.files, path, {"HOME": "/root", **environment}, socket.gethostname()
+                )
             except ValueError as exc:
-                self.found.errors.append(str(exc))
+                self.startup.errors.append(str(exc))
                 seen.add(path)
                 continue
-            seen.update(found["files"])
-            if found["socket"]["file"]:
-                self.found.sockets[path] = found["socket"]
-            for program in found["programs"]:
+            seen.update(configuration["files"])
+            if configuration["socket"]["file"]:
+                self.startup.sockets[path] = configuration["socket"]
+            for program in configuration["programs"]:
                 active = path in running and program["autostart"]
-                variables = {**found["environment"], **program["environment"]}
-                start = self._start(program["command"], variables, program["directory"])
+                variables = {**configuration["environment"], **program["environment"]}
+                start = self._find_start(program["command"], variables, program["directory"])
                 if start or program["name"] == self.service:
-                    self.found.programs.append({**program, "configuration": path})
-                    place = (program["location"], program["name"], program["line"], program["command"])
+                    self.startup.programs.append({**program, "configuration": path})
+                    definition = (program["location"], program["name"], program["line"], program["command"])
                     user, log_file = program["user"], program["stdout_logfile"]
-                    mechanism = Mechanism("supervisord", *place, variables, active, user, start, log_file)
-                    self._add(mechanism, found["files"])
+                    mechanism = Mechanism("supervisord", *definition, variables, active, user, start, log_file)
+                    self._add(mechanism, configuration["files"])
 
-    def cron(self, table: str, with_user: bool, active: bool) -> None:
-        """Reads the jobs of a cron table."""
-        for job in parse_crontab(self.files.text(table, _LIMIT) or "", with_user):
+    def read_cron(self, table: str, with_user: bool, active: bool) -> None:
+        """Read the jobs of a cron table."""
+        for job in parse_crontab(self.files.text(table, _MAX_FILE_SIZE) or "", with_user):
             user = job["user"] or table.rpartition("/")[2]
             home = self.files.home_of(user)
             environment = {**({"HOME": home} if home else {}), **job["environment"]}
-            start = self._start(job["command"], environment, environment.get("HOME"))
+            start = self._find_start(job["command"], environment, environment.get("HOME"))
             if start:
-                place, variables = (table, job["schedule"], job["line"], job["command"]), job["environment"]
-                self._add(Mechanism("cron", *place, variables, active, user, start), [table])
-            self._note_updates([table, *self.called])
+                definition, variables = (table, job["schedule"], job["line"], job["command"]), job["environment"]
+                self._add(Mechanism("cron", *definition, variables, active, user, start), [table])
+            self._record_self_updates([table, *self.called_scripts])
 
-    def on_start(self, path: str, active: bool) -> None:
-        """Reads a script that a container runs when it starts."""
-        text = self.files.text(path, _LIMIT)
+    def read_on_start(self, path: str, active: bool) -> None:
+        """Read a script that a container runs when it starts."""
+        text = self.files.text(path, _MAX_FILE_SIZE)
         if text is None:
             return
-        # What this block runs is a script of its own.
+        # The managed block is ignored, because the script that it runs is read separately.
         text = with_block(text, "")
-        start = self._start(text, {"HOME": self.files.home} if self.files.home else {}, self.files.home)
+        start = self._find_start(text, {"HOME": self.files.home} if self.files.home else {}, self.files.home)
         if start:
-            words = " ".join([start.interpreter or "", start.script, *start.arguments]).strip()
+            command_line = " ".join([start.interpreter or "", start.script, *start.arguments]).strip()
             name = self.service if path == OUR_ON_START else path.rpartition("/")[2]
             alone = path.startswith(RUNPOD_VOLUME) and self._in_runpod()
-            self._add(Mechanism("on_start", path, name, None, words, active=active, start=start, alone=alone), [path])
+            self._add(
+                Mechanism("on_start", path, name, None, command_line, active=active, start=start, alone=alone), [path]
+            )
         else:
-            self.note_switch([path, *self.called], None, False)
-        self._note_updates([path, *self.called])
+            self.record_coordinator_lines([path, *self.called_scripts], None, False)
+        self._record_self_updates([path, *self.called_scripts])
 
     def _in_runpod(self) -> bool:
         return "RUNPOD_POD_ID" in procfs.environment(1, f"{self.files.root}/proc")
 
 
 def matching(files: Files, patterns: t.Iterable[str]) -> list[str]:
-    """The paths that match any of these patterns."""
+    """Return the paths that match any of these patterns."""
     return [path for pattern in patterns for path in files.glob(pattern)]
 
 
 def cron_tables(files: Files) -> list[tuple[str, bool]]:
-    """The tables that cron reads, and whether each has a column for the user."""
+    """List the tables that cron reads, each with whether it has a user column."""
     tables = [("/etc/crontab", True)]
     for folder, with_user in CRON_FOLDERS:
         names = [name for name in files.names(folder) if not name.startswith((".", "tmp."))]
@@ -306,15 +326,15 @@ def cron_tables(files: Files) -> list[tuple[str, bool]]:
 
 
 def _trusted_by_cron(files: Files, path: str) -> bool:
-    """Whether cron accepts the owner and mode of a table, and knows its user."""
+    """Return whether cron accepts the owner and mode of a table, and the table's user exists."""
     owner, name = files.owner(path), path.rpartition("/")[2]
     if owner is None or (path.startswith("/var/") and name != "root" and not files.home_of(name)):
         return False
     # Debian requires mode 0600 for users' tables.
-    refused = 0o177 if "/crontabs/" in path else 0o022
-    return not files.mode(path) & refused and (owner.uid in (0, os.geteuid()) or user_name(owner.uid) == name)
+    forbidden_bits = 0o177 if "/crontabs/" in path else 0o022
+    return not files.mode(path) & forbidden_bits and (owner.uid in (0, os.geteuid()) or user_name(owner.uid) == name)
 
 
 def cron_accepts(name: str) -> bool:
-    """Whether cron reads a file of this name in `/etc/cron.d` or `/etc/cron.daily`. Names with a dot are backups."""
+    """Return whether cron reads a file with this name in `/etc/cron.d` or `/etc/cron.daily`. It ignores backups."""
     return re.match(r"[A-Za-z0-9_-]+\Z", name) is not None

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds other programs that start, restart or kill the orchestrator. Changes nothing.
+"""Detects watchdogs: other programs that start, restart or kill the orchestrator. Nothing is changed.
 
-Rivals are cron jobs, commands in scripts that run by themselves, units and processes. Not rivals are the node's own
-on-start script, which `on_start` edits, and units that ours replaces. Managers of the training pipeline are reported,
-but never touched.
+A watchdog can be a cron job, a command in a script that runs automatically, a unit or a process. Settings, findings and
+stored records call it a *rival*. The node's own on-start script is not a watchdog, because `on_start_edit` edits it,
+and neither is a unit that the managed unit replaces. Managers of the training pipeline are reported, but never touched.
 """
 
 from __future__ import annotations
@@ -21,86 +21,90 @@ import typing as t
 from .._node import command, formats, procfs
 from .._node.files import Files, read
 from . import on_start
-from .actions import MANAGER, OUR_HEADER, OURS, PIPELINE, START, Action, basename, find_actions, main_action
+from .actions import OUR_HEADER, Action, ActionKind, basename, find_actions, main_action
 from .cron import parse_crontab
 from .reader import ON_START_FILES, UNIT_FOLDERS, cron_accepts, cron_tables, matching, script_reader
 from .script import Command
 from .systemd import commands
 
 MARKER = on_start.MARKER
+# Managers of the training pipeline are reported with this kind.
+PIPELINE = "pipeline"
 UNITS = re.compile(
     r"(ringrift-(p2p-orchestrator|resilience|supervisor|keepalive|keepalive-vast)|master-loop-watchdog|unified-node-health)"
     r"\.(service|timer)\Z"
 )
-# Operators put their units here, so units of any name are read.
-_OPERATORS_FOLDERS = UNIT_FOLDERS[:2]
-_MENTION = re.compile(r"p2p|ringrift|(master|ai)[_-]loop|node_resilience|keepalive|watchdog|8770", re.IGNORECASE)
+# Operators put their own units in these folders, so every unit there is read, whatever its name.
+_OPERATOR_UNIT_FOLDERS = UNIT_FOLDERS[:2]
+_RELEVANT_NAME = re.compile(r"p2p|ringrift|(master|ai)[_-]loop|node_resilience|keepalive|watchdog|8770", re.IGNORECASE)
 _PROFILES = ("/root/.bashrc", "/root/.profile", "/root/.bash_profile", "/home/*/.bashrc", "/home/*/.profile")
 _CRON_SCRIPTS = ("/etc/cron.hourly/*", "/etc/cron.daily/*", "/etc/cron.weekly/*", "/etc/cron.monthly/*")
-_USERS_UNITS = ("/root/.config/systemd/user/*.service", "/home/*/.config/systemd/user/*.service")
-_LIMIT = 1024 * 1024
-# Seconds that a shell's fork needs at most to become the command that it runs.
+_USER_UNITS = ("/root/.config/systemd/user/*.service", "/home/*/.config/systemd/user/*.service")
+_MAX_FILE_SIZE = 1024 * 1024
+# A forked shell needs at most this many seconds to exec its command.
 _FORK_SECONDS = 0.05
 
-# Where `pausing` keeps its records.
+# `pausing` keeps its records in this folder.
 RECORDS = "/var/lib/ringrift-p2p/rivals"
-# Records without a number have format 1 or 2. Only a record with suspended processes gets format 3: an earlier release
-# would remove it and leave the processes suspended.
+# A record without a version has format 1 or 2. Only a record with suspended processes gets format 3, because an earlier
+# release would remove it and leave the processes suspended.
 FORMAT, FORMAT_WITHOUT_SUSPENSION = 3, 2
-# The keys of a rival that modules report.
+# Modules report these keys of a watchdog.
 SHOWN = ("kind", "name", "location", "line")
 
 
-class _Details(t.TypedDict, total=False):
-    """What `pausing` needs to disable a rival, depending on its kind."""
+class _WatchdogDetails(t.TypedDict, total=False):
+    """The details that `pausing` needs to disable a watchdog. Which keys are present depends on its kind."""
 
-    # The lines now, and commented out.
+    # These are the lines as they are now, and as they would be when commented out.
     before: str
     after: str
-    # Why it can't be disabled here.
+    # This is the reason if the collection can't disable it.
     refusal: str | None
     pid: int
     argv: list[str] | None
     start_ticks: int
     unit: str | None
-    # The processes of a unit, without orchestrators and jobs, as [PID, start ticks].
+    # These are the processes of a unit, without orchestrators and jobs, as [PID, start ticks].
     processes: list[list[int]]
 
 
-class Rival(_Details):
-    # cron, file, unit, process or pipeline
+class Rival(_WatchdogDetails):
+    """A detected watchdog, or a manager of the training pipeline."""
+
+    # This is cron, file, unit, process or pipeline.
     kind: str
     name: str
     location: str
     line: int | None
-    # Whether it acts against our service. Always false for managers of the training pipeline.
+    # This is true if it can interfere with the managed service. It is always false for the training pipeline.
     active: bool
-    # Our unit takes the place of this one.
+    # This is true for a unit that the managed unit replaces.
     replaced: bool
 
 
 class Record(t.TypedDict, total=False):
-    """What `pausing` needs to restore a rival, depending on its kind. Stored as JSON."""
+    """The JSON record from which `pausing` restores a watchdog. Which keys are present depends on its kind."""
 
-    # The name of the file. It is not stored.
+    # This is the name of the record's file, and is not stored in it.
     key: str
     kind: str
     name: str
     location: str
     line: int | None
     time: float
-    # Whether it is only paused, and for which run.
+    # These state whether the watchdog is only paused, and for which run.
     paused: bool
     run: str | None
-    # Lines of files, in Base64.
+    # For lines in a file, these are the original and the disabled text, in base64.
     before: str
     after: str
-    # Units: whether it ran, and what was in the place of the mask.
+    # For a unit, these state whether it was running, and what was at the path of its mask.
     running: bool
     link: str | None
     content_base64: str
     mode: int
-    # Processes, and the owner of a unit's file.
+    # These describe how a process was started. For a unit, `uid` and `gid` are the owner of its file.
     uid: int
     gid: int
     groups: list[int]
@@ -111,123 +115,124 @@ class Record(t.TypedDict, total=False):
     outputs: list[str | None]
     umask: int
     open_files: list[int] | None
-    # The processes that got SIGSTOP, as [PID, start ticks], and the boot in which these numbers are valid.
+    # These are the processes that got SIGSTOP, as [PID, start ticks], and the boot in which those numbers are valid.
     suspended: list[list[int]]
     boot_id: str | None
-    # Whether the timer of a service was active.
+    # This is true if the timer of a service was active.
     timer: bool
-    # Whether it ran the orchestrator before the first repair. Then it only returns together with the original files.
+    # This is true if it ran the orchestrator before the first repair. It is then only restored together with the
+    # original files.
     original_startup: bool
 
 
 def detect(files: Files, service: str = command.SERVICE, procfs_at: str = "/proc") -> list[Rival]:
-    """All rivals, with what `pausing` needs to disable them."""
+    """Return all watchdogs, with the details that `pausing` needs to disable them."""
     processes, running = _processes(service, procfs_at), procfs.units(procfs_at)
-    units = _units(files, service, running) + _users_units(files, service, running)
+    units = _units(files, service, running) + _user_units(files, service, running)
     reported = {unit["name"] for unit in units if unit["active"] or unit["kind"] == PIPELINE}
-    # A unit's processes are disabled with the unit.
+    # A unit's processes are disabled together with the unit.
     others = [process for process in processes if process["unit"] not in reported]
     return _jobs(files, service) + _scripts(files, service) + units + others
 
 
-def _rival(kind: str, name: str, location: str, line: int | None = None, active: bool = True) -> Rival:
+def _new_watchdog(kind: str, name: str, location: str, line: int | None = None, active: bool = True) -> Rival:
     return {"kind": kind, "name": name, "location": location, "line": line, "active": active, "replaced": False}
 
 
 def read_text(files: Files, path: str) -> str | None:
-    """A file's text, which can be encoded to the same bytes again. None if the file is missing or too large."""
-    content = files.bytes(path, _LIMIT + 1)
-    return None if content is None or len(content) > _LIMIT else content.decode("utf-8", "surrogateescape")
+    """Read a file as text that encodes back to the same bytes. Return None if it is missing or too large."""
+    content = files.bytes(path, _MAX_FILE_SIZE + 1)
+    return None if content is None or len(content) > _MAX_FILE_SIZE else content.decode("utf-8", "surrogateescape")
 
 
 def _actions(
     files: Files, text: str, service: str, variables: t.Mapping[str, str] | None = None, home: str | None = None
 ) -> list[tuple[Action, Command]]:
-    """What a script or command line does to orchestrators, except through scripts of ours."""
+    """Return what a script or command line does to orchestrators, except through the collection's own scripts."""
     environment = {**({"HOME": home} if home else {}), **(variables or {})}
-    found = find_actions(text, service, environment, home, script_reader(files))
-    return [(action, item) for action, item in found if action.kind != OURS]
+    actions = find_actions(text, service, environment, home, script_reader(files))
+    return [(action, shell_command) for action, shell_command in actions if action.kind != ActionKind.MANAGED_START]
 
 
-# --- lines of files --------------------------------------------------------------------------------------------------
+# --- lines in files --------------------------------------------------------------------------------------------------
 
 
 def _jobs(files: Files, service: str) -> list[Rival]:
-    found: list[Rival] = []
+    watchdogs: list[Rival] = []
     for path, with_user in cron_tables(files):
         text = read_text(files, path)
         if not text or OUR_HEADER in text[:400]:
             continue
         for job in parse_crontab(text, with_user):
             home = files.home_of(job["user"] or basename(path))
-            found_here = _actions(files, job["command"], service, job["environment"], home)
-            action = main_action(action for action, _command in found_here)
-            if action and action.kind == PIPELINE:
-                found.append(_rival(PIPELINE, action.name, path, job["line"], False))
+            job_actions = _actions(files, job["command"], service, job["environment"], home)
+            action = main_action(action for action, _command in job_actions)
+            if action and action.kind == ActionKind.PIPELINE:
+                watchdogs.append(_new_watchdog(PIPELINE, action.name, path, job["line"], False))
             elif action:
                 line = text.split("\n")[job["line"] - 1]
-                rival = _rival("cron", action.name, path, job["line"])
-                found.append({**rival, "before": line, "after": MARKER + line})
-    return found
+                watchdog = _new_watchdog("cron", action.name, path, job["line"])
+                watchdogs.append({**watchdog, "before": line, "after": MARKER + line})
+    return watchdogs
 
 
 def _scripts(files: Files, service: str) -> list[Rival]:
-    found = []
+    watchdogs = []
     start_scripts = dict.fromkeys(files.expand(path) for path in (*ON_START_FILES, "/root/.onstart.sh"))
     from_cron = matching(files, _CRON_SCRIPTS)
-    others = [path for path in from_cron if cron_accepts(basename(path)) and files.is_executable(path)]
-    for path in dict.fromkeys([*start_scripts, *others, *matching(files, _PROFILES)]):
+    cron_scripts = [path for path in from_cron if cron_accepts(basename(path)) and files.is_executable(path)]
+    for path in dict.fromkeys([*start_scripts, *cron_scripts, *matching(files, _PROFILES)]):
         text = read_text(files, path)
         if not text or OUR_HEADER in text[:400]:
             continue
-        edited: list[tuple[Action, Command]] = []
-        for action, item in _actions(files, text, service, {}, files.home):
-            if action.kind == PIPELINE:
-                found.append(_rival(PIPELINE, action.name, path, item.line, False))
-            elif action.kind == MANAGER or path not in start_scripts:
-                # An on-start script may start an orchestrator, and end the one before.
-                edited.append((action, item))
-        found += _commands(edited, path, text)
-    return found
+        to_disable: list[tuple[Action, Command]] = []
+        for action, shell_command in _actions(files, text, service, {}, files.home):
+            if action.kind == ActionKind.PIPELINE:
+                watchdogs.append(_new_watchdog(PIPELINE, action.name, path, shell_command.line, False))
+            elif action.kind == ActionKind.MANAGER or path not in start_scripts:
+                # An on-start script is allowed to start an orchestrator, and to kill the previous one.
+                to_disable.append((action, shell_command))
+        watchdogs += _watchdogs_from_commands(to_disable, path, text)
+    return watchdogs
 
 
-def _commands(actions: t.Sequence[tuple[Action, Command]], path: str, text: str) -> list[Rival]:
-    """The rivals among the commands of a script. Commands on the same line are one rival."""
-    found: list[Rival] = []
+def _watchdogs_from_commands(actions: t.Sequence[tuple[Action, Command]], path: str, text: str) -> list[Rival]:
+    """Convert commands of a script to watchdogs. Commands on the same line become a single watchdog."""
+    watchdogs: list[Rival] = []
     edits: list[on_start.Edit] = []
     end = -1
-    for action, item in actions:
-        edit = on_start.replacement(item, text, ":")
+    for action, shell_command in actions:
+        edit = on_start.replacement(shell_command, text, ":")
         if edit[0] >= end:
             edits = []
             line_start = text.rfind("\n", 0, edit[0]) + 1
-            found.append({**_rival("file", action.name, path, item.line), "refusal": None})
+            watchdogs.append({**_new_watchdog("file", action.name, path, shell_command.line), "refusal": None})
         edits.append(edit)
         line_end = text.find("\n", max(edit[1] for edit in edits))
         end = len(text) if line_end < 0 else line_end
         after = on_start.apply_edits(text[:end], edits)[line_start:]
-        reason = on_start.refusal_reason(Action(MANAGER, action.name), item, text)
-        refusal = found[-1]["refusal"] or (reason and f"{reason}; remove it by hand")
-        found[-1].update({"before": text[line_start:end], "after": after, "refusal": refusal})
-    return found
+        reason = on_start.refusal_reason(Action(ActionKind.MANAGER, action.name), shell_command, text)
+        refusal = watchdogs[-1]["refusal"] or (reason and f"{reason}; remove it by hand")
+        watchdogs[-1].update({"before": text[line_start:end], "after": after, "refusal": refusal})
+    return watchdogs
 
 
 # --- units -----------------------------------------------------------------------------------------------------------
 
 
 def _units(files: Files, service: str, running: t.Container[str | None]) -> list[Rival]:
-    found: list[Rival] = []
+    watchdogs: list[Rival] = []
     seen = {f"{service}.service", f"{service}.timer"}
     for folder in UNIT_FOLDERS:
         for name in files.names(folder):
             if not name.endswith((".service", ".timer")) or name in seen:
                 continue
-            # Distributions ship hundreds of units. Only read those that are named like an orchestrator's.
-            if folder not in _OPERATORS_FOLDERS and not (_MENTION.search(name) or UNITS.match(name)):
+            # Distributions ship hundreds of units, so only those whose name suggests an orchestrator are read.
+            if folder not in _OPERATOR_UNIT_FOLDERS and not (_RELEVANT_NAME.search(name) or UNITS.match(name)):
                 continue
             path = f"{folder}/{name}"
             text = files.text(path)
-            # A masked unit hides those of its name in later folders.
+            # A masked unit hides units with the same name in later folders.
             if text is None and files.link(path) != "/dev/null":
                 continue
             seen.add(name)
@@ -236,51 +241,55 @@ def _units(files: Files, service: str, running: t.Container[str | None]) -> list
                 continue
             # A service may be started by its timer.
             timer = f"{name.rpartition('.')[0]}.timer"
-            active = name in running or _enabled(files, name) or _enabled(files, timer)
-            if action.kind == PIPELINE:
-                found += [_rival(PIPELINE, name, path, None, False)] if active else []
+            active = name in running or _is_enabled(files, name) or _is_enabled(files, timer)
+            if action.kind == ActionKind.PIPELINE:
+                watchdogs += [_new_watchdog(PIPELINE, name, path, None, False)] if active else []
             else:
-                found.append({**_rival("unit", name, path, None, active), "replaced": action.kind == START})
-    return found
+                watchdogs.append(
+                    {**_new_watchdog("unit", name, path, None, active), "replaced": action.kind == ActionKind.START}
+                )
+    return watchdogs
 
 
-def _users_units(files: Files, service: str, running: t.Container[str | None]) -> list[Rival]:
-    """The units of users' own systemds, which run while their user is logged in, or always if that is switched on."""
-    found: list[Rival] = []
-    for path in matching(files, _USERS_UNITS):
+def _user_units(files: Files, service: str, running: t.Container[str | None]) -> list[Rival]:
+    """Return the watchdogs among user units, which run while their user is logged in, or always with lingering."""
+    watchdogs: list[Rival] = []
+    for path in matching(files, _USER_UNITS):
         folder, _slash, name = path.rpartition("/")
         text = files.text(path)
         action = _unit_action(files, name, text, service) if text else None
         active = name in running or bool(files.glob(f"{folder}/*.wants/{name}"))
-        if action and action.kind == PIPELINE:
-            found += [_rival(PIPELINE, name, path, None, False)] if active else []
+        if action and action.kind == ActionKind.PIPELINE:
+            watchdogs += [_new_watchdog(PIPELINE, name, path, None, False)] if active else []
         elif action:
             refusal = f"as its user, run `systemctl --user disable --now {name}`"
-            found.append({**_rival("unit", name, path, None, active), "refusal": refusal})
-    return found
+            watchdogs.append({**_new_watchdog("unit", name, path, None, active), "refusal": refusal})
+    return watchdogs
 
 
-def _enabled(files: Files, name: str) -> bool:
-    """Whether a unit was enabled with `systemctl enable`."""
-    patterns = (f"{folder}/*.{suffix}/{name}" for folder in _OPERATORS_FOLDERS for suffix in ("wants", "requires"))
+def _is_enabled(files: Files, name: str) -> bool:
+    """Return whether a unit was enabled with `systemctl enable`."""
+    patterns = (f"{folder}/*.{suffix}/{name}" for folder in _OPERATOR_UNIT_FOLDERS for suffix in ("wants", "requires"))
     return any(map(files.glob, patterns))
 
 
 def _unit_action(files: Files, name: str, text: str, service: str) -> Action | None:
-    """What a unit does to orchestrators, by its name or else by its commands."""
+    """Return what a unit does to orchestrators, based on its name or else on its commands."""
     stem = name.rpartition(".")[0]
     if re.fullmatch(command.PIPELINE_SCRIPTS, stem):
-        return Action(PIPELINE, name)
+        return Action(ActionKind.PIPELINE, name)
     drop_ins = [path for folder in UNIT_FOLDERS for path in files.glob(f"{folder}/{name}.d/*.conf")]
     actions: list[Action] = []
     for key, line in commands([text, *(files.text(path) or "" for path in drop_ins)]):
         for action, _command in _actions(files, line.lstrip("-:+!|@"), service):
-            # Only the unit's main command can be replaced by ours.
-            is_start = action.kind == START and key != "ExecStart"
-            actions.append(Action(MANAGER, action.name) if is_start else action)
+            # The managed unit can only replace a unit's main command.
+            is_start = action.kind == ActionKind.START and key != "ExecStart"
+            actions.append(Action(ActionKind.MANAGER, action.name) if is_start else action)
     if UNITS.match(name):
-        # Known managers, and units that start an orchestrator, which ours replaces.
-        return Action(START if any(action.kind == START for action in actions) else MANAGER, name)
+        # A known unit is a manager, unless it starts an orchestrator itself. In that case the managed unit replaces it.
+        return Action(
+            ActionKind.START if any(action.kind == ActionKind.START for action in actions) else ActionKind.MANAGER, name
+        )
     return main_action(actions)
 
 
@@ -289,44 +298,44 @@ def _unit_action(files: Files, name: str, text: str, service: str) -> Action | N
 
 def _processes(service: str, procfs_at: str) -> list[Rival]:
     ancestors, namespace = set(procfs.ancestry(procfs_at)), procfs.pid_namespace(procfs_at)
-    found: list[Rival] = []
+    watchdogs: list[Rival] = []
     parents = set()
     for pid in procfs.pids(procfs_at):
         argv = procfs.arguments(pid, procfs_at)
-        # Read only the command line first, because it rules out nearly all processes.
-        if not argv or pid in ancestors or pid == 1 or not _MENTION.search(" ".join(argv)):
+        # The command line is read first, because it rules out nearly all processes.
+        if not argv or pid in ancestors or pid == 1 or not _RELEVANT_NAME.search(" ".join(argv)):
             continue
         process = procfs.process(pid, procfs_at)
         if process is None or process.thread_of or process.ended or process.pid_namespace != namespace:
             continue
         unit = procfs.unit_of(process.cgroup)
         name = manager_name(process)
-        # A suspended process can't act.
+        # A suspended process can't interfere.
         if name is None or unit == f"{service}.service" or process.state == "T":
             continue
         if re.fullmatch(command.PIPELINE_SCRIPTS, name):
-            found.append({**_rival(PIPELINE, name, script_location(process), None, False), "unit": unit})
+            watchdogs.append({**_new_watchdog(PIPELINE, name, script_location(process), None, False), "unit": unit})
         elif unit is None or not re.fullmatch(command.PIPELINE_SCRIPTS, unit.rpartition(".")[0]):
-            found.append(of_process(process))
+            watchdogs.append(of_process(process))
             parents.add(process.ppid)
-    if parents.isdisjoint(rival.get("pid") for rival in found):
-        return found
-    # When a shell runs a command, its fork looks like a second shell for a moment.
+    if parents.isdisjoint(watchdog.get("pid") for watchdog in watchdogs):
+        return watchdogs
+    # When a shell runs a command, its fork looks like a second shell for a moment. So check again after a delay.
     time.sleep(_FORK_SECONDS)
-    return [
-        rival
-        for rival in found
-        if "pid" not in rival
-        or (procfs.start_ticks(rival["pid"], procfs_at), procfs.arguments(rival["pid"], procfs_at))
-        == (rival["start_ticks"], rival["argv"])
-    ]
+    return [watchdog for watchdog in watchdogs if "pid" not in watchdog or _is_unchanged(watchdog, procfs_at)]
+
+
+def _is_unchanged(watchdog: Rival, procfs_at: str) -> bool:
+    """Return whether a watchdog's process still exists and still has the same command line."""
+    start_ticks, argv = procfs.start_ticks(watchdog["pid"], procfs_at), procfs.arguments(watchdog["pid"], procfs_at)
+    return start_ticks == watchdog["start_ticks"] and argv == watchdog["argv"]
 
 
 def of_process(process: procfs.Process) -> Rival:
     """Describe a running process as a watchdog."""
     name = manager_name(process) or command.program_name(process.argv, process.executable)
     return {
-        **_rival("process", name, script_location(process)),
+        **_new_watchdog("process", name, script_location(process)),
         "pid": process.pid,
         "argv": process.argv,
         "start_ticks": process.start_ticks,
@@ -334,14 +343,14 @@ def of_process(process: procfs.Process) -> Rival:
     }
 
 
-def describe(rival: Rival | Record) -> str:
-    """Return a watchdog and the place that defines it, for a message."""
-    line = f":{rival['line']}" if rival.get("line") else ""
-    return f"{rival['kind']} {rival['name']} ({rival['location']}{line})"
+def describe(watchdog: Rival | Record) -> str:
+    """Describe a watchdog and where it is defined, for a message."""
+    line = f":{watchdog['line']}" if watchdog.get("line") else ""
+    return f"{watchdog['kind']} {watchdog['name']} ({watchdog['location']}{line})"
 
 
 def manager_name(process: procfs.Process) -> str | None:
-    """The script of a manager, or what a keepalive loop in a shell keeps alive. None for other processes."""
+    """Return the script name of a manager, or a description of a shell's keepalive loop. None for other processes."""
     if command.kind(process) == command.MANAGER:
         script = command.script_of(process.argv, process.executable)[1]
         return basename(script or (process.argv or [""])[0])
@@ -350,17 +359,17 @@ def manager_name(process: procfs.Process) -> str | None:
 
 
 def keepalive_loop(argv: t.Sequence[str]) -> str | None:
-    """What a keepalive loop in the text of `sh -c` keeps alive. None if there is no such loop."""
+    """Return the program that a loop in `sh -c` keeps alive, or None if there is no such loop."""
     interpreter, script = command.script_of(argv)
     is_loop = len(argv) > 2 and "sleep" in argv[-1] and re.search(r"\b(while|until|for)\b", argv[-1])
     if interpreter != "shell" or script is not None or not is_loop:
         return None
-    action = main_action(action for action, _item in find_actions(argv[-1]))
-    return action.name if action and action.kind != PIPELINE else None
+    action = main_action(action for action, _command in find_actions(argv[-1]))
+    return action.name if action and action.kind != ActionKind.PIPELINE else None
 
 
 def script_location(process: procfs.Process) -> str:
-    """The path of a process's script, or its PID if it has none."""
+    """Return the path of a process's script, or its PID if it runs no script."""
     script = command.script_of(process.argv, process.executable)[1]
     return f"pid {process.pid}" if script is None else os.path.join(process.cwd or "/", script)
 
@@ -369,21 +378,23 @@ def script_location(process: procfs.Process) -> str:
 
 
 def paused(records: str = RECORDS) -> list[Rival]:
-    """The rivals that are paused for a run. Skips records that can't be read."""
-    found: list[Rival] = []
+    """Return the watchdogs that are paused for a run. Records that can't be read are skipped."""
+    watchdogs: list[Rival] = []
     for path in record_paths(records):
         with contextlib.suppress(OSError, ValueError, TypeError, KeyError):
             record = read_record(path)
             if record["paused"]:
-                found.append(_rival(record["kind"], record["name"], record["location"], record["line"], False))
-    return found
+                watchdogs.append(
+                    _new_watchdog(record["kind"], record["name"], record["location"], record["line"], False)
+                )
+    return watchdogs
 
 
 def read_record(path: str) -> Record:
-    """A record of `pausing`. Those of the first release have other names for some keys. Raises OSError, ValueError."""
+    """Read a record, and convert the keys that the first release named differently. Raises OSError and ValueError."""
     record: dict[str, t.Any] = json.loads(read(path))
     if not isinstance(record, dict):
-        raise ValueError("it holds no record")
+        raise ValueError("the file does not contain a JSON object")
     formats.number(record, FORMAT)
     if "held" in record:
         record.setdefault("paused", record["held"])
@@ -397,23 +408,24 @@ def read_record(path: str) -> Record:
 
 
 def record_paths(records: str) -> list[str]:
-    """The files with records."""
+    """List the paths of all records."""
     return [f"{records}/{name}" for name in Files().names(records) if name.endswith(".json")]
 
 
 # --- selection -------------------------------------------------------------------------------------------------------
 
 
-def to_pause(found: t.Iterable[Rival], leave: t.Collection[str] = ()) -> list[Rival]:
-    """The rivals to pause while a run works on the node. Those that ours replaces aren't among them.
+def to_pause(watchdogs: t.Iterable[Rival], excluded_paths: t.Collection[str] = ()) -> list[Rival]:
+    """Select the watchdogs to pause while a run works on the node.
 
-    `leave` are files that the caller is about to replace itself.
+    Units that the managed unit replaces are excluded, and so are the files in `excluded_paths`, which the caller is
+    about to replace itself.
     """
     return [
-        rival
-        for rival in found
-        if rival["active"]
-        and not rival["replaced"]
-        and rival["location"] not in leave
-        and not (rival["kind"] == "unit" and f"/etc/systemd/system/{rival['name']}" in leave)
+        watchdog
+        for watchdog in watchdogs
+        if watchdog["active"]
+        and not watchdog["replaced"]
+        and watchdog["location"] not in excluded_paths
+        and not (watchdog["kind"] == "unit" and f"/etc/systemd/system/{watchdog['name']}" in excluded_paths)
     ]

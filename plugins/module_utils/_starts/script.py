@@ -1,10 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Splits a shell script or command line into its commands, each with its place. Pure, and runs nothing.
+"""Splits a shell script or a command line into commands and their positions, without running anything.
 
-Variables and `cd` are followed from top to bottom, through all branches and functions. Within `if`, a variable that has
-a value keeps it, because scripts set fallbacks there. What only a run could tell stays as it is written.
+Variable assignments and `cd` are applied from top to bottom, through all branches and functions. Inside an `if`, a
+variable that already has a value keeps it, because scripts set fallbacks there. Anything that only a real shell could
+expand stays as it is written.
 """
 
 from __future__ import annotations
@@ -15,10 +16,10 @@ import typing as t
 
 from .environment import ASSIGNMENT, parse_dotenv
 
-# Returns the text of a file, or None.
+# This function returns the text of a file, or None.
 Read = t.Callable[[str], t.Optional[str]]
 
-# Brackets with nested brackets and quotes, up to four levels.
+# This matches parentheses with nested parentheses and quotes, up to four levels deep.
 _NESTED = "(?!)"
 for _depth in range(4):
     _QUOTED = rf'"(?:[^"\\$]|\\.|\$(?!\()|\${_NESTED})*"'
@@ -40,11 +41,11 @@ _PART = re.compile(
 _ARRAY = re.compile(r"\"?\$\{(\w+)\[[@*]\]\}\"?\Z")
 _HOME = re.compile(r"((?:\w+=)?)~(?=/|\Z)")
 _KEYWORDS = frozenset("if then elif else fi while until do done { } ! time esac".split())
-# They set up a shell, not the orchestrator.
-_ACTIVATES = re.compile(r"(activate|conda\.sh)\Z")
-# What a script begins with.
-_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-_WRITES = (">", ">>", ">|", "1>", "1>>", "&>", "&>>")
+# These scripts set up a shell, not the orchestrator.
+_ACTIVATION_SCRIPT = re.compile(r"(activate|conda\.sh)\Z")
+# A script starts with this PATH.
+_DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+_OUTPUT_REDIRECTIONS = (">", ">>", ">|", "1>", "1>>", "&>", "&>>")
 _DECLARATIONS = ("export", "declare", "readonly", "local", "typeset")
 
 
@@ -52,20 +53,20 @@ class Command(t.NamedTuple):
     """One command of a script."""
 
     line: int
-    # Its place in the text.
+    # These are its offsets in the text.
     start: int
     end: int
-    # Reserved words in front of it, such as `if`.
+    # These are the reserved words in front of it, such as `if`.
     keywords: t.Sequence[str]
-    # The operators on both sides.
+    # These are the operators before and after it.
     before: str
     after: str
     words: list[str]
-    # The file that it writes to.
+    # Its output is redirected to this file.
     output: str | None
     environment: dict[str, str]
     directory: str | None
-    # Whether what was found is part of this command, as in `$(…)`.
+    # This is true if an action was found inside a substitution in this command, such as `$(…)`.
     inner: bool = False
 
 
@@ -76,9 +77,9 @@ def parse_script(
     arguments: t.Sequence[str] = (),
     read: Read | None = None,
 ) -> t.Iterator[Command]:
-    """The commands of a script that starts with this environment, folder and arguments.
+    """Yield the commands of a script that starts with this environment, working directory and arguments.
 
-    `read` returns the text of a file, for those that the script sources.
+    `read` returns the text of a file that the script sources.
 
     >>> def last(text, **given):
     ...     command = list(parse_script(text, **given))[-1]
@@ -95,51 +96,54 @@ def parse_script(
     words: list[re.Match[str]] = []
     redirection, output, before, end, open_brackets, line, counted_to = "", None, "\n", 0, 0, 1, 0
     for token in _TOKEN.finditer(text):
-        kind, found = token.lastgroup, token.group()
+        kind, lexeme = token.lastgroup, token.group()
         if kind == "redirection":
-            redirection = found
+            redirection = lexeme
         elif kind == "word":
             if not redirection:
                 words.append(token)
-            elif redirection in _WRITES:
-                output = found
+            elif redirection in _OUTPUT_REDIRECTIONS:
+                output = lexeme
             redirection, end = "", token.end()
         elif kind == "operator":
-            open_brackets += (found == "(") - (found == ")")
+            open_brackets += (lexeme == "(") - (lexeme == ")")
             keywords = [word.group() for word in itertools.takewhile(lambda word: word.group() in _KEYWORDS, words)]
             words = words[len(keywords) :]
-            shell.conditions += keywords.count("if") - keywords.count("fi")
-            # An unopened bracket ends a pattern of `case`. A single word before a bracket is the name of a function.
-            if words and open_brackets >= 0 and not (found == "(" and len(words) == 1):
+            shell.open_ifs += keywords.count("if") - keywords.count("fi")
+            # An unmatched closing parenthesis ends a `case` pattern. A single word before an opening one is a function
+            # name.
+            if words and open_brackets >= 0 and not (lexeme == "(" and len(words) == 1):
                 start = words[0].start()
                 line, counted_to = line + text.count("\n", counted_to, start), start
-                expanded = [item for word in words for item in shell.expand(word.group())]
-                file = " ".join(shell.expand(output)) if output else None
+                expanded = [part for word in words for part in shell.expand(word.group())]
+                output_file = " ".join(shell.expand(output)) if output else None
                 environment, directory = dict(shell.environment), shell.directory
                 if expanded:
-                    yield Command(line, start, end, keywords, before, found, expanded, file, environment, directory)
-                    shell.follow(expanded)
-            words, redirection, output, before, open_brackets = [], "", None, found, max(open_brackets, 0)
+                    yield Command(
+                        line, start, end, keywords, before, lexeme, expanded, output_file, environment, directory
+                    )
+                    shell.apply(expanded)
+            words, redirection, output, before, open_brackets = [], "", None, lexeme, max(open_brackets, 0)
 
 
 def _without_here_documents(text: str) -> str:
-    """The text with here-documents replaced by comments of the same length."""
+    """Replace here-documents with comments of the same length."""
     if "<<" not in text:
         return text
-    waiting: list[str] = []
+    open_delimiters: list[str] = []
     lines = text.split("\n")
-    ends = {line.strip("\t\r") for line in lines}
+    stripped_lines = {line.strip("\t\r") for line in lines}
     for index, line in enumerate(lines):
-        if waiting:
+        if open_delimiters:
             lines[index] = "#" * len(line)
-            waiting = waiting[line.strip("\t\r") == waiting[0] :]
+            open_delimiters = open_delimiters[line.strip("\t\r") == open_delimiters[0] :]
         elif not line.lstrip().startswith("#"):
-            waiting = [word for word in _HERE_DOCUMENT.findall(line) if word in ends]
+            open_delimiters = [word for word in _HERE_DOCUMENT.findall(line) if word in stripped_lines]
     return "\n".join(lines)
 
 
 class _Shell:
-    """The variables and the folder of a script, as far as they are known without running it."""
+    """Tracks the variables and the working directory of a script, as far as they are known without running it."""
 
     def __init__(
         self, environment: t.Mapping[str, str], directory: str | None, arguments: t.Sequence[str], read: Read | None
@@ -147,38 +151,40 @@ class _Shell:
         self.environment, self.directory, self.read = dict(environment), directory, read
         self.arguments = list(arguments)
         self.variables = {**environment, **{str(number): word for number, word in enumerate(arguments[:9], 1)}}
-        # How many `if` are open.
-        self.conditions = 0
+        # This is the number of open `if` blocks.
+        self.open_ifs = 0
         self.exports_all = False
 
     def expand(self, word: str) -> list[str]:
-        """The words that a word expands to."""
+        """Expand a word into the list of words that a shell would produce."""
         if word in ("$@", '"$@"'):
             return self.arguments
         array = _ARRAY.match(word)
         if array:
             return self.variables.get(array.group(1), "").strip("()").split()
 
-        def value(match: re.Match[str]) -> str:
+        def substitute(match: re.Match[str]) -> str:
             parts = match.groupdict()
             if parts["inner"] or parts["escaped"]:
                 return parts["inner"] or parts["escaped"].strip("\n")
             if parts.get("single") is not None:
                 return parts["single"]
             if parts.get("double"):
-                return _IN_QUOTES.sub(value, parts["double"][1:-1])
+                return _IN_QUOTES.sub(substitute, parts["double"][1:-1])
             name = parts["name"] or parts["short"]
-            known = self.variables.get(name, _PATH if name == "PATH" else None)
-            return known or (match.group() if known is None and parts["default"] is None else parts["default"] or "")
+            current = self.variables.get(name, _DEFAULT_PATH if name == "PATH" else None)
+            return current or (
+                match.group() if current is None and parts["default"] is None else parts["default"] or ""
+            )
 
-        expanded = _PART.sub(value, word)
+        expanded = _PART.sub(substitute, word)
         if "HOME" in self.variables and _HOME.match(word):
             return [_HOME.sub(lambda match: match.group(1) + self.variables["HOME"], expanded)]
-        # Without quotes, a value with blanks becomes several words, and an empty value none.
+        # Without quotes, a value with whitespace becomes several words, and an empty value becomes none.
         return expanded.split() if re.fullmatch(_VARIABLE, word) else [expanded]
 
-    def follow(self, words: t.Sequence[str]) -> None:
-        """Applies a command that changes the variables or the folder."""
+    def apply(self, words: t.Sequence[str]) -> None:
+        """Apply a command that changes the variables or the working directory."""
         name, rest = words[0], words[1:]
         if name in _DECLARATIONS or all(map(ASSIGNMENT.match, words)):
             for word in words:
@@ -190,23 +196,23 @@ class _Shell:
         elif name == "cd" and rest:
             self.directory = join_path(self.directory, rest[-1])
         elif name in (".", "source") and rest and rest[0].endswith("/activate"):
-            # The programs of a virtual environment come first.
+            # The programs of a virtual environment come first in PATH.
             folder = join_path(self.directory, rest[0]).rpartition("/")[0]
-            self.variables["PATH"] = self.environment["PATH"] = f"{folder}:{self.variables.get('PATH', _PATH)}"
-        elif name in (".", "source") and rest and self.read and not _ACTIVATES.search(rest[0]):
-            for item in parse_dotenv(self.read(join_path(self.directory, rest[0])) or ""):
-                self._set(f"{item.name}={item.value}", item.exported)
+            self.variables["PATH"] = self.environment["PATH"] = f"{folder}:{self.variables.get('PATH', _DEFAULT_PATH)}"
+        elif name in (".", "source") and rest and self.read and not _ACTIVATION_SCRIPT.search(rest[0]):
+            for assignment in parse_dotenv(self.read(join_path(self.directory, rest[0])) or ""):
+                self._set(f"{assignment.name}={assignment.value}", assignment.exported)
 
     def _set(self, word: str, exports: bool) -> None:
         name, equals, value = word.partition("=")
-        if equals and not (self.conditions and self.variables.get(name)):
+        if equals and not (self.open_ifs and self.variables.get(name)):
             self.variables[name] = value
         if name in self.variables and (exports or self.exports_all or name in self.environment):
             self.environment[name] = self.variables[name]
 
 
 def join_path(directory: str | None, path: str) -> str:
-    """`path` as seen from `directory`. A leading `~` stays, because it depends on the user."""
+    """Resolve `path` against `directory`. A leading `~` is kept, because it depends on the user."""
     if path.startswith(("/", "~")) or not directory:
         return path
     return directory.rstrip("/") + "/" + (path[2:] if path.startswith("./") else path)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the configuration of supervisord. Pure, apart from reading files."""
+"""Reads and parses supervisord's configuration files."""
 
 from __future__ import annotations
 
@@ -12,19 +12,21 @@ import typing as t
 from .._node.files import Files
 from .environment import is_true
 
-_LIMIT = 256 * 1024
+_MAX_FILE_SIZE = 256 * 1024
 
 
 class Socket(t.TypedDict):
-    """Where supervisord takes commands."""
+    """The socket on which supervisord accepts commands."""
 
-    # Empty if there is none.
+    # This is empty if there is no socket.
     file: str
     username: str | None
     password: str | None
 
 
 class Program(t.TypedDict):
+    """A `[program:x]` section."""
+
     location: str
     line: int
     name: str
@@ -34,29 +36,33 @@ class Program(t.TypedDict):
     user: str | None
     autostart: bool
     stdout_logfile: str | None
-    # Whether `supervisorctl` can control it by its name.
+    # This is true if `supervisorctl` can control the program by its name.
     controlled: bool
 
 
 class ConfiguredProgram(Program):
-    # The main file, which may include the one at `location`.
+    """A program, together with the configuration that it belongs to."""
+
+    # This is the main file, which may include the one at `location`.
     configuration: str
 
 
 class Configuration(t.TypedDict):
+    """A supervisord configuration, with all included files."""
+
     files: list[str]
     socket: Socket
-    # That of all programs.
+    # This environment applies to all programs.
     environment: dict[str, str]
     programs: list[Program]
 
 
 def read_supervisord(files: Files, path: str, environment: t.Mapping[str, str], hostname: str = "") -> Configuration:
-    """The configuration at `path`, with all files that it includes. `environment` is that of supervisord.
+    """Read the configuration at `path` and all files that it includes. `environment` is that of supervisord.
 
-    Raises ValueError, with the place, if supervisord would reject a file.
+    Raises ValueError, with the location, if supervisord would reject a file.
     """
-    reader = _Reader(files, environment, hostname)
+    reader = _ConfigurationReader(files, environment, hostname)
     reader.read(path)
     included = [
         name
@@ -65,8 +71,8 @@ def read_supervisord(files: Files, path: str, environment: t.Mapping[str, str], 
     ]
     for name in included:
         reader.read(name)
-    shared = _pairs(reader.setting("supervisord", "environment"))
-    reader.expansions.update((f"ENV_{name}", text) for name, text in shared.items())
+    shared_environment = _parse_environment(reader.setting("supervisord", "environment"))
+    reader.expansions.update((f"ENV_{name}", text) for name, text in shared_environment.items())
     return {
         "files": [path, *included],
         "socket": {
@@ -74,73 +80,73 @@ def read_supervisord(files: Files, path: str, environment: t.Mapping[str, str], 
             "username": reader.setting("unix_http_server", "username"),
             "password": reader.setting("unix_http_server", "password"),
         },
-        "environment": shared,
+        "environment": shared_environment,
         "programs": reader.programs(),
     }
 
 
-class _Reader:
-    """Reads configuration files, and expands their values."""
+class _ConfigurationReader:
+    """Reads configuration files and expands their values."""
 
     def __init__(self, files: Files, environment: t.Mapping[str, str], hostname: str) -> None:
         self.files = files
         self.parser = configparser.RawConfigParser(inline_comment_prefixes=(";", "#"), strict=False)
-        # The file and line where each section starts.
-        self.places: dict[str, tuple[str, int]] = {}
+        # This has the file and the line where each section starts.
+        self.section_locations: dict[str, tuple[str, int]] = {}
         self.expansions: dict[str, object] = {f"ENV_{name}": text for name, text in environment.items()}
         self.expansions.update(host_node_name=hostname, process_num=0, numprocs=1)
 
     def read(self, location: str) -> None:
-        """Adds a file. Raises ValueError if supervisord would reject it."""
-        text = (self.files.text(location, _LIMIT) or "").replace("%(here)s", location.rpartition("/")[0])
+        """Add a file. Raises ValueError if supervisord would reject it."""
+        text = (self.files.text(location, _MAX_FILE_SIZE) or "").replace("%(here)s", location.rpartition("/")[0])
         try:
             self.parser.read_string(text)
         except configparser.Error as exc:
             raise ValueError("{}: {}".format(location, " ".join(str(exc).split()))) from exc
         for number, line in enumerate(text.split("\n"), 1):
             if line.startswith("["):
-                self.places.setdefault(line[1:].partition("]")[0], (location, number))
+                self.section_locations.setdefault(line[1:].partition("]")[0], (location, number))
 
-    def setting(self, section: str, key: str, **names_of_program: str) -> str | None:
-        """The expanded value of a setting. None if it is not set."""
+    def setting(self, section: str, key: str, **program_expansions: str) -> str | None:
+        """Return the expanded value of a setting, or None if it is not set."""
         raw = self.parser.get(section, key, fallback=None)
         try:
-            return raw and raw % {**self.expansions, **names_of_program}
+            return raw and raw % {**self.expansions, **program_expansions}
         except (KeyError, ValueError, TypeError):
             # Only the running supervisord knows some values.
             return raw
 
     def programs(self) -> list[Program]:
-        """All programs."""
+        """Return all programs."""
         sections = self.parser.sections()
         grouped = " ".join(self.parser.get(name, "programs", fallback="") for name in sections if name[:6] == "group:")
         has_control = self.parser.has_section("supervisorctl") and self.parser.has_section("unix_http_server")
-        found: list[Program] = []
+        programs: list[Program] = []
         for section in sections:
             kind, _colon, name = section.partition(":")
             if kind != "program":
                 continue
-            names = {"program_name": name.strip(), "group_name": name.strip()}
-            own_environment = _pairs(self.setting(section, "environment", **names))
-            names.update((f"ENV_{key}", text) for key, text in own_environment.items())
-            found.append(
+            expansions = {"program_name": name.strip(), "group_name": name.strip()}
+            program_environment = _parse_environment(self.setting(section, "environment", **expansions))
+            expansions.update((f"ENV_{key}", text) for key, text in program_environment.items())
+            programs.append(
                 {
-                    "location": self.places[section][0],
-                    "line": self.places[section][1],
+                    "location": self.section_locations[section][0],
+                    "line": self.section_locations[section][1],
                     "name": name.strip(),
-                    "command": " ".join((self.setting(section, "command", **names) or "").split()),
-                    "environment": own_environment,
+                    "command": " ".join((self.setting(section, "command", **expansions) or "").split()),
+                    "environment": program_environment,
                     "autostart": is_true(self.setting(section, "autostart") or "true"),
                     "controlled": has_control and name.strip() not in re.split(r"[,\s]+", grouped),
-                    "directory": self.setting(section, "directory", **names),
-                    "user": self.setting(section, "user", **names),
-                    "stdout_logfile": self.setting(section, "stdout_logfile", **names),
+                    "directory": self.setting(section, "directory", **expansions),
+                    "user": self.setting(section, "user", **expansions),
+                    "stdout_logfile": self.setting(section, "stdout_logfile", **expansions),
                 }
             )
-        return found
+        return programs
 
 
-def _pairs(text: str | None) -> dict[str, str]:
-    """The variables in `A="x,y",B=z`, read as supervisord does."""
-    found = re.findall(r"([A-Za-z_][A-Za-z0-9_]*)\s*=\s*(\"[^\"]*\"|'[^']*'|[^,\n]*)", text or "")
-    return {name: value.strip().strip("'\"") for name, value in found}
+def _parse_environment(text: str | None) -> dict[str, str]:
+    """Parse variables in the form `A="x,y",B=z`, as supervisord does."""
+    pairs = re.findall(r"([A-Za-z_][A-Za-z0-9_]*)\s*=\s*(\"[^\"]*\"|'[^']*'|[^,\n]*)", text or "")
+    return {name: value.strip().strip("'\"") for name, value in pairs}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads systemd units. Pure."""
+"""Parses systemd unit files."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .._node import secrets
 
 
 class Directive(t.NamedTuple):
-    """One `Key=value` of a unit or drop-in."""
+    """One `Key=value` line of a unit or a drop-in."""
 
     location: str
     line: int
@@ -22,8 +22,8 @@ class Directive(t.NamedTuple):
 
 
 def parse_unit(text: str, location: str) -> list[Directive]:
-    """The directives of a unit file or drop-in, in order."""
-    found: list[Directive] = []
+    """Return the directives of a unit file or a drop-in, in order."""
+    directives: list[Directive] = []
     section, pending, start = "", "", 0
     # Like systemd, ignore a byte order mark.
     for number, raw in enumerate(re.split(r"\r\n?|\n", text[text.startswith("\ufeff") :]), 1):
@@ -43,29 +43,41 @@ def parse_unit(text: str, location: str) -> list[Directive]:
             section = stripped[1:-1]
         elif "=" in stripped:
             key, _separator, value = stripped.partition("=")
-            found.append(Directive(location, start, section, key.strip(), value.strip()))
-    return found
+            directives.append(Directive(location, start, section, key.strip(), value.strip()))
+    return directives
 
 
 def commands(texts: t.Iterable[str]) -> list[tuple[str, str]]:
-    """`(key, command)` of each `Exec…=` in a unit and its drop-ins. As in systemd, an empty one clears those before."""
-    found: list[tuple[str, str]] = []
-    for item in (item for text in texts for item in parse_unit(text, "")):
-        if item.key.startswith("Exec"):
-            found = [*found, (item.key, item.value)] if item.value else [one for one in found if one[0] != item.key]
-    return found
+    """Return `(key, command)` for each `Exec…=` directive of a unit and its drop-ins.
+
+    As in systemd, an empty directive clears the earlier ones with the same key.
+    """
+    exec_lines: list[tuple[str, str]] = []
+    for text in texts:
+        for directive in parse_unit(text, ""):
+            if not directive.key.startswith("Exec"):
+                continue
+            if directive.value:
+                exec_lines.append((directive.key, directive.value))
+            else:
+                exec_lines = [(key, command) for key, command in exec_lines if key != directive.key]
+    return exec_lines
 
 
 _NOT_SETTINGS = ("ExecStart=", "Environment", "PassEnvironment", "UnsetEnvironment", "SetCredential", "LoadCredential")
 
 
 def unit_settings(directives: t.Iterable[Directive]) -> list[list[str]]:
-    """`[section, key, value]` of each setting, without the unit's start command, its environment and its secrets.
+    """Return `[section, key, value]` for each setting, except the start command, the environment and secrets.
 
-    Empty assignments are kept, because they clear what is set before them.
+    Empty assignments are kept, because they clear the values that are set before them.
     """
     return [
-        [item.section, item.key, secrets.text(item.value) if item.key.startswith("Exec") else item.value]
-        for item in directives
-        if not f"{item.key}=".startswith(_NOT_SETTINGS)
+        [
+            directive.section,
+            directive.key,
+            secrets.text(directive.value) if directive.key.startswith("Exec") else directive.value,
+        ]
+        for directive in directives
+        if not f"{directive.key}=".startswith(_NOT_SETTINGS)
     ]

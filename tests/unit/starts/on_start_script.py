@@ -1,11 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An on-start script as the field has them: five hundred lines of functions, with `main` at the end.
+"""A realistic on-start script: five hundred lines of functions, with `main` at the end.
 
-It writes down what it does in `$JOURNAL`, so that a test can tell what has run. The shape is that of real ones: a
+It logs what it does to `$JOURNAL`, so that a test can see what has run. It has the same structure as real ones: a
 here-document that writes a unit, a health check, a start in the `else` branch with continuation lines, the container's
-label as name, Tailscale in userspace mode, a keepalive for `~/.bashrc`, and an update of the source.
+label as the node's name, Tailscale in userspace mode, a keepalive for `~/.bashrc`, and a source update.
 """
 
 from __future__ import annotations
@@ -132,7 +132,7 @@ main "$@"
 
 
 def script(shell: str) -> str:
-    """The script for `bash` or `sh`."""
+    """Return the script for `bash` or `sh`."""
     numbers = range(1, 31)
     steps = "\n".join(f"    step_{number} word" for number in numbers)
     fillers = "".join(FILLER.format(number=number) for number in numbers)

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs rival_managers on a cron line and a keepalive script: `rival_lab.py WORK`, as root of PID and mount namespaces
-of its own.
+"""Runs `rival_managers` on a cron line and a keepalive script.
 
-Prints a JSON object: what the module answered at each step, and whether the line and the process were there after it.
+Run it as `rival_lab.py WORK`, as root in new PID and mount namespaces. It prints a JSON object with the module's result
+at each step, and whether the line and the process existed afterwards.
 """
 
 from __future__ import annotations
@@ -24,12 +24,12 @@ TABLE = Path("/etc/cron.d/ringrift")
 
 
 def ask(work: Path, **arguments: t.Any) -> t.Any:
-    """The module's answer, its records below the folder of the test."""
+    """Run the module, with its records in the test's folder, and return its result."""
     return isolation.ask("rival_managers", records=str(work / "records"), _ansible_diff=True, **arguments)
 
 
 def running(script: Path, started: bool) -> bool:
-    """Whether a shell runs the script and is not suspended; one that was just `started` is waited for."""
+    """Return whether a shell runs the script and is not suspended. With `started`, wait for it to appear."""
     limit = time.monotonic() + (180 if started else 0)
     while True:
         for folder in Path("/proc").glob("[0-9]*"):

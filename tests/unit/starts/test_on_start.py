@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""On-start scripts do the same as before the edit, except that they start our orchestrator instead of their own."""
+"""After the edit, an on-start script does the same as before, except that it starts the managed orchestrator."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import subprocess
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import on_start
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.actions import START, find_actions
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.actions import ActionKind, find_actions
 from ansible_collections.ringrift.p2p.tests.unit.starts import on_start_script
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -23,7 +23,7 @@ BARE = "python3 scripts/p2p_orchestrator.py"
 HOOK = "if [ -x /etc/ringrift/on-start ]; then\n    /etc/ringrift/on-start || true\nfi\n"
 START_COMMAND = "nohup python3 scripts/p2p_orchestrator.py --port 8770 > p2p.log 2>&1"
 STUBS = {
-    # Once the hook has run, pgrep finds our orchestrator.
+    # Once the hook has run, pgrep finds the managed orchestrator.
     "pgrep": 'case "$*" in *p2p_orchestrator*) [ -e "$HOME/ours" ] || [ -e "$HOME/theirs" ] ;; *) exit 1 ;; esac',
     "pkill": 'echo "killed" >> "$JOURNAL"; rm -f "$HOME/ours"',
     "python3": 'case "$1" in *p2p_orchestrator.py) echo "bare start" >> "$JOURNAL"; touch "$HOME/theirs" ;; esac',
@@ -48,7 +48,7 @@ exit $status
 
 
 def run(text: str, shell: str, folder: pathlib.Path, isolation: list[str]) -> tuple[int, list[str], str]:
-    """`(status, journal, node-id afterwards)` of a start of the container with this script."""
+    """Start the container with this script, and return the exit status, the journal and the resulting node ID."""
     home, stubs = folder / "home", folder / "bin"
     for place in (home / "ringrift/logs", stubs):
         place.mkdir(parents=True, exist_ok=True)
@@ -85,7 +85,7 @@ def test_after_a_container_restart_our_orchestrator_runs_and_all_other_commands_
     (tmp_path / "after").mkdir()
     status, after, name = run(edited.text, shell, tmp_path / "after", isolation)
     assert (status, name) == (0, "vast-30274242")
-    # The script kills the old orchestrator before ours starts.
+    # The script kills the old orchestrator before the managed one starts.
     assert "bare start" not in after and after.index("killed") < after.index("ours")
     assert (tmp_path / "after/home/ours").exists()
     others = {line for line in before if not re.match("bare start|PID|attempt", line)}
@@ -106,7 +106,9 @@ def test_only_the_lines_of_a_start_change() -> None:
     assert all(new.strip() == f"# {OFF} {old.strip()}" for old, new in changed[1:])
 
 
-def test_our_orchestrator_starts_even_if_the_script_fails_first(tmp_path: pathlib.Path, isolation: list[str]) -> None:
+def test_the_managed_orchestrator_starts_even_if_the_script_fails_first(
+    tmp_path: pathlib.Path, isolation: list[str]
+) -> None:
     text = f"set -e\necho first >> $JOURNAL\nfalse\n{START_COMMAND} &\n"
     status, journal, _name = run(on_start.edit(text, HOOK).text, "sh", tmp_path, isolation)
     assert (status, journal) == (1, ["first", "ours"])
@@ -131,12 +133,12 @@ def test_our_orchestrator_starts_even_if_the_script_fails_first(tmp_path: pathli
         (f"exec {BARE}\n", f"{OURS} wait # {OFF} exec {BARE}\n"),
         (f"while :; do\n {BARE}\ndone\n", f"while :; do\n {OURS} wait # {OFF} {BARE}\ndone\n"),
         (f"pkill -f p2p_orchestrator\n{BARE}", f"pkill -f p2p_orchestrator\n{OURS} wait # {OFF} {BARE}"),
-        # Without a start, ours runs first, and nothing may kill it later.
+        # Without a start command, the managed one runs first, and nothing may kill it later.
         ("kill -9 $(lsof -ti:8770)\n", f": # {OFF} kill -9 $(lsof -ti:8770)\n"),
         ("export A=1 RINGRIFT_IS_COORDINATOR=true\n", "export A=1 RINGRIFT_IS_COORDINATOR=false\n"),
     ],
 )
-def test_our_start_replaces_the_scripts_own(text: str, expected: str) -> None:
+def test_the_managed_start_replaces_the_original_one(text: str, expected: str) -> None:
     edited = on_start.edit(text, HOOK, ["RINGRIFT_IS_COORDINATOR"])
     assert edited.refusals == [] and edited.text.partition(on_start.BLOCK_END + "\n")[2] == expected
     assert parses("#!/bin/bash\n" + edited.text)
@@ -171,7 +173,7 @@ def test_without_a_block_a_start_is_only_removed(text: str, expected: str) -> No
         "# python3 scripts/p2p_orchestrator.py &\n",
     ],
 )
-def test_commands_that_start_nothing_stay_as_they_are(text: str) -> None:
+def test_commands_that_start_nothing_are_unchanged(text: str) -> None:
     assert on_start.edit(text, switched_off=["RINGRIFT_IS_COORDINATOR"]) == (text, [])
 
 
@@ -197,7 +199,7 @@ def test_a_refusal_shows_the_line_without_its_token() -> None:
     assert "--auth-token" in refusal and "correct-horse" not in refusal
 
 
-def test_called_scripts_count_by_what_they_do() -> None:
+def test_called_scripts_are_classified_by_their_content() -> None:
     scripts = {
         "/w/all.sh": "mount_data\npython3 scripts/p2p_orchestrator.py &\n",
         "/w/p2p.sh": "python3 scripts/p2p_orchestrator.py\n",
@@ -209,7 +211,7 @@ def test_called_scripts_count_by_what_they_do() -> None:
 
 
 @pytest.mark.parametrize("ends", [1, -1])
-def test_a_script_with_the_line_ends_of_windows_stays_valid(ends: int) -> None:
+def test_a_script_with_crlf_line_endings_stays_valid(ends: int) -> None:
     text = f"#!/bin/bash\ncd /srv\n{START_COMMAND} &\necho ready\n".replace("\n", "\r\n", ends)
     edited = on_start.edit(text, HOOK).text
     assert subprocess.run(["bash", "-n"], input=edited.encode(), check=False).returncode == 0
@@ -256,6 +258,6 @@ def test_a_valid_script_stays_valid_and_starts_nothing_else(pieces: list[str]) -
         assert edited.text == text
         return
     assert on_start.edit(edited.text, HOOK).text == edited.text
-    assert [act for act, _item in find_actions(edited.text) if act.kind == START] == []
+    assert [action for action, _command in find_actions(edited.text) if action.kind == ActionKind.START] == []
     if parses(text):
         assert parses(edited.text), edited.text

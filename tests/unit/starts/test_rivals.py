@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Programs that compete with our service: which are recognized, and how they are disabled and restored."""
+"""Watchdogs that conflict with the managed service: which are detected, and how they are disabled and restored."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ UNIT = (
 
 
 def does(command: str) -> list[tuple[str, str]]:
-    return [action[:2] for action, _item in actions.find_actions(command)]
+    return [(action.kind.value, action.name) for action, _command in actions.find_actions(command)]
 
 
 @pytest.mark.parametrize(
@@ -67,7 +67,7 @@ def test_start_scripts_are_recognized_by_name(name: str) -> None:
 @pytest.mark.parametrize(
     "name", ["master_loop.py", "unified_ai_loop.py", "ringrift_ai_loop.py", "ringrift_improvement.py"]
 )
-def test_managers_of_the_training_pipeline_are_not_rivals(name: str) -> None:
+def test_managers_of_the_training_pipeline_are_not_watchdogs(name: str) -> None:
     assert does(f"python3 {AI}/{name}") == [("pipeline", name)]
 
 
@@ -122,7 +122,7 @@ def test_commands_that_start_kill_or_restart_orchestrators_are_recognized(
         "",
     ],
 )
-def test_commands_that_only_read_are_not_rivals(command: str) -> None:
+def test_commands_that_only_read_are_not_watchdogs(command: str) -> None:
     assert does(command) == []
 
 
@@ -161,7 +161,7 @@ bash /root/p2p_keepalive.sh & echo "keepalive"
 
 @pytest.fixture
 def host(tmp_path: Path) -> Path:
-    """A node's file system with every kind of rival that has a file."""
+    """Create a node's file system with every kind of watchdog that is defined in a file."""
     root = tmp_path / "root"
     for path, text in {
         "etc/passwd": "root:x:0:0:root:/root:/bin/bash\nubuntu:x:1000:1000::/home/ubuntu:/bin/bash\n",
@@ -229,7 +229,7 @@ def where(found: t.Iterable[t.Mapping[str, t.Any]]) -> list[tuple[t.Any, ...]]:
     return sorted((item["kind"], item["location"], item["line"] or 0, item["name"], item["active"]) for item in found)
 
 
-def test_every_rival_is_found_with_its_place(host: Path) -> None:
+def test_every_watchdog_is_found_with_its_location(host: Path) -> None:
     assert where(item for item in detect(host) if item["kind"] != "pipeline") == [
         ("cron", "/etc/cron.d/heal", 1, "heal.sh", True),
         ("cron", "/etc/cron.d/heal", 3, "mend.py", True),
@@ -249,7 +249,7 @@ def test_every_rival_is_found_with_its_place(host: Path) -> None:
     ]
 
 
-def test_a_users_own_unit_is_found_and_left_to_its_user(host: Path, tmp_path: Path) -> None:
+def test_a_user_unit_is_reported_for_its_user_to_disable(host: Path, tmp_path: Path) -> None:
     folder = host / "home/ubuntu/.config/systemd/user"
     (folder / "default.target.wants").mkdir(parents=True)
     (folder / "node.service").write_text(
@@ -286,7 +286,7 @@ def test_managers_of_the_training_pipeline_are_reported_but_not_paused(host: Pat
     assert not any(item["kind"] == "pipeline" for item in active(host))
 
 
-def test_a_unit_that_ours_replaces_is_not_paused(host: Path) -> None:
+def test_a_unit_that_the_managed_unit_replaces_is_not_paused(host: Path) -> None:
     assert [item["name"] for item in detect(host) if item["replaced"]] == ["second.service"]
     assert "second.service" not in [item["name"] for item in active(host)]
 
@@ -333,7 +333,7 @@ def test_restoring_brings_back_every_byte(host: Path, tmp_path: Path) -> None:
 
 
 def test_cron_notices_each_change_of_a_table(host: Path, tmp_path: Path) -> None:
-    """It compares whole seconds, and may look between any two changes."""
+    """Cron compares whole seconds, and may check the table between any two changes."""
     table = host / "var/spool/cron/crontabs/ubuntu"
     seen = []
 
@@ -350,7 +350,7 @@ def test_cron_notices_each_change_of_a_table(host: Path, tmp_path: Path) -> None
     assert [len(set(times)) for times in zip(*seen)] == [3, 3]
 
 
-def test_scripts_with_a_disabled_rival_stay_valid(host: Path, tmp_path: Path) -> None:
+def test_scripts_with_a_disabled_watchdog_stay_valid(host: Path, tmp_path: Path) -> None:
     act = acting(host, tmp_path)
     for rival in active(host):
         act.disable(rival)
@@ -360,11 +360,11 @@ def test_scripts_with_a_disabled_rival_stay_valid(host: Path, tmp_path: Path) ->
     assert (host / "root/.bashrc").read_text().splitlines()[2].startswith("    : & # ringrift.p2p disabled: nohup")
     last = (host / "root/onstart.sh").read_text().splitlines()[4]
     assert last == ": 'ringrift.p2p disabled: bash /root/p2p_keepalive.sh' & echo \"keepalive\""
-    # The script's own start is not a rival.
+    # The script's own start command is not a watchdog.
     assert (host / "root/onstart.sh").read_text().splitlines()[:4] == ON_START.splitlines()[:4]
 
 
-def test_two_commands_on_one_line_are_one_rival(host: Path, tmp_path: Path) -> None:
+def test_two_commands_on_one_line_are_one_watchdog(host: Path, tmp_path: Path) -> None:
     (host / "etc/cron.hourly/watch").write_text("#!/bin/sh\npkill -f p2p_orchestrator; python3 p2p_watchdog.py &\n")
     before = contents(host)
     found = [item for item in active(host) if item["location"] == "/etc/cron.hourly/watch"]
@@ -400,7 +400,7 @@ def test_a_users_link_is_not_followed(host: Path, tmp_path: Path) -> None:
     assert (host / "root/.bashrc").is_symlink() and "disabled" in (host / "root/real").read_text()
 
 
-def test_paused_and_disabled_rivals_are_recorded_differently(host: Path, tmp_path: Path) -> None:
+def test_paused_and_disabled_watchdogs_are_recorded_differently(host: Path, tmp_path: Path) -> None:
     act = acting(host, tmp_path)
     good, *resting = active(host)
     act.disable(good)
@@ -411,7 +411,7 @@ def test_paused_and_disabled_rivals_are_recorded_differently(host: Path, tmp_pat
     assert [record["location"] for record in act.recorded() if not record["paused"]] == [good["location"]]
 
 
-def test_a_paused_rival_can_be_disabled_for_good_and_still_restored(host: Path, tmp_path: Path) -> None:
+def test_a_paused_watchdog_can_be_disabled_permanently_and_still_restored(host: Path, tmp_path: Path) -> None:
     before = contents(host)
     act = acting(host, tmp_path)
     for rival in active(host):
@@ -449,7 +449,7 @@ def test_broken_records_are_skipped(tmp_path: Path) -> None:
     assert rivals.paused(str(tmp_path)) == [] and rivals.paused(str(tmp_path / "nothing")) == []
 
 
-def test_files_that_the_caller_writes_are_left_alone(host: Path) -> None:
+def test_files_that_the_caller_writes_are_skipped(host: Path) -> None:
     left = {"/etc/systemd/system/ringrift-supervisor.service", "/etc/crontab"}
     names = {item["location"] for item in active(host)} - {
         item["location"] for item in rivals.to_pause(detect(host), left)
@@ -485,7 +485,7 @@ def test_a_broken_record_is_reported(host: Path, tmp_path: Path) -> None:
         act.restore(act.recorded()[0])
 
 
-def test_a_manager_process_is_ended_and_restored(tmp_path: Path) -> None:
+def test_a_manager_process_is_killed_and_restored(tmp_path: Path) -> None:
     script = tmp_path / "p2p_supervisor.py"
     script.write_text("import time\nprint('up', flush=True)\ntime.sleep(600)\n")
 
@@ -513,7 +513,7 @@ def test_a_manager_process_is_ended_and_restored(tmp_path: Path) -> None:
     os.kill(started.pid, signal.SIGKILL)
 
 
-def test_a_shell_that_runs_a_command_is_one_rival(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_shell_that_runs_a_command_is_one_watchdog(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     script = tmp_path / "p2p_keepalive.py"
     script.write_text(
         "import os, sys, time\n"
@@ -540,7 +540,7 @@ def test_a_shell_that_runs_a_command_is_one_rival(tmp_path: Path, monkeypatch: p
 
 
 @pytest.mark.parametrize("name", ["master_loop.py", "unified_ai_loop.py"])
-def test_a_process_of_the_training_pipeline_is_reported_but_not_ended(name: str, tmp_path: Path) -> None:
+def test_a_process_of_the_training_pipeline_is_reported_but_not_killed(name: str, tmp_path: Path) -> None:
     script = tmp_path / name
     script.write_text("import time\nprint('up', flush=True)\ntime.sleep(600)\n")
     with subprocess.Popen([sys.executable, str(script)], stdout=subprocess.PIPE) as process:

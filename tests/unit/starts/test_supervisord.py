@@ -88,7 +88,7 @@ command=/usr/bin/python3 scripts/p2p_orchestrator.py --node-id alpha-1
     ]
 
 
-def test_an_invalid_configuration_is_reported_with_its_place(tmp_path: pathlib.Path) -> None:
+def test_an_invalid_configuration_is_reported_with_its_location(tmp_path: pathlib.Path) -> None:
     with pytest.raises(ValueError, match="/etc/s.conf: .*line: 1"):
         read_supervisord(planted(tmp_path, {"/etc/s.conf": "no section\n"}), "/etc/s.conf", {})
 

@@ -153,7 +153,7 @@ def test_hosts_that_update_themselves_are_told_with_the_place(tmp_path: pathlib.
     ):
         case = recorded.CASES[name]
         found = read(planted(tmp_path / name.partition(":")[0], case.files), case.units, case.cron)
-        assert [(item["location"], item["line"]) for item in found.updating] == [expected]
+        assert [(item["location"], item["line"]) for item in found.self_updates] == [expected]
 
 
 def test_our_own_supervisord_is_one_mechanism_with_its_start_script(tmp_path: pathlib.Path) -> None:
