@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Moves the git checkout that an orchestrator runs from to another revision.
+"""Moves the git checkout from which an orchestrator runs to another revision.
 
-Git runs as the owner of the checkout and with the owner's configuration, so the node's own remote and credentials are
-used. `fetch` downloads a revision and leaves the work tree alone; `switch` moves the work tree to it.
+Git runs as the owner of the checkout and with that user's configuration, so the node's own remote and credentials are
+used. `fetch` downloads a revision without touching the work tree, and `switch` moves the work tree to it.
 """
 
 from __future__ import annotations
@@ -25,44 +25,44 @@ from .rules import ReleaseError
 
 FETCH_SECONDS = 600.0
 GIT_SECONDS = 120.0
-# For commands that only read a few lines.
+# This timeout is for commands that only read a few lines.
 PROBE_SECONDS = 5.0
-_SETTINGS = (
+_GIT_SETTINGS = (
     "safe.directory=*",
     "core.fsmonitor=false",
     "core.hooksPath=/dev/null",
     "core.quotePath=false",
     "log.showSignature=false",
 )
-# The index isn't written by commands that only read, and the code is not in large files.
-_VARIABLES = {"GIT_OPTIONAL_LOCKS": "0", "GIT_TERMINAL_PROMPT": "0", "GIT_LFS_SKIP_SMUDGE": "1"}
+# Read-only commands must not write the index. Git LFS downloads are skipped, because no code is stored there.
+_GIT_ENVIRONMENT = {"GIT_OPTIONAL_LOCKS": "0", "GIT_TERMINAL_PROMPT": "0", "GIT_LFS_SKIP_SMUDGE": "1"}
 _COMMIT = re.compile(r"[0-9a-f]{40}([0-9a-f]{24})?\Z")
-_BRANCH = "refs/heads/"
+_BRANCH_PREFIX = "refs/heads/"
 
 
 class Position(t.TypedDict):
-    """What is checked out. `branch` is None if HEAD is detached."""
+    """The checked-out commit and branch. `branch` is None if HEAD is detached."""
 
     revision: str
     branch: str | None
 
 
 class Resolved(t.TypedDict):
-    """A commit, and the branch or tag of the remote that points to it. None if the commit itself was asked for."""
+    """A commit, and the remote branch or tag that points to it. `reference` is None if a commit ID was given."""
 
     reference: str | None
     revision: str
 
 
 def work_tree(files: Files, path: str) -> str | None:
-    """The work tree of the git checkout that contains the path, at most two folders up."""
-    above = os.path.dirname(path)
-    places = (path, above, os.path.dirname(above))
-    return next((place for place in places if files.exists(os.path.join(place, ".git"))), None)
+    """Return the work tree of the git checkout that contains `path`, looking at most two folders up."""
+    parent = os.path.dirname(path)
+    candidates = (path, parent, os.path.dirname(parent))
+    return next((folder for folder in candidates if files.exists(os.path.join(folder, ".git"))), None)
 
 
 class Checkout:
-    """The checkout that contains `path`. All methods raise ReleaseError, with git's last lines."""
+    """The git checkout that contains `path`. All methods raise ReleaseError, with the last lines of git's output."""
 
     def __init__(self, path: str, files: Files | None = None) -> None:
         self.path, self.files = path, files or Files("/")
@@ -76,73 +76,74 @@ class Checkout:
             raise ReleaseError(str(exc)) from exc
 
     def git(self, *arguments: str, timeout: float = GIT_SECONDS, environment: t.Mapping[str, str] | None = None) -> str:
-        """The output of a git command, without hooks. `environment` is added to git's usual environment."""
-        options = [word for setting in _SETTINGS for word in ("-c", setting)]
-        variables = {**installed.quiet_environment(), **_VARIABLES, **(environment or {})}
+        """Run a git command without hooks, and return its output. `environment` is added to git's usual environment."""
+        options = [argument for setting in _GIT_SETTINGS for argument in ("-c", setting)]
+        variables = {**installed.quiet_environment(), **_GIT_ENVIRONMENT, **(environment or {})}
         with contextlib.suppress(KeyError):
             variables["HOME"] = pwd.getpwuid(self.actor.uid or os.geteuid()).pw_dir
         argv = ["git", *options, "-C", self.files.real(self.tree), *arguments]
         try:
-            done = command.run(argv, timeout, environment=variables, actor=self.actor)
+            result = command.run(argv, timeout, environment=variables, actor=self.actor)
         except OSError as exc:
             raise ReleaseError(f"{self.tree}: git {arguments[0]}: {exc}") from exc
-        if done.status:
-            if "safe.directory" in done.errors:
+        if result.status:
+            if "safe.directory" in result.errors:
                 raise ReleaseError(
                     f"{self.tree} has files of several users, which git before 2.38 refuses. Allow it on the node with "
                     f"`git config --system --add safe.directory {self.tree}`"
                 )
-            # What git says after an empty line is general advice.
-            errors = done.errors.strip().partition("\n\n")[0]
-            lines = [line.strip() for line in errors.splitlines()] if errors else [f"status {done.status}"]
+            # Anything that git prints after an empty line is general advice.
+            errors = result.errors.strip().partition("\n\n")[0]
+            lines = [line.strip() for line in errors.splitlines()] if errors else [f"status {result.status}"]
             raise ReleaseError(f"{self.tree}: git {arguments[0]}: {secrets.text(' / '.join(lines[-4:]))}")
-        return done.output.strip()
+        return result.output.strip()
 
     def position(self) -> Position:
+        """Return the checked-out commit and branch."""
         name = self.git("rev-parse", "--abbrev-ref", "HEAD")
         return {"revision": self.git("rev-parse", "HEAD"), "branch": None if name == "HEAD" else name}
 
     def commit(self) -> tuple[str, float]:
-        """The current commit and its time, in epoch seconds."""
+        """Return the current commit and its time in epoch seconds."""
         revision, seconds = self.git("log", "-1", "--format=%H %ct", timeout=PROBE_SECONDS).split()
         return revision, float(seconds)
 
     def revision_at(self, moment: float) -> str | None:
-        """The commit that was checked out at `moment`. None if git's reflog doesn't go back to it."""
-        moves = self.git("log", "--walk-reflogs", "--date=unix", "--format=%gd %H", "HEAD", timeout=PROBE_SECONDS)
-        for line in moves.splitlines():
-            # Such as `HEAD@{1767225600}`, the newest first.
-            place, revision = line.split()
-            if float(place[len("HEAD@{") : -1]) <= moment:
+        """Return the commit that was checked out at `moment`, or None if git's reflog does not go back that far."""
+        reflog = self.git("log", "--walk-reflogs", "--date=unix", "--format=%gd %H", "HEAD", timeout=PROBE_SECONDS)
+        for line in reflog.splitlines():
+            # The lines are sorted newest first, and begin with a selector such as `HEAD@{1767225600}`.
+            selector, revision = line.split()
+            if float(selector[len("HEAD@{") : -1]) <= moment:
                 return revision
         return None
 
     def changes(self) -> list[str]:
-        """The changed tracked files."""
+        """List the tracked files that have changed."""
         names = self.git("diff", "--name-only", "--no-ext-diff", "--ignore-submodules", "-z", "HEAD").split("\0")
         return [name for name in names if name]
 
     def remote(self) -> str:
-        """The remote of the current branch, or `origin`."""
+        """Return the remote of the current branch, or `origin`."""
         branch = self.position()["branch"]
         with contextlib.suppress(ReleaseError):
             return self.git("config", f"branch.{branch}.remote")
         return "origin"
 
     def resolve(self, name: str) -> Resolved:
-        """The commit that a branch or tag has on the remote. A full commit ID is returned as it is."""
+        """Resolve a branch or tag to its commit on the remote. A full commit ID is returned unchanged."""
         if _COMMIT.match(name):
             return {"reference": None, "revision": name}
-        wanted = [f"{_BRANCH}{name}", f"refs/tags/{name}^{{}}", f"refs/tags/{name}"]
-        lines = self.git("ls-remote", self.remote(), *wanted, timeout=installed.REMOTE_TIMEOUT).splitlines()
-        found = {line.split()[1]: line.split()[0] for line in lines if len(line.split()) == 2}
-        for reference in wanted:
-            if reference in found:
-                return {"reference": reference.replace("^{}", ""), "revision": found[reference]}
+        references = [f"{_BRANCH_PREFIX}{name}", f"refs/tags/{name}^{{}}", f"refs/tags/{name}"]
+        lines = self.git("ls-remote", self.remote(), *references, timeout=installed.REMOTE_TIMEOUT).splitlines()
+        commits = {line.split()[1]: line.split()[0] for line in lines if len(line.split()) == 2}
+        for reference in references:
+            if reference in commits:
+                return {"reference": reference.replace("^{}", ""), "revision": commits[reference]}
         raise ReleaseError(f"{self.tree}: the remote has no branch or tag {name!r}; for a commit, give the full ID")
 
     def changed_files(self) -> tuple[list[str], list[str]]:
-        """The changed tracked files: those that somebody edited, and those where we edited the lists of seeds."""
+        """Return the changed tracked files in two lists: those that somebody edited, and those with only seed edits."""
         names = self.changes()
         seeds_only = [name for name in names if name.endswith(".py") and self._only_seeds_differ(name)]
         return [name for name in names if name not in seeds_only], seeds_only
@@ -150,15 +151,17 @@ class Checkout:
     def _only_seeds_differ(self, name: str) -> bool:
         from .seed_edit import same_except_seeds
 
-        present = self.files.text(f"{self.tree}/{name}")
-        return present is not None and same_except_seeds(self.git("show", f"HEAD:{name}").encode(), present.encode())
+        current_text = self.files.text(f"{self.tree}/{name}")
+        return current_text is not None and same_except_seeds(
+            self.git("show", f"HEAD:{name}").encode(), current_text.encode()
+        )
 
     def fetch(
         self, revision: str, reference: str | None, interpreter: str, requirements: t.Sequence[str], check_mode: bool
     ) -> str:
-        """Downloads the revision and checks that its packages are installed. Returns the planned move in words.
+        """Download a revision and check that its packages are installed. Return a description of the planned move.
 
-        The work tree doesn't change. In check mode, the repository doesn't change either.
+        The work tree does not change. In check mode, the repository does not change either.
         """
         edited_files = self.changed_files()[0]
         if edited_files:
@@ -170,9 +173,9 @@ class Checkout:
             folder = tempfile.mkdtemp(prefix="ringrift-p2p-")
         try:
             objects = self._fetch_objects(revision, reference, folder if check_mode else None)
-            # Only now are the remote's branches known as they are.
-            known = ("--remotes", "--tags", revision)
-            unpushed = int(self.git("rev-list", "--count", "HEAD", "--not", *known, environment=objects))
+            # This check must follow the fetch, which brings the remote's branches up to date.
+            published = ("--remotes", "--tags", revision)
+            unpushed = int(self.git("rev-list", "--count", "HEAD", "--not", *published, environment=objects))
             if unpushed:
                 raise ReleaseError(
                     f"{self.tree} has {unpushed} commits that its remote doesn't have. Push them, or discard them with "
@@ -184,39 +187,42 @@ class Checkout:
             with acting_as(self.actor):
                 shutil.rmtree(folder, ignore_errors=True)
         before = self.position()
-        moves = [f"{count} commits {word}" for count, word in zip(counts, ("back", "forward")) if count != "0"]
+        moves = [
+            f"{count} commits {direction}" for count, direction in zip(counts, ("back", "forward")) if count != "0"
+        ]
         return f"from {before['revision'][:12]} to {revision[:12]}, {' and '.join(moves)}"
 
     def _fetch_objects(self, revision: str, reference: str | None, separate_folder: str | None) -> dict[str, str]:
-        """Downloads the revision. Returns the environment that git needs to find it.
+        """Download a revision, and return the environment that git needs to find it.
 
-        With `separate_folder`, the objects are stored there and not in the repository.
+        With `separate_folder`, the objects are stored there instead of in the repository.
         """
         remote, environment = self.remote(), {}
         arguments = ["--tags", remote]
         if reference:
-            arguments = [remote, f"+{reference}:{reference.replace(_BRANCH, f'refs/remotes/{remote}/')}"]
+            arguments = [remote, f"+{reference}:{reference.replace(_BRANCH_PREFIX, f'refs/remotes/{remote}/')}"]
         if separate_folder:
             objects = os.path.join(self.tree, self.git("rev-parse", "--git-path", "objects"))
             environment = {"GIT_OBJECT_DIRECTORY": separate_folder, "GIT_ALTERNATE_OBJECT_DIRECTORIES": objects}
             arguments.insert(0, "--dry-run")
-        fault = ReleaseError(f"{self.tree}: the remote has no commit {revision}")
+        error = ReleaseError(f"{self.tree}: the remote has no commit {revision}")
         try:
-            # Even if the commit is there: a partial clone fetches it when it is asked for, and its branch stays behind.
+            # Fetch even if the commit exists. A partial clone downloads a commit on demand, but does not update its
+            # branch.
             self.git("fetch", "--quiet", "--no-auto-gc", *arguments, timeout=FETCH_SECONDS, environment=environment)
         except ReleaseError as exc:
-            fault = exc
+            error = exc
         try:
             self.git("cat-file", "-e", f"{revision}^{{commit}}", environment=environment)
         except ReleaseError:
-            raise fault from None
+            raise error from None
         return environment
 
     def _check_packages(
         self, revision: str, objects: t.Mapping[str, str], interpreter: str, requirements: t.Sequence[str]
     ) -> None:
-        """Raises ReleaseError if the interpreter lacks packages from the revision's requirements files."""
-        # Only updates need it, and it is slow to import.
+        """Raise ReleaseError if the interpreter lacks packages that the revision's requirements files list."""
+        # Imported here, because it is slow to import and only updates need it.
         from .requirements import check_interpreter
 
         subfolder = os.path.relpath(self.path, self.tree)
@@ -230,9 +236,9 @@ class Checkout:
         check_interpreter(self.path, interpreter, requirements, revision[:12], text)
 
     def switch(self, revision: str, branch: str | None) -> None:
-        """Moves the work tree to the revision, on `branch` if there is one, otherwise with a detached HEAD.
+        """Move the work tree to a revision, on `branch` if one is given and otherwise with a detached HEAD.
 
-        Untracked files and local changes are kept. If they are in the way, git refuses and nothing changes.
+        Untracked files and local changes are kept. If they conflict with the revision, git refuses and nothing changes.
         """
         seeds_only = self.changed_files()[1]
         if seeds_only:

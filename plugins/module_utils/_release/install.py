@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Installs a release on a node: unpacks it, checks its packages, and makes it the current one if that is asked for."""
+"""Installs a release on a node: unpacks it, checks its packages, and optionally makes it the current release."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from .._node import files
 from .._node.rights import Actor, acting_as
 from .installed import manifest
 from .requirements import Checked, check_interpreter
-from .rules import SCRIPT, ReleaseError, launcher_action, removable
+from .rules import SCRIPT, LauncherAction, ReleaseError, launcher_action, removable
 from .unpack import as_root, is_complete, remove_tree, unpack
 
 
-class _Required(t.TypedDict):
+class _RequiredOptions(t.TypedDict):
     root: str
     release: str
     archive: str | None
@@ -29,7 +29,7 @@ class _Required(t.TypedDict):
     keep: int
 
 
-class Options(_Required, total=False):
+class Options(_RequiredOptions, total=False):
     """The options of the module `orchestrator_release`."""
 
     shared: t.Sequence[str]
@@ -37,7 +37,7 @@ class Options(_Required, total=False):
     requirements: t.Sequence[str]
 
 
-class _Result(t.TypedDict):
+class _RequiredResultKeys(t.TypedDict):
     changed: bool
     release: str
     path: str
@@ -46,57 +46,57 @@ class _Result(t.TypedDict):
     diff: dict[str, str]
 
 
-class Result(_Result, total=False):
+class Result(_RequiredResultKeys, total=False):
     """The result of the module `orchestrator_release`."""
 
     requirements: Checked
 
 
-def install(wanted: Options, owner: Actor, check_mode: bool) -> Result:
-    """Installs the release. Raises OSError, or ReleaseError before the current release is touched."""
-    root, release = wanted["root"], wanted["release"]
+def install(options: Options, owner: Actor, check_mode: bool) -> Result:
+    """Install a release. Raises OSError, or ReleaseError before the current release is touched."""
+    root, release = options["root"], options["release"]
     path, launcher = os.path.join(root, "releases", release), os.path.join(root, SCRIPT)
     before = current_release(root)
     done: list[str] = []
-    present = _read_launcher(launcher) if wanted["launcher"] else None
-    if launcher_action(present, "") == "refuse":
+    current_launcher = _read_launcher(launcher) if options["launcher"] else None
+    if launcher_action(current_launcher, "") is LauncherAction.REFUSE:
         raise ReleaseError(
-            f"{launcher} is not from this collection, so it is left alone; "
+            f"{launcher} was not written by this collection, so it is not replaced; "
             "use orchestrator_source: present to run what is installed"
         )
     installed = manifest(files.Files(), path).get("release") == release
-    if installed and wanted["archive"]:
-        # Earlier releases did not sync what they unpacked.
-        installed = is_complete(wanted["archive"], path)
+    if installed and options["archive"]:
+        # Earlier releases of the collection did not sync the unpacked files, so they may be incomplete.
+        installed = is_complete(options["archive"], path)
     if not installed:
         done.append(f"unpacked release {release}")
         if not check_mode:
-            if not wanted["archive"] or not wanted["sha256"]:
+            if not options["archive"] or not options["sha256"]:
                 raise ReleaseError(
                     f"release {release} is not installed in {root}, and no bundle is given; give bundle and sha256"
                 )
-            unpack(wanted["archive"], wanted["sha256"], root, release, owner, wanted.get("shared") or ())
+            unpack(options["archive"], options["sha256"], root, release, owner, options.get("shared") or ())
             installed = True
     requirements = None
-    interpreter = wanted.get("interpreter")
+    interpreter = options.get("interpreter")
     if installed and interpreter and before != release:
-        requirements = check_interpreter(path, interpreter, wanted.get("requirements") or ())
-    if wanted["launcher"]:
-        of_release = os.path.join(path, SCRIPT)
+        requirements = check_interpreter(path, interpreter, options.get("requirements") or ())
+    if options["launcher"]:
+        release_launcher = os.path.join(path, SCRIPT)
         # In check mode, the launcher of a new release is not known yet.
-        text = _read_launcher(of_release) if installed else present
-        if launcher_action(present, text or "") != "keep":
-            done.append(f"{'wrote' if present is None else 'replaced'} {SCRIPT}")
+        new_launcher = _read_launcher(release_launcher) if installed else current_launcher
+        if launcher_action(current_launcher, new_launcher or "") is not LauncherAction.KEEP:
+            done.append(f"{'wrote' if current_launcher is None else 'replaced'} {SCRIPT}")
             if not check_mode:
                 files.make_folders(os.path.dirname(launcher), owner=owner)
-                files.write(launcher, files.read(of_release), 0o755, owner)
-    if wanted["switch"] and before != release:
+                files.write(launcher, files.read(release_launcher), 0o755, owner)
+    if options["switch"] and before != release:
         done.append(f"pointed current to release {release}")
         if not check_mode:
             _switch(root, release)
-    after = release if wanted["switch"] else before
+    after = release if options["switch"] else before
     if done and not check_mode:
-        _remove_old(root, wanted["keep"], {release, before})
+        _remove_old(root, options["keep"], {release, before})
     lines = "".join(f"{line}\n" for line in done)
     diff = {"before": f"current release: {before or 'none'}\n", "after": f"current release: {after or 'none'}\n{lines}"}
     result: Result = {
@@ -113,7 +113,7 @@ def install(wanted: Options, owner: Actor, check_mode: bool) -> Result:
 
 
 def current_release(root: str) -> str | None:
-    """The release that the link `current` points to."""
+    """Return the release that the `current` link points to, or None if there is no such link."""
     try:
         return os.path.basename(os.path.normpath(files.target_of(os.path.join(root, "current"))))
     except OSError:
@@ -121,7 +121,7 @@ def current_release(root: str) -> str | None:
 
 
 def _switch(root: str, release: str) -> None:
-    """Points the link `current` to this release. Raises ReleaseError if `current` is not a link."""
+    """Point the `current` link to a release. Raises ReleaseError if `current` is not a link."""
     link = os.path.join(root, "current")
     with contextlib.suppress(FileNotFoundError):
         if not stat.S_ISLNK(files.status(link).st_mode):
@@ -130,7 +130,7 @@ def _switch(root: str, release: str) -> None:
 
 
 def _read_launcher(launcher: str) -> str | None:
-    """The text of a launcher, or None if there is none. Raises ReleaseError if it can't be read as text."""
+    """Return the text of the launcher, or None if there is none. Raises ReleaseError if it can't be read as text."""
     try:
         return files.read(launcher).decode("utf-8")
     except (FileNotFoundError, NotADirectoryError):
@@ -142,7 +142,7 @@ def _read_launcher(launcher: str) -> str | None:
 
 
 def _remove_old(root: str, keep: int, in_use: t.Container[str | None]) -> None:
-    """Removes releases that are no longer used.
+    """Remove the releases that are no longer used.
 
     They are removed by descriptor, because a release in a user's folder may belong to root.
     """

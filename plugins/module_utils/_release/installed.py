@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which orchestrator is installed on a node: its folder, kind, revision and interpreter."""
+"""Determines which orchestrator is installed on a node: its folder, kind, revision and interpreter."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .._starts import activation
 from .._starts.script import join_path
 from .rules import MARKER, SCRIPT
 
-# Only tried if neither the hosts file nor a start of an orchestrator gives the path.
+# These folders are only tried if neither the hosts file nor a start command gives the path.
 USUAL_FOLDERS = (
     "~/ringrift/ai-service",
     "~/ringrift",
@@ -27,20 +27,21 @@ USUAL_FOLDERS = (
     "/root/ringrift/ai-service",
 )
 INTERPRETER_TIMEOUT = 15.0
-# For git commands that ask the remote.
+# This timeout is for git commands that query the remote.
 REMOTE_TIMEOUT = 15.0
 MANIFEST = "RELEASE.json"
 DIGESTS = "FILES.json"
 MANIFEST_LIMIT = 32 * 1024 * 1024
 DIGEST_TIMEOUT = 5.0
-# How many changed files are listed.
+# At most this many changed files are listed.
 SHOWN_CHANGES = 20
-# Code that notifies systemd by itself, and the packages with which other code does it.
+# These match code that notifies systemd directly, and imports of packages that do so.
 _NOTIFIES = re.compile(rb"NOTIFY_SOCKET|libsystemd")
 _NOTIFYING_PACKAGE = re.compile(rb"^\s*(?:from|import)\s+(\w*(?:sd_?notify|systemd)\w*)", re.MULTILINE)
-# The start of the programs that the orchestrator's interpreter runs. It sets `search` to the folders from which the
-# orchestrator imports. Those of `ImportPaths` may belong to another user, so they are read, but nothing in them is run.
-_SEARCH = """
+# This is the preamble of the programs that are run with the orchestrator's interpreter. It sets `search` to the folders
+# from which the orchestrator imports. The folders in `ImportPaths` may belong to another user, so they are read, but
+# nothing in them is executed.
+_PROGRAM_PREAMBLE = """
 import importlib.machinery, importlib.metadata, importlib.util, json, re, site, sys, sysconfig
 first, user_base = json.loads(sys.argv.pop(1))
 user_site = []
@@ -53,11 +54,11 @@ search = first + sys.path[:split] + user_site + sys.path[split:]
 def find_spec(name):
     return importlib.machinery.PathFinder.find_spec(name, search) or importlib.util.find_spec(name)
 """
-_HAS_ANY = _SEARCH + "sys.exit(not any(map(find_spec, sys.argv[1:])))"
-# Prints the versions of the named packages as JSON, and the build of PyTorch: whether it has CUDA is not in the
-# package's metadata. PyTorch is not imported, because that takes seconds.
-_VERSIONS = (
-    _SEARCH
+_HAS_ANY_PACKAGE_PROGRAM = _PROGRAM_PREAMBLE + "sys.exit(not any(map(find_spec, sys.argv[1:])))"
+# This program prints the versions of the given packages as JSON. It adds the build of PyTorch, because the package's
+# metadata does not show whether it has CUDA. PyTorch is not imported, because that takes seconds.
+_VERSIONS_PROGRAM = (
+    _PROGRAM_PREAMBLE
     + r"""
 found = {"user_site": user_site[0] if user_site else None}
 found.update(prefix=sys.prefix, **{name: "yes" for name in ("pip", "ensurepip") if find_spec(name)})
@@ -83,7 +84,7 @@ _DISTRIBUTION = re.compile(r"^(pysyncobj|swim[-_]p2p)-([0-9][^-]*?)(?:-py[0-9.]+
 
 
 class Engines(t.TypedDict):
-    """The versions of the consensus and membership libraries, and the transport of SWIM. None if not installed."""
+    """The versions of the consensus and membership libraries, and SWIM's transport. Each is None if not installed."""
 
     pysyncobj: str | None
     swim: str | None
@@ -91,11 +92,11 @@ class Engines(t.TypedDict):
 
 
 class Torch(t.TypedDict):
-    """The build of PyTorch that the orchestrator's interpreter has. `cuda` is None if it can't use NVIDIA's GPUs."""
+    """The PyTorch build of the orchestrator's interpreter. `cuda` is None if it can't use NVIDIA GPUs."""
 
     version: str | None
     cuda: str | None
-    # Where `pip install --user` has put it, such as /home/ubuntu/.local. None if it is somewhere else.
+    # This is where `pip install --user` has put it, such as /home/ubuntu/.local, or None if it is installed elsewhere.
     user_base: str | None
     user: str | None
 
@@ -103,20 +104,20 @@ class Torch(t.TypedDict):
 class Installer(t.TypedDict):
     """How packages can be installed for the orchestrator's interpreter."""
 
-    # The owner of the interpreter's environment. None if the interpreter was not queried.
+    # This is the owner of the interpreter's environment, or None if the interpreter was not queried.
     owner: str | None
     has_pip: bool
     has_ensurepip: bool
-    # The path of uv.
+    # This is the path of uv, if it is installed.
     uv: str | None
 
 
 class ImportPaths(t.NamedTuple):
     """Where the orchestrator's process finds packages that its interpreter alone would not find."""
 
-    # The relative entries of PYTHONPATH, resolved against the working directory.
+    # These are the relative entries of PYTHONPATH, resolved against the working directory.
     folders: t.Sequence[str] = ()
-    # Where `pip install --user` installs, usually ~/.local. None if the process ignores such packages.
+    # This is where `pip install --user` installs, usually ~/.local. It is None if the process ignores such packages.
     user_base: str | None = None
 
 
@@ -126,9 +127,9 @@ NO_IMPORT_PATHS = ImportPaths()
 def import_paths(
     environment: t.Mapping[str, str], argv: t.Sequence[str], directory: str | None, home: str | None
 ) -> ImportPaths:
-    """Return the import paths of a Python process. `home` is that of its user, and counts if HOME is not set."""
-    options = itertools.takewhile(lambda word: word.startswith("-"), argv[1:])
-    flags = "".join(word for word in options if not word.startswith(("--", "-W", "-X")))
+    """Return the import paths of a Python process. `home` is its user's home, which is used if HOME is not set."""
+    options = itertools.takewhile(lambda argument: argument.startswith("-"), argv[1:])
+    flags = "".join(argument for argument in options if not argument.startswith(("--", "-W", "-X")))
     entries = environment["PYTHONPATH"].split(":") if environment.get("PYTHONPATH") else []
     folders = [join_path(directory, entry) for entry in entries if directory and not entry.startswith("/")]
     if "s" in flags or "I" in flags or environment.get("PYTHONNOUSERSITE"):
@@ -138,57 +139,57 @@ def import_paths(
 
 
 def folder_of(script: str, directory: str | None, ringrift_path: str | None) -> str | None:
-    """The orchestrator's folder, from the script, the working directory and the `--ringrift-path` of its start."""
+    """Derive the orchestrator's folder from the script, working directory and `--ringrift-path` of its start."""
     script = join_path(directory, script)
     if script.endswith("/" + SCRIPT):
         return script[: -len(SCRIPT) - 1]
     return join_path(directory, ringrift_path) if ringrift_path else (directory or None)
 
 
-def locate(files: Files, wanted: str | None, hints: t.Sequence[str | None] = ()) -> str | None:
-    """The absolute path of the orchestrator's folder.
+def locate(files: Files, configured_path: str | None, hints: t.Sequence[str | None] = ()) -> str | None:
+    """Return the absolute path of the orchestrator's folder.
 
-    `wanted` is the hosts file's `ringrift_path`, which may begin with `~` and leave out `/ai-service`. Without it, the
-    folders in `hints` are tried. A `wanted` folder that doesn't exist yet is returned as it is.
+    `configured_path` is the hosts file's `ringrift_path`, which may begin with `~` and may omit `/ai-service`. It is
+    returned even if it does not exist yet. Without it, the folders in `hints` are tried.
     """
-    for start in filter(None, [wanted] if wanted else [*hints, *USUAL_FOLDERS]):
-        path = files.expand(start.rstrip("/") or "/")
+    for candidate in filter(None, [configured_path] if configured_path else [*hints, *USUAL_FOLDERS]):
+        path = files.expand(candidate.rstrip("/") or "/")
         if not path.startswith("/"):
             continue
         path = root_of(files, path)
         for variant in (path, path + "/ai-service", re.sub(r"/ai-service\Z", "", path)):
             if files.is_file(variant + "/" + SCRIPT):
                 return variant
-        if wanted:
-            is_above = not files.is_directory(path + "/scripts") and files.is_directory(path + "/ai-service")
-            return path + "/ai-service" if is_above else path
+        if configured_path:
+            is_repository_root = not files.is_directory(path + "/scripts") and files.is_directory(path + "/ai-service")
+            return path + "/ai-service" if is_repository_root else path
     return None
 
 
 def manifest(files: Files, folder: str) -> dict[str, t.Any]:
-    """The content of a release's `RELEASE.json`. Empty if the folder is not a release."""
-    found = _parse_object(files.text(f"{folder}/{MANIFEST}", MANIFEST_LIMIT))
-    return found if isinstance(found.get("release"), str) else {}
+    """Return the content of a release's `RELEASE.json`, or an empty dict if the folder is not a release."""
+    content = _parse_object(files.text(f"{folder}/{MANIFEST}", MANIFEST_LIMIT))
+    return content if isinstance(content.get("release"), str) else {}
 
 
 def _parse_object(text: str | None) -> dict[str, t.Any]:
     try:
-        found = json.loads(text or "")
+        parsed = json.loads(text or "")
     except (ValueError, RecursionError):
         return {}
-    return found if isinstance(found, dict) else {}
+    return parsed if isinstance(parsed, dict) else {}
 
 
 def root_of(files: Files, folder: str) -> str:
-    """The orchestrator's folder: `<path>` for `<path>/current` and `<path>/releases/ID`. Others are returned as is."""
-    found = re.fullmatch(r"(.*)/(current|releases/[^/]+)", folder, re.DOTALL)
-    return found[1] if found and manifest(files, folder) else folder
+    """Return `<path>` for the release folders `<path>/current` and `<path>/releases/ID`, and any other unchanged."""
+    match = re.fullmatch(r"(.*)/(current|releases/[^/]+)", folder, re.DOTALL)
+    return match[1] if match and manifest(files, folder) else folder
 
 
 def folder_in_force(files: Files, path: str, started: t.Iterable[str | None]) -> str:
-    """The folder that the orchestrator runs from: `<path>/current` for a release of the operator's code, else `path`.
+    """Return the folder that the orchestrator runs from: `path`, or `<path>/current` for a source release.
 
-    `started` are the folders that it was started from, the most important first. If there are none, `path` is used if
+    `started` lists the folders that it was started from, in order of precedence. If there are none, `path` is used if
     it contains an orchestrator.
     """
     current = path + "/current"
@@ -202,7 +203,7 @@ def folder_in_force(files: Files, path: str, started: t.Iterable[str | None]) ->
 
 
 def kind(files: Files, path: str | None) -> str | None:
-    """`embedded` for this collection's orchestrator, `field` for any other, or None if there is none."""
+    """Return `embedded` for this collection's orchestrator, `field` for any other, or None if there is none."""
     head = files.text(f"{path}/{SCRIPT}", 16384) if path else None
     if head is None:
         return None
@@ -210,25 +211,25 @@ def kind(files: Files, path: str | None) -> str | None:
 
 
 def release(files: Files, path: str) -> str | None:
-    """The release that the link `current` points to. None if there is no such link."""
+    """Return the release that the `current` link points to, or None if there is no such link."""
     target = files.link(path + "/current")
     return target.rstrip("/").rpartition("/")[2] if target else None
 
 
 def actor_for(files: Files, *paths: str) -> Actor:
-    """The user to run a program as: the one who could replace the program at these paths, otherwise root.
+    """Return the user to run a program as: the one who could replace it at these paths, or else root.
 
-    A user who owns the file, one of its parent folders or the target of a link could replace it. Raises PermissionError
-    if several users could.
+    A user can replace a program if they own the file, one of its parent folders or the target of a link. Raises
+    PermissionError if several users could.
     """
     users: dict[int, Actor] = {}
     for path in paths:
-        for place in dict.fromkeys((files.real(path), os.path.realpath(files.real(path)))):
-            while place not in ("", "/"):
-                found = files.owner(place[len(files.root) :])
-                if found and found.uid:
-                    users.setdefault(found.uid, found)
-                place = os.path.dirname(place)
+        for ancestor in dict.fromkeys((files.real(path), os.path.realpath(files.real(path)))):
+            while ancestor not in ("", "/"):
+                owner = files.owner(ancestor[len(files.root) :])
+                if owner and owner.uid:
+                    users.setdefault(owner.uid, owner)
+                ancestor = os.path.dirname(ancestor)
     if len(users) > 1 and os.geteuid() == 0:
         names = ", ".join(user_name(uid) for uid in sorted(users))
         raise PermissionError(f"{paths[0]}: several users could replace this program ({names}), so it is not run")
@@ -236,13 +237,13 @@ def actor_for(files: Files, *paths: str) -> Actor:
 
 
 def quiet_environment() -> dict[str, str]:
-    """The environment for git and a node's interpreter, without variables that change what they load."""
+    """Return an environment for git and a node's interpreter, without the variables that change what they load."""
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("GIT_", "PYTHON"))}
     return {**environment, "LC_ALL": "C", "HOME": "/nonexistent"}
 
 
 def files_changed_in_release(files: Files, folder: str) -> list[str] | None:
-    """The files of a release that were changed or removed since its installation. None if no digests are known.
+    """List the files of a release that were changed or removed since its installation, or None without digests.
 
     The digests are in `FILES.json` for the embedded orchestrator, and in `RELEASE.json` for the operator's code. Raises
     TimeoutError.
@@ -255,10 +256,10 @@ def files_changed_in_release(files: Files, folder: str) -> list[str] | None:
     digests = digests or manifest(files, folder).get("files")
     if not isinstance(digests, dict):
         return None
-    # Each value is `[sha256, executable]` or only the digest.
-    wanted = {name: item[0] if isinstance(item, list) and item else item for name, item in digests.items()}
-    found = files.digests(folder, wanted, DIGEST_TIMEOUT)
-    return [name for name, sha256 in sorted(wanted.items()) if found.get(name, "gone") not in (None, sha256)]
+    # Each value is `[sha256, executable]` or just the digest.
+    expected = {name: entry[0] if isinstance(entry, list) and entry else entry for name, entry in digests.items()}
+    actual = files.digests(folder, expected, DIGEST_TIMEOUT)
+    return [name for name, sha256 in sorted(expected.items()) if actual.get(name, "gone") not in (None, sha256)]
 
 
 def interpreter(
@@ -275,50 +276,53 @@ def interpreter(
     3. `candidates`: those from the start mechanisms.
     4. A virtual environment beside the orchestrator, then the system's Python.
     """
-    tried = [*running, *activation.interpreters(venv_activate, path), *candidates]
+    preferred = [*running, *activation.interpreters(venv_activate, path), *candidates]
     if path:
-        tried += [f"{path}/{folder}/bin/{name}" for folder in _VENV_FOLDERS for name in ("python", "python3")]
-    for item in (*tried, *(f"{folder}/python3" for folder in _PROGRAM_FOLDERS)):
-        item = files.expand(item or "")
+        preferred += [f"{path}/{folder}/bin/{name}" for folder in _VENV_FOLDERS for name in ("python", "python3")]
+    for candidate in (*preferred, *(f"{folder}/python3" for folder in _PROGRAM_FOLDERS)):
+        candidate = files.expand(candidate or "")
         # A bare `python` depends on the active virtual environment, which is tried later.
-        if item not in ("", "python", "python3"):
-            for place in [item] if "/" in item else [f"{folder}/{item}" for folder in _PROGRAM_FOLDERS]:
-                if place.startswith("/") and files.is_executable(place):
-                    return place
+        if candidate not in ("", "python", "python3"):
+            for executable in (
+                [candidate] if "/" in candidate else [f"{folder}/{candidate}" for folder in _PROGRAM_FOLDERS]
+            ):
+                if executable.startswith("/") and files.is_executable(executable):
+                    return executable
     return None
 
 
 def engine_versions(
     files: Files, path: str, executable: str, pythonpath: str | None, paths: ImportPaths = NO_IMPORT_PATHS
 ) -> dict[str, str]:
-    """Return the versions of the engines and of PyTorch that the orchestrator can import, and PyTorch's `cuda` version.
+    """Return the versions of the engines and of PyTorch that the orchestrator can import, and PyTorch's CUDA version.
 
-    Raises OSError or TimeoutError.
+    The engines are the consensus and membership libraries. Raises OSError or TimeoutError.
     """
-    done = _ask_interpreter(
-        files, path, executable, pythonpath, [_VERSIONS, json.dumps(paths), "pysyncobj", "swim-p2p"]
+    result = _run_interpreter(
+        files, path, executable, pythonpath, [_VERSIONS_PROGRAM, json.dumps(paths), "pysyncobj", "swim-p2p"]
     )
-    reported = _parse_object(done.output)
+    reported = _parse_object(result.output)
     user_site = reported.pop("user_site", None)
     versions = {name: str(version) for name, version in reported.items() if version is not None}
-    # The interpreter may have run as the owner of the code, who can't read root's home.
+    # The user's packages are also listed directly, because the interpreter may have run as the owner of the code, who
+    # can't read root's home.
     return {**(_engines_in(files, str(user_site)) if user_site else {}), **versions}
 
 
-def _ask_interpreter(
-    files: Files, path: str, executable: str, pythonpath: str | None, words: t.Sequence[str]
+def _run_interpreter(
+    files: Files, path: str, executable: str, pythonpath: str | None, arguments: t.Sequence[str]
 ) -> command.Done:
-    """Runs code with the orchestrator's interpreter. `words`: the code and its arguments."""
+    """Run code with the orchestrator's interpreter. `arguments` is the code followed by its arguments."""
     environment = quiet_environment()
     if pythonpath:
         environment["PYTHONPATH"] = pythonpath
-    argv = [files.real(executable), "-B", "-c", *words]
-    # Python imports nothing from "/".
+    argv = [files.real(executable), "-B", "-c", *arguments]
+    # The working directory is "/", so that Python has nothing to import from it.
     return command.run(argv, INTERPRETER_TIMEOUT, "/", environment, actor_for(files, path, executable))
 
 
 def bundled_engines(files: Files, path: str) -> dict[str, str]:
-    """The versions of the engines that are part of the embedded orchestrator's release."""
+    """Return the versions of the engines that are bundled with the embedded orchestrator's release."""
     return _engines_in(files, path + "/current/lib")
 
 
@@ -329,6 +333,7 @@ def _engines_in(files: Files, folder: str) -> dict[str, str]:
 
 
 def engines(packages: t.Mapping[str, str], environment: t.Mapping[str, str]) -> Engines:
+    """Return the engine versions in `packages`, and the SWIM transport that the environment selects."""
     swim = packages.get("swim-p2p")
     names = [name for name in sorted(environment) if "SWIM" in name and name.endswith("TRANSPORT")]
     transport = next((environment[name] for name in names if environment[name]), "tcp").lower()
@@ -360,10 +365,10 @@ def _owner_name(files: Files, path: str | None) -> str | None:
 def can_notify(
     files: Files, path: str, executable: str | None, pythonpath: str | None, paths: ImportPaths = NO_IMPORT_PATHS
 ) -> bool:
-    """Whether the orchestrator can send notifications to systemd, without which a watchdog would kill it.
+    """Return whether the orchestrator can send notifications to systemd. Without them, `WatchdogSec=` would kill it.
 
-    Most code does so with a package, and goes on without it. So its interpreter is asked for that. Raises OSError or
-    TimeoutError.
+    Most code uses a package for this and silently continues if it is missing, so the interpreter is queried for that
+    package. Raises OSError or TimeoutError.
     """
     from . import seeds
 
@@ -372,8 +377,8 @@ def can_notify(
         for _name, source in seeds.python_sources(files, folder):
             if _NOTIFIES.search(source):
                 return True
-            packages.update(found.decode() for found in _NOTIFYING_PACKAGE.findall(source))
+            packages.update(package.decode() for package in _NOTIFYING_PACKAGE.findall(source))
     if not (packages and executable):
         return False
-    words = [_HAS_ANY, json.dumps(paths), *sorted(packages)]
-    return _ask_interpreter(files, path, executable, pythonpath, words).status == 0
+    arguments = [_HAS_ANY_PACKAGE_PROGRAM, json.dumps(paths), *sorted(packages)]
+    return _run_interpreter(files, path, executable, pythonpath, arguments).status == 0

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How pip gets a build of PyTorch that can use NVIDIA's GPUs. Pure.
+"""Chooses the pip arguments that install a build of PyTorch that can use NVIDIA GPUs. The functions are pure.
 
-For aarch64, such as a GH200, PyPI has no such build of versions before 2.11. There, pip silently installs one without
-CUDA.
+For aarch64 machines such as the GH200, PyPI has no such build before version 2.11. On those machines, pip silently
+installs a build without CUDA.
 """
 
 from __future__ import annotations
@@ -12,16 +12,16 @@ from __future__ import annotations
 import re
 import typing as t
 
-# The index that https://pytorch.org/get-started/locally/ names for Linux on aarch64.
+# This is the index that https://pytorch.org/get-started/locally/ recommends for Linux on aarch64.
 BUILD = "cu128"
 INDEXES = "https://download.pytorch.org/whl"
 INDEX = f"{INDEXES}/{BUILD}"
 
 Version = t.Tuple[int, ...]
 
-# {major version of CUDA: the oldest driver that runs it}
+# This maps a major version of CUDA to the oldest driver that supports it.
 MINIMUM_DRIVER = {11: 450, 12: 525, 13: 580}
-# (compute capability, the first CUDA version that supports it), the newest first.
+# Each pair is a compute capability and the first CUDA version that supports it, newest first.
 MINIMUM_CUDA = (((10, 0), (12, 8)), ((9, 0), (11, 8)), ((8, 0), (11, 0)))
 
 
@@ -30,12 +30,12 @@ class Build(t.NamedTuple):
 
     cuda: Version
     first: str
-    # None: it is still current.
+    # This is None if wheels are still being published.
     last: str | None
     on_arm: bool = True
 
 
-# In the order of preference.
+# The builds are listed in order of preference.
 BUILDS = (
     Build((12, 8), "2.7.0", "2.11.0"),
     Build((13, 0), "2.9.0", None),
@@ -102,10 +102,10 @@ def matching_build(version: str, machine: str, gpus: t.Sequence[Hardware]) -> li
             candidates.append((release, f"cu{build.cuda[0]}{build.cuda[1]}"))
     if not candidates:
         return None
-    release, name = min(candidates, key=lambda item: [abs(new - old) for new, old in zip(item[0], current)])
+    release, name = min(candidates, key=lambda candidate: [abs(new - old) for new, old in zip(candidate[0], current)])
     return [f"torch=={dotted(release)}+{name}", "--index-url", f"{INDEXES}/{name}"]
 
 
 def pip_options(machine: str, has_gpu: bool) -> list[str]:
-    """Options with which `pip install` never brings a build without CUDA to a GPU."""
+    """Return the options that keep `pip install` from choosing a build without CUDA on a machine with a GPU."""
     return ["--extra-index-url", INDEX] if has_gpu and machine == "aarch64" else []

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks whether an interpreter has the packages in a release's requirements files. Nothing is installed.
+"""Checks whether an interpreter has the packages that a release's requirements files list. Nothing is installed.
 
-The interpreter runs `requirements_program.py`. Lines that only an installer understands (links, paths, constraint
-files, dependencies of extras) are reported as unread, not as faults.
+The interpreter runs `requirements_program.py`. Lines that only an installer understands (URLs, paths, constraint files,
+dependencies of extras) are reported as `unread`, not as errors.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from . import installed, pytorch, requirements_program
 from .rules import PIP, ReleaseError
 
 _INCLUDE = re.compile(r"^(?:-r\s*|--requirement[\s=]\s*)(.+)$")
-# Options of pip that don't name a package.
+# These pip options do not refer to a package.
 _OPTION = re.compile(
     r"^(-i|--index-url|--extra-index-url|--no-index|-f|--find-links|--no-binary|--only-binary|--prefer-binary|--pre|--trusted-host"
     r"|--require-hashes|--use-feature)\b"
@@ -38,99 +38,100 @@ class Checked(t.TypedDict):
 
 
 def _lines(text: str) -> t.Iterator[tuple[int, str]]:
-    """The lines of a requirements file with their numbers. Comments are left out and continued lines are joined."""
-    held, start = "", 0
+    """Yield the numbered lines of a requirements file, without comments and with continued lines joined."""
+    pending, start = "", 0
     for number, line in enumerate(text.splitlines() + [""], 1):
-        start = start if held else number
+        start = start if pending else number
         if line.endswith("\\"):
-            held += line[:-1] + " "
+            pending += line[:-1] + " "
             continue
-        line = re.sub(r"(^|\s)#.*$", "", held + line).strip()
-        held = ""
+        line = re.sub(r"(^|\s)#.*$", "", pending + line).strip()
+        pending = ""
         if line:
             yield start, line
 
 
-def read(names: t.Iterable[str], texts: Read) -> tuple[dict[str, str], list[str], list[str]]:
-    """The requirements by `file:line`, the files that were read, and the lines that include an unreadable file.
+def read(names: t.Iterable[str], read_file: Read) -> tuple[dict[str, str], list[str], list[str]]:
+    """Return the requirements by `file:line`, the files that were read, and the lines that include an unreadable file.
 
-    `texts` returns the text of a file in the release, or None. Files in `names` may be missing.
+    `read_file` returns the text of a file in the release, or None. The files in `names` may be missing.
     """
-    found: dict[str, str] = {}
+    requirements: dict[str, str] = {}
     unread: list[str] = []
-    seen: list[str] = []
-    waiting = [(posixpath.normpath(name), "") for name in names]
-    while waiting:
-        name, included = waiting.pop(0)
-        if name in seen:
+    files_read: list[str] = []
+    queue = [(posixpath.normpath(name), "") for name in names]
+    while queue:
+        name, include_line = queue.pop(0)
+        if name in files_read:
             continue
-        text = None if name.startswith(("/", "..")) else texts(name)
+        text = None if name.startswith(("/", "..")) else read_file(name)
         if text is None:
-            unread += [included] if included else []
+            unread += [include_line] if include_line else []
             continue
-        seen.append(name)
+        files_read.append(name)
         for number, line in _lines(text):
-            place, include = f"{name}:{number}", _INCLUDE.match(line)
+            location, include = f"{name}:{number}", _INCLUDE.match(line)
             if include:
-                other = posixpath.join(posixpath.dirname(name), include.group(1).strip("'\" "))
-                waiting.append((posixpath.normpath(other), f"{place}: {line}"))
+                included_name = posixpath.join(posixpath.dirname(name), include.group(1).strip("'\" "))
+                queue.append((posixpath.normpath(included_name), f"{location}: {line}"))
             elif not _OPTION.match(line):
-                # Without options of the line, such as hashes.
-                found[place] = without_password(re.split(r"\s--", line, maxsplit=1)[0].strip())
-    return found, seen, unread
+                # Options of the line, such as hashes, are removed.
+                requirements[location] = without_password(re.split(r"\s--", line, maxsplit=1)[0].strip())
+    return requirements, files_read, unread
 
 
 def without_password(text: str) -> str:
-    """The text without the passwords in its URLs."""
+    """Remove the credentials from the URLs in a text."""
     return re.sub(r"(\w+://)[^/@\s]+@", r"\1", text)
 
 
-def read_answer(wanted: t.Sequence[str], status: int, output: str, errors: str) -> tuple[list[str], list[str]]:
-    """The faults and the lines that can't be checked, from the output of `requirements_program.py`.
+def read_answer(lines: t.Sequence[str], status: int, output: str, errors: str) -> tuple[list[str], list[str]]:
+    """Parse the output of `requirements_program.py` into unmet requirements and lines that can't be checked.
 
-    Raises ValueError with the reason if the program gave no answer.
+    Raises ValueError with the reason if the program printed no result.
     """
     try:
-        found = json.loads(output.strip().splitlines()[-1])
+        results = json.loads(output.strip().splitlines()[-1])
     except (ValueError, IndexError) as exc:
         last = [line for line in errors.splitlines() if line.strip()][-1:]
-        reason = (last or [f"the interpreter ended with status {status} and without a message"])[0]
+        reason = (last or [f"the interpreter exited with status {status} and printed no message"])[0]
         raise ValueError(reason[:500]) from exc
-    faults = [
-        f"{item['name']} is {item['has'] or 'missing'} ({line})"
-        for line, item in zip(wanted, found)
-        if item and not item["met"]
+    unmet = [
+        f"{result['name']} is {result['has'] or 'missing'} ({line})"
+        for line, result in zip(lines, results)
+        if result and not result["met"]
     ]
-    return faults, [line for line, item in zip(wanted, found) if item is None]
+    return unmet, [line for line, result in zip(lines, results) if result is None]
 
 
 def check_interpreter(
-    path: str, executable: str, names: t.Iterable[str], revision: str | None = None, texts: Read | None = None
+    path: str, executable: str, names: t.Iterable[str], revision: str | None = None, read_file: Read | None = None
 ) -> Checked:
-    """Checks that the interpreter has what the requirements files of the code in `path` name.
+    """Check that the interpreter satisfies the requirements files of the code in `path`.
 
-    With `revision`, that is the code at this commit of a checkout, and `texts` reads its files (see `read`). Raises
-    ReleaseError if packages are missing or have the wrong version, and if the check fails.
+    With `revision`, the code at that commit of a checkout is checked, and `read_file` reads its files (see
+    `read_requirements`). Raises ReleaseError if a package is missing or has the wrong version, and if the check itself
+    fails.
     """
     files = Files("/")
-    wanted, checked, unread = read(names, texts or (lambda name: files.text(f"{path}/{name}")))
-    if not wanted:
+    requirements, checked, unread = read(names, read_file or (lambda name: files.text(f"{path}/{name}")))
+    if not requirements:
         return {"checked": checked, "unread": unread}
-    # pkgutil can also read it from Ansible's zip, which contains it because this module imports it.
+    # pkgutil can also read the program from Ansible's zip archive, which contains it because this module imports it.
     name = requirements_program.__name__.rpartition(".")[2]
     program = (pkgutil.get_data(__package__, f"{name}.py") or b"").decode()
-    argv = [executable, "-B", "-", json.dumps(list(wanted.values()))]
-    lines = [f"{place}: {text}" for place, text in wanted.items()]
+    argv = [executable, "-B", "-", json.dumps(list(requirements.values()))]
+    lines = [f"{location}: {text}" for location, text in requirements.items()]
     try:
         actor = installed.actor_for(files, path, executable)
-        # Python imports nothing from "/".
-        done = command.run(argv, installed.INTERPRETER_TIMEOUT, "/", installed.quiet_environment(), actor, program)
-        faults, unknown = read_answer(lines, done.status, done.output, done.errors)
+        # The working directory is "/", so that Python has nothing to import from it.
+        result = command.run(argv, installed.INTERPRETER_TIMEOUT, "/", installed.quiet_environment(), actor, program)
+        unmet, uncheckable = read_answer(lines, result.status, result.output, result.errors)
     except (OSError, ValueError) as exc:
         raise ReleaseError(
             f"{path} can't be checked with {executable}: {exc}; name another interpreter with orchestrator_python"
         ) from exc
-    if faults:
+    if unmet:
         options = pytorch.pip_options(platform.machine(), machine.has_nvidia(files))
         install = " ".join([PIP.format(executable), "install", *options, "-r"])
         commands = [f"{install} {path}/{name}" for name in checked]
@@ -138,7 +139,7 @@ def check_interpreter(
             commands = [f"git -C {path} show {revision}:./{name} | {install} /dev/stdin" for name in checked]
         raise ReleaseError(
             f"{path}{f' at revision {revision}' if revision else ''} can't run with {executable}: its requirements are "
-            f"not met: {', '.join(faults)}. What runs now stays. Run {' and '.join(commands)}, or name fewer files in "
-            "orchestrator_requirements_files, then repeat the run"
+            f"not met: {', '.join(unmet)}. The current code stays in use. Run {' and '.join(commands)}, "
+            "or name fewer files in orchestrator_requirements_files, then repeat the run"
         )
-    return {"checked": checked, "unread": unread + unknown}
+    return {"checked": checked, "unread": unread + uncheckable}

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A program that the orchestrator's interpreter runs to check whether it has the required packages.
+"""A program that runs under the orchestrator's interpreter and checks whether it has the required packages.
 
-`python -B - '["aiohttp>=3.9", …]' < requirements_program.py` prints a JSON list with an `Answer` for each requirement,
-or null if it can't be checked. The library `packaging`, or the copy in pip, compares the versions. Without either, all
-answers are null.
+`python -B - '["aiohttp>=3.9", …]' < requirements_program.py` prints a JSON list with a `RequirementStatus` for each
+requirement, or null if that one can't be checked. Versions are compared with the `packaging` library, or with pip's
+copy of it. Without either, all entries are null.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ import typing as t
 
 
 class Answer(t.TypedDict):
-    """`has` is the installed version, and `met` whether it is the right one."""
+    """The status of one requirement. `has` is the installed version, and `met` is whether it is acceptable."""
 
     name: str
     has: str | None
@@ -24,21 +24,21 @@ class Answer(t.TypedDict):
 
 
 def installed(canonical: t.Callable[[str], str]) -> dict[str, str]:
-    """The version of each package that the interpreter has."""
+    """Return the version of each package that the interpreter has."""
     from importlib import metadata
 
-    found: dict[str, str] = {}
-    for item in metadata.distributions():
+    versions: dict[str, str] = {}
+    for distribution in metadata.distributions():
         try:
-            found.setdefault(canonical(item.metadata["Name"]), item.version)
+            versions.setdefault(canonical(distribution.metadata["Name"]), distribution.version)
         except Exception:
-            # The remains of a package that was not removed completely.
+            # This is what remains of a package that was not removed completely.
             continue
-    return found
+    return versions
 
 
 def compare(lines: list[str]) -> list[Answer | None]:
-    """The answers for these requirements."""
+    """Return the status of each requirement."""
     try:
         from packaging import requirements, utils, version
     except ImportError:
@@ -50,15 +50,16 @@ def compare(lines: list[str]) -> list[Answer | None]:
 
     def compare_one(line: str) -> Answer | None:
         try:
-            wanted = requirements.Requirement(line)
-            has = packages.get(utils.canonicalize_name(wanted.name))
-            met = has is not None and (
-                not wanted.specifier or wanted.specifier.contains(version.Version(has), prereleases=True)
+            requirement = requirements.Requirement(line)
+            installed_version = packages.get(utils.canonicalize_name(requirement.name))
+            met = installed_version is not None and (
+                not requirement.specifier
+                or requirement.specifier.contains(version.Version(installed_version), prereleases=True)
             )
-            applies = wanted.marker is None or wanted.marker.evaluate({"extra": ""})
+            applies = requirement.marker is None or requirement.marker.evaluate({"extra": ""})
         except ValueError:
             return None
-        return {"name": wanted.name, "has": has, "met": met or not applies}
+        return {"name": requirement.name, "has": installed_version, "met": met or not applies}
 
     return [compare_one(line) for line in lines]
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds lists of seeds in Python source by parsing it. Pure functions. `seed_edit` edits the lists."""
+"""Finds seed lists in Python source by parsing it. `seed_edit` edits these lists. The functions are pure."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _MUTATORS = frozenset(("append", "clear", "extend", "insert", "pop", "remove", "
 
 
 class SeedLiteralsError(ValueError):
-    """The source can't be read as Python. The message says where and why."""
+    """The source is not valid Python. The message gives the location and the reason."""
 
 
 class Item(t.NamedTuple):
@@ -37,7 +37,7 @@ class Container(t.NamedTuple):
 
 
 class Literal(t.NamedTuple):
-    """A place where the variable gets a value. Line and column start at 1. `refusal` says why it can't be edited."""
+    """An assignment to the variable. Line and column start at 1. `refusal` is the reason if it can't be edited."""
 
     line: int
     column: int
@@ -49,7 +49,7 @@ class Literal(t.NamedTuple):
 
 
 def decode(source: bytes) -> tuple[str, str]:
-    """Text and encoding of Python source, newlines untouched. Raises SeedLiteralsError."""
+    """Return the text and the encoding of Python source, without changing its newlines. Raises SeedLiteralsError."""
     try:
         encoding = tokenize.detect_encoding(io.BytesIO(source).readline)[0]
         text = source.decode(encoding)
@@ -60,21 +60,22 @@ def decode(source: bytes) -> tuple[str, str]:
     return text, encoding
 
 
-class _Finder(ast.NodeVisitor):
-    """Collects every place where the variable gets a value or is changed."""
+class _AssignmentFinder(ast.NodeVisitor):
+    """Collects every assignment to the variable, and every in-place change of it."""
 
     def __init__(self, text: str, variable: str) -> None:
         self._text = text
-        self._starts = [0] + [match.end() for match in NEWLINE.finditer(text)]
+        self._line_starts = [0] + [match.end() for match in NEWLINE.finditer(text)]
         self._variable = variable
         self._scope: list[str] = []
-        self.found: list[Literal] = []
+        self.literals: list[Literal] = []
 
     def _is_variable(self, node: ast.AST) -> bool:
         return isinstance(node, ast.Name) and node.id == self._variable
 
     def _visit_scope(self, node: ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef) -> None:
-        # RingRift's orchestrator is one file of 14,000 lines, and few of its functions know the variable.
+        # RingRift's orchestrator is a single file of 14,000 lines, so functions that do not mention the variable are
+        # skipped.
         if self._variable in self._text[slice(*self._span(node))]:
             self._scope.append(node.name)
             self.generic_visit(node)
@@ -114,7 +115,7 @@ class _Finder(ast.NodeVisitor):
                 self._add_value(value, annotated)
             return
         start, end = self._span(node)
-        # Only the text between brackets is edited. The tuple `"a", "b"` has none.
+        # Only text between brackets can be edited, and the tuple `"a", "b"` has no brackets.
         if isinstance(node, (ast.List, ast.Tuple)) and self._text[start] in "[(":
             values = [entry.value for entry in node.elts if isinstance(entry, ast.Constant)]
             texts = [value for value in values if isinstance(value, str)]
@@ -128,25 +129,27 @@ class _Finder(ast.NodeVisitor):
     def _add(
         self, node: ast.expr, annotated: bool = False, container: Container | None = None, refusal: str | None = None
     ) -> None:
-        column = self._span(node)[0] - self._starts[node.lineno - 1] + 1
+        column = self._span(node)[0] - self._line_starts[node.lineno - 1] + 1
         entries = [item.value for item in container.items] if container else []
-        self.found.append(Literal(node.lineno, column, ".".join(self._scope), annotated, entries, refusal, container))
+        self.literals.append(
+            Literal(node.lineno, column, ".".join(self._scope), annotated, entries, refusal, container)
+        )
 
     def _span(self, node: ast.expr | ast.stmt) -> tuple[int, int]:
-        """The offsets of an expression in the text."""
+        """Return the start and end offsets of a node in the text."""
         end_line, end_column = node.end_lineno or node.lineno, node.end_col_offset or node.col_offset
         return self._offset(node.lineno, node.col_offset), self._offset(end_line, end_column)
 
     def _offset(self, line: int, column: int) -> int:
-        """The offset of a position of `ast`, whose columns are bytes of UTF-8."""
-        start = self._starts[line - 1]
+        """Convert a position from `ast`, whose columns count UTF-8 bytes, to an offset in the text."""
+        start = self._line_starts[line - 1]
         # `column` bytes are at most `column` characters.
         return start + len(self._text[start : start + column].encode("utf-8")[:column].decode("utf-8"))
 
 
 def parse(text: str, variable: str) -> tuple[ast.Module, list[Literal]]:
-    """The syntax tree, and every place where `variable` gets a value. Raises SeedLiteralsError."""
-    finder = _Finder(text, variable)
+    """Return the syntax tree and every assignment to `variable`. Raises SeedLiteralsError."""
+    finder = _AssignmentFinder(text, variable)
     try:
         tree = ast.parse(text, "source")
         finder.visit(tree)
@@ -154,14 +157,14 @@ def parse(text: str, variable: str) -> tuple[ast.Module, list[Literal]]:
         raise SeedLiteralsError("it is nested too deeply") from exc
     except (SyntaxError, ValueError, MemoryError) as exc:
         raise SeedLiteralsError(f"it can't be parsed: {str(exc) or type(exc).__name__}") from exc
-    return tree, sorted(finder.found, key=lambda literal: (literal.line, literal.column))
+    return tree, sorted(finder.literals, key=lambda literal: (literal.line, literal.column))
 
 
 def find_in(text: str, variable: str) -> list[Literal]:
-    """Every place where `variable` gets a value. Raises SeedLiteralsError if the source can't be parsed."""
+    """Return every assignment to `variable` in a text. Raises SeedLiteralsError if it can't be parsed."""
     return parse(text, variable)[1]
 
 
 def find(source: bytes, variable: str) -> list[Literal]:
-    """The same as `find_in`, for the bytes of a file."""
+    """Return every assignment to `variable` in the bytes of a file. Raises SeedLiteralsError."""
     return find_in(decode(source)[0], variable)

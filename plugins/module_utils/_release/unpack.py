@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Unpacks a release. The archive is checked before anything is written, and the release appears in one step."""
+"""Unpacks a release. The archive is validated before anything is written, and the release appears atomically."""
 
 from __future__ import annotations
 
@@ -24,30 +24,32 @@ from .rules import LARGEST_RELEASE, MOST_MEMBERS, ReleaseError
 
 
 def unpack(archive: str, sha256: str, root: str, release: str, owner: Actor, shared: t.Sequence[str]) -> None:
-    """Unpacks `release` from `archive` below `root`, for `owner`. Raises ReleaseError.
+    """Unpack `release` from `archive` below `root`, for `owner`. Raises ReleaseError.
 
-    `shared` are paths that become links from the release to the same paths below `root`. In a user's folder, everything
-    is done as that user. Only a release that belongs to root is created there by descriptor, so the user can read it
-    but not change it.
+    Each path in `shared` becomes a link from the release to the same path below `root`. In a user's folder, everything
+    is done as that user. The exception is a release that belongs to root: root creates it by descriptor, so that the
+    user can read it but not change it.
     """
-    found = files.sha256(archive)
-    if found != sha256:
+    actual_sha256 = files.sha256(archive)
+    if actual_sha256 != sha256:
         raise ReleaseError(
-            f"the archive was damaged during the transfer (sha256 {found}, not {sha256}); repeat the run"
+            f"the archive was damaged during the transfer (sha256 {actual_sha256}, not {sha256}); repeat the run"
         )
     try:
         with tarfile.open(archive, "r:*") as tar:
             members = tar.getmembers()
             _check_members(members)
             for path in shared:
-                # A name with a dot is a file.
+                # A name with a dot is taken to be a file.
                 if "." not in posixpath.basename(path):
                     files.make_folders(os.path.join(root, path), owner=owner)
-            with _place(root, owner) as place, _staging(place, release, owner) as (temporary, folder):
+            with _open_releases_folder(root, owner) as releases_folder, _staging_folder(
+                releases_folder, release, owner
+            ) as (temporary, folder):
                 _extract(tar, members, folder, shared)
                 _check_name(folder, release)
-                _flush(folder)
-                _put_in_place(place, temporary, release)
+                _sync_tree(folder)
+                _put_in_place(releases_folder, temporary, release)
     except (tarfile.TarError, EOFError) as exc:
         raise ReleaseError(
             f"the archive can't be read: {exc}; remove it from the controller's cache and repeat the run"
@@ -57,76 +59,76 @@ def unpack(archive: str, sha256: str, root: str, release: str, owner: Actor, sha
 
 
 def _check_members(members: t.Sequence[tarfile.TarInfo]) -> None:
-    faults = []
-    for item in members:
-        name = item.name
-        if not item.isreg() and not item.isdir():
-            faults.append(f"{name} is neither a file nor a folder")
+    errors = []
+    for member in members:
+        name = member.name
+        if not member.isreg() and not member.isdir():
+            errors.append(f"{name} is neither a file nor a folder")
         elif not name or posixpath.isabs(name) or "\\" in name or "\0" in name or ".." in name.split("/"):
-            faults.append(f"{name or '(empty name)'} is outside the release")
-    if len(members) > MOST_MEMBERS or sum(item.size for item in members) > LARGEST_RELEASE:
-        faults.append(f"it has more than {MOST_MEMBERS} members or {LARGEST_RELEASE} bytes")
-    if faults:
-        raise ReleaseError(f"the archive is not unpacked: {'; '.join(faults[:10])}")
+            errors.append(f"{name or '(empty name)'} is outside the release")
+    if len(members) > MOST_MEMBERS or sum(member.size for member in members) > LARGEST_RELEASE:
+        errors.append(f"it has more than {MOST_MEMBERS} members or {LARGEST_RELEASE} bytes")
+    if errors:
+        raise ReleaseError(f"the archive is not unpacked: {'; '.join(errors[:10])}")
 
 
 @contextlib.contextmanager
-def _place(root: str, owner: Actor) -> t.Iterator[Folder]:
+def _open_releases_folder(root: str, owner: Actor) -> t.Iterator[Folder]:
     path = os.path.join(root, "releases")
     files.make_folders(path, owner=owner)
-    with files.opened_folder(path) as place:
-        yield as_root(place) if owner == ROOT else place
+    with files.opened_folder(path) as releases_folder:
+        yield as_root(releases_folder) if owner == ROOT else releases_folder
 
 
-def as_root(place: Folder) -> Folder:
-    """The opened folder, to be used as root. Raises PermissionError if a user's link led to it."""
-    if os.geteuid() == 0 and os.fstat(place.descriptor).st_uid != place.actor.uid:
-        raise PermissionError(errno.EPERM, "a user's link points to it", place.path)
-    return place._replace(actor=ROOT)
+def as_root(folder: Folder) -> Folder:
+    """Return an open folder for use with root's permissions. Raises PermissionError if a user's link led to it."""
+    if os.geteuid() == 0 and os.fstat(folder.descriptor).st_uid != folder.actor.uid:
+        raise PermissionError(errno.EPERM, "a user's link points to it", folder.path)
+    return folder._replace(actor=ROOT)
 
 
 @contextlib.contextmanager
-def _staging(place: Folder, release: str, owner: Actor) -> t.Iterator[tuple[str, Folder]]:
-    """The name of a temporary folder, and the folder. It is removed afterwards unless it was put in its place."""
+def _staging_folder(releases_folder: Folder, release: str, owner: Actor) -> t.Iterator[tuple[str, Folder]]:
+    """Create a temporary folder and yield its name and the folder. It is removed afterwards unless it was renamed."""
     temporary = files.hidden_name(release)
-    descriptor = files.create_folder(place, temporary, 0o755, owner)
+    descriptor = files.create_folder(releases_folder, temporary, 0o755, owner)
     try:
-        found = os.fstat(descriptor)
-        actor = Actor(found.st_uid, found.st_gid) if os.geteuid() == 0 else current()
-        yield temporary, Folder(descriptor, os.path.join(place.path, temporary), actor)
+        metadata = os.fstat(descriptor)
+        actor = Actor(metadata.st_uid, metadata.st_gid) if os.geteuid() == 0 else current()
+        yield temporary, Folder(descriptor, os.path.join(releases_folder.path, temporary), actor)
     finally:
         os.close(descriptor)
-        remove_tree(place, temporary)
+        remove_tree(releases_folder, temporary)
 
 
-def remove_tree(place: Folder, name: str) -> None:
-    """Removes a subfolder if it exists. Links are not followed."""
-    with acting_as(place.actor):
-        shutil.rmtree(f"/proc/self/fd/{place.descriptor}/{name}", ignore_errors=True)
+def remove_tree(parent: Folder, name: str) -> None:
+    """Remove a subfolder if it exists. Links are not followed."""
+    with acting_as(parent.actor):
+        shutil.rmtree(f"/proc/self/fd/{parent.descriptor}/{name}", ignore_errors=True)
 
 
 def _extract(
     tar: tarfile.TarFile, members: t.Sequence[tarfile.TarInfo], folder: Folder, shared: t.Sequence[str]
 ) -> None:
-    """Creates the folders and files of a release, and the links to what is shared."""
-    names = [posixpath.normpath(item.name) for item in members]
-    folders = {name for name, item in zip(names, members) if item.isdir()}
-    folders |= {str(above) for name in (*names, *shared) for above in pathlib.PurePosixPath(name).parents}
+    """Create the folders and files of a release, and its links to the shared paths."""
+    names = [posixpath.normpath(member.name) for member in members]
+    folders = {name for name, member in zip(names, members) if member.isdir()}
+    folders |= {str(parent) for name in (*names, *shared) for parent in pathlib.PurePosixPath(name).parents}
     for path in sorted(folders - {"."}):
         os.close(files.create_folder(folder, path))
-    for name, item in zip(names, members):
-        stream = tar.extractfile(item)
+    for name, member in zip(names, members):
+        stream = tar.extractfile(member)
         if stream:
-            files.create(folder, name, stream.read(), 0o755 if item.mode & 0o111 else 0o644, synced=False)
+            files.create(folder, name, stream.read(), 0o755 if member.mode & 0o111 else 0o644, synced=False)
     for path in shared:
         files.create_link(folder, path, "../" * (2 + path.count("/")) + path)
 
 
-def _flush(folder: Folder) -> None:
-    """Write a release to the disk. Otherwise a power cut could leave its final name on a folder of empty files.
+def _sync_tree(folder: Folder) -> None:
+    """Sync a release to disk. Otherwise, a power cut could leave a folder of empty files under its final name.
 
-    Each file is synced after all have been written, which is faster than in between. A sync of the whole file system
-    would wait for the checkpoints of running jobs.
+    The files are synced after all of them have been written, which is faster than syncing each one in between. Syncing
+    the whole file system would wait for the checkpoints of running jobs.
     """
     with acting_as(folder.actor):
         for _path, _folders, names, descriptor in os.fwalk(".", dir_fd=folder.descriptor):
@@ -154,22 +156,22 @@ def is_complete(archive: str, path: str) -> bool:
 
 
 def _check_name(folder: Folder, release: str) -> None:
-    named = manifest(files.Files(), folder.path).get("release")
-    if named != release:
+    actual_release = manifest(files.Files(), folder.path).get("release")
+    if actual_release != release:
         raise ReleaseError(
-            f"the archive contains release {named or 'without a name'}, not {release}; "
+            f"the archive contains release {actual_release or 'without a name'}, not {release}; "
             "remove it from the controller's cache and repeat the run"
         )
 
 
-def _put_in_place(place: Folder, temporary: str, release: str) -> None:
-    with acting_as(place.actor):
+def _put_in_place(releases_folder: Folder, temporary: str, release: str) -> None:
+    with acting_as(releases_folder.actor):
         # An incomplete release from an interrupted run is moved aside, not deleted.
         with contextlib.suppress(FileNotFoundError):
-            _rename(place, release, f"{release}.incomplete-{int(time.time())}")
-        _rename(place, temporary, release)
-        os.fsync(place.descriptor)
+            _rename(releases_folder, release, f"{release}.incomplete-{int(time.time())}")
+        _rename(releases_folder, temporary, release)
+        os.fsync(releases_folder.descriptor)
 
 
-def _rename(place: Folder, name: str, to: str) -> None:
-    os.rename(name, to, src_dir_fd=place.descriptor, dst_dir_fd=place.descriptor)
+def _rename(releases_folder: Folder, name: str, new_name: str) -> None:
+    os.rename(name, new_name, src_dir_fd=releases_folder.descriptor, dst_dir_fd=releases_folder.descriptor)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The git checkout of a node goes to another revision and back, with real repositories."""
+"""A node's git checkout is moved to another revision and back, with real repositories."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def git(tree, *words):
 
 
 def commit(tree, text, name=SCRIPT):
-    """The commit in which a file has this text."""
+    """Create a commit in which a file has this text."""
     (tree / name).parent.mkdir(parents=True, exist_ok=True)
     (tree / name).write_text(text)
     git(tree, "add", "--all")
@@ -37,7 +37,7 @@ def commit(tree, text, name=SCRIPT):
 
 @pytest.fixture
 def place(tmp_path):
-    """(the remote, the node's clone of it at the first commit); the remote's main is two commits on."""
+    """Return a remote, and the node's clone of it at the first commit. The remote's main is two commits ahead."""
     remote, node = tmp_path / "remote", tmp_path / "node"
     remote.mkdir()
     git(remote, "init", "--quiet", "--initial-branch=main")
@@ -102,7 +102,7 @@ def test_a_generation_moves_the_checkout_and_a_rollback_moves_it_back(place, tmp
     assert git(node, "rev-parse", "HEAD") == main and (node / "data.db").exists()
     assert git(node, "rev-parse", "--abbrev-ref", "HEAD") == ("main" if reference else "HEAD")
     assert (result["diff"][0]["before"], result["diff"][0]["after"].split()[0]) == (f"{first} (main)\n", main)
-    # The configuration is the same, and yet nobody has proved it with this code.
+    # The configuration is the same, but it has not been proved with this code.
     assert store.withdrawn("g1")["changed"]
     assert git(node, "rev-parse", "HEAD") == first and config.exists()
     assert store.forward()["changed"] and git(node, "rev-parse", "HEAD") == main
@@ -127,7 +127,7 @@ def test_nothing_changes_if_git_refuses_the_checkout(place, tmp_path):
     assert (node / "settings.yml").read_text() == "the operator's\n"
 
 
-def test_the_lock_that_a_dead_git_left_is_named(place):
+def test_a_stale_git_lock_is_reported(place):
     remote, node = place
     main = git(remote, "rev-parse", "main")
     fetch(node, main)
@@ -170,7 +170,7 @@ def test_local_changes_and_commits_are_refused_but_edited_seeds_are_not(place):
 
 @pytest.mark.parametrize("full_id", [True, False])
 def test_a_partial_clone_can_be_updated_again_and_again(place, tmp_path, full_id):
-    """It fetches a commit as soon as somebody asks whether it is there."""
+    """A partial clone fetches a commit as soon as something checks whether it exists."""
     remote, _node = place
     git(remote, "config", "uploadpack.allowFilter", "true")
     git(remote, "config", "uploadpack.allowAnySHA1InWant", "true")
@@ -188,7 +188,7 @@ def test_a_partial_clone_can_be_updated_again_and_again(place, tmp_path, full_id
         assert git(node, "rev-parse", "HEAD") == main
 
 
-def test_a_commit_that_is_there_needs_no_remote(place):
+def test_a_commit_that_exists_locally_needs_no_remote(place):
     remote, node = place
     first, main = git(node, "rev-parse", "HEAD"), git(remote, "rev-parse", "main")
     fetch(node, main)

@@ -27,7 +27,7 @@ R1, R2 = "a" * 16, "b" * 16
 
 
 def bundle(folder, release, launcher=LAUNCHER, extra=()):
-    """An archive on disk as the controller makes it; returns (path, sha256)."""
+    """Create an archive as the controller does, and return its path and SHA-256."""
     files = {
         "RELEASE.json": json.dumps({"release": release}),
         "scripts/p2p_orchestrator.py": launcher,
@@ -105,7 +105,7 @@ def test_all_installed_files_belong_to_the_owner(tmp_path, root):
     assert len(found) >= 10 and {(os.lstat(path).st_uid, os.lstat(path).st_gid) for path in found} == {(1234, 1235)}
 
 
-def test_somebody_elses_launcher_is_refused_and_nothing_changes(tmp_path, root):
+def test_a_foreign_launcher_is_refused_and_nothing_changes(tmp_path, root):
     (root / "scripts").mkdir(parents=True)
     (root / "scripts" / "p2p_orchestrator.py").write_text("# somebody's own\n")
     for check in (True, False):
@@ -133,10 +133,10 @@ SEEDED = LAUNCHER.replace("= [\n]", "= [\n    '203.0.113.60:8770',  # vultr\n]")
     ],
 )
 def test_a_launcher_with_edited_seeds_is_kept(present, action):
-    assert rules.launcher_action(present, LAUNCHER) == action
+    assert rules.launcher_action(present, LAUNCHER) is rules.LauncherAction(action)
 
 
-def test_our_older_launcher_is_replaced(tmp_path, root):
+def test_an_older_managed_launcher_is_replaced(tmp_path, root):
     install(root, bundle(tmp_path, R1, LAUNCHER.replace("exit(0)", "exit(1)")), R1)
     result = install(root, bundle(tmp_path, R2), R2)
     assert result["done"][1] == "replaced scripts/p2p_orchestrator.py"
@@ -211,7 +211,7 @@ as_root = pytest.mark.skipif(os.geteuid() != 0, reason="acts as other users, whi
 
 @pytest.fixture
 def users(tmp_path):
-    """A folder of a user's, that others may enter."""
+    """Create a user's folder that others may enter."""
     for above in [one for one in tmp_path.parents if "pytest-" in str(one)]:
         above.chmod(0o755)
     tmp_path.chmod(0o755)
@@ -228,7 +228,7 @@ def test_a_user_can_read_but_not_change_roots_release_in_their_folder(tmp_path, 
     release = users / "releases" / R1
     inside = [release, *release.rglob("*")]
     assert len(inside) > 6 and {item.stat().st_uid for item in inside} == {0}
-    # What lies beside it in the user's folder is the user's.
+    # The other files in the user's folder belong to the user.
     assert {item.lstat().st_uid for item in (users / "releases", users / "current", users / "scripts")} == {USER}
     with acting_as(Actor(USER, USER)):
         assert (release / "lib" / "x" / "y.py").read_text() == "1\n"
@@ -239,7 +239,7 @@ def test_a_user_can_read_but_not_change_roots_release_in_their_folder(tmp_path, 
         ):
             with pytest.raises(PermissionError):
                 change()
-    # Older ones go all the same.
+    # Older releases are removed nevertheless.
     for name in (R2, "c" * 16):
         path, sha256 = bundle(tmp_path, name)
         wanted.update(release=name, archive=path, sha256=sha256, keep=1)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where an orchestrator lies, and which one it is; on real trees, real git and real interpreters."""
+"""Where an orchestrator is installed and which one it is, with real folders, git and interpreters."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ R1, R2 = "a" * 16, "b" * 16
 
 
 def deployed(root: pathlib.Path, current: str = R1, kind: str = "source", checkout: bool = True) -> _node_files.Files:
-    """A node at /as with two releases, and a checkout of its own."""
+    """Create a node at /as with two releases and its own checkout."""
     files = {"as/scripts/p2p_orchestrator.py": "old = 1\n"} if checkout else {}
     for release in (R1, R2):
         script = f"name = '{release}'\n"
@@ -77,12 +77,12 @@ def deployed(root: pathlib.Path, current: str = R1, kind: str = "source", checko
     return found
 
 
-def test_the_folder_of_a_running_release_is_not_taken_for_the_orchestrators_folder(tmp_path: pathlib.Path) -> None:
+def test_the_folder_of_a_running_release_is_not_mistaken_for_the_orchestrators_folder(tmp_path: pathlib.Path) -> None:
     files = deployed(tmp_path)
     for hint in ("/as/current", "/as/releases/" + R2, "/as"):
         assert installed.locate(files, None, [hint]) == "/as"
         assert installed.locate(files, hint) == "/as"
-    # Somebody else's folders of these names are what they are.
+    # Unrelated folders with these names are returned unchanged.
     tree(
         tmp_path,
         {"other/releases/1/scripts/p2p_orchestrator.py": "x\n", "other/current/scripts/p2p_orchestrator.py": "x\n"},
@@ -101,7 +101,7 @@ def test_the_folder_of_a_running_release_is_not_taken_for_the_orchestrators_fold
         ([None, None], "/as"),
     ],
 )
-def test_the_folder_in_use_is_that_of_the_most_important_start(
+def test_the_active_folder_is_that_of_the_start_with_the_highest_precedence(
     started: list[str | None], folder: str, tmp_path: pathlib.Path
 ) -> None:
     assert installed.folder_in_force(deployed(tmp_path), "/as", started) == folder
@@ -141,7 +141,7 @@ def test_every_file_of_an_embedded_release_is_checked(tmp_path: pathlib.Path) ->
         (tmp_path / "r" / name).write_bytes(content)
 
 
-def test_our_orchestrator_is_recognised_by_its_marker(tmp_path: pathlib.Path) -> None:
+def test_the_embedded_orchestrator_is_recognized_by_its_marker(tmp_path: pathlib.Path) -> None:
     files = tree(
         tmp_path,
         {
@@ -223,7 +223,7 @@ def test_a_program_that_a_user_could_replace_runs_as_that_user(tmp_path: pathlib
     python.write_text('#!/bin/sh\nprintf \'{"pysyncobj": "%s"}\' $(id -u)\n')
     python.chmod(0o755)
     assert installed.engine_versions(files, str(tmp_path / "as"), str(python), None) == {"pysyncobj": "0"}
-    # A folder on the way is enough: its owner could put another one in place.
+    # Owning a parent folder is enough, because its owner could replace the program.
     os.chown(tmp_path / "as", 12345, 12345)
     assert installed.engine_versions(files, str(tmp_path / "as"), str(python), None) == {"pysyncobj": "12345"}
     os.chown(python, 12346, 12346)
@@ -299,7 +299,7 @@ def test_code_notifies_systemd_only_with_the_package_that_it_imports(
 ) -> None:
     files = {"scripts/p2p/loop.py": source, "scripts/tests/x.py": "import os; os.environ['NOTIFY_SOCKET']\n"}
     tree(tmp_path, {**files, f"packages/{package}/__init__.py": ""})
-    # A virtual environment, which has no packages of this machine.
+    # A virtual environment does not see this machine's packages.
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", str(tmp_path / "venv")], check=True)
     python, packages = str(tmp_path / "venv/bin/python"), str(tmp_path / "packages")
     assert installed.can_notify(_node_files.Files("/"), str(tmp_path), python, packages) is notifies

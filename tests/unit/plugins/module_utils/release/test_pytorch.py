@@ -17,12 +17,12 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Fi
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import installed, pytorch
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _packages
 
-# What PyPI and PyTorch's own index have for aarch64. On PyPI, only the last one has CUDA.
+# These are the aarch64 builds on PyPI and on PyTorch's own index. On PyPI, only the last one has CUDA.
 PYPI, OWN = ("2.9.1", "2.10.0", "2.13.0"), ("2.9.1+cu128", "2.10.0+cu128")
 
 
 def publish(index: pathlib.Path, versions: tuple[str, ...]) -> str:
-    """The address of a package index that has these versions."""
+    """Return the address of a package index that has these versions."""
     folder = index / "torch"
     folder.mkdir(parents=True)
     links = []
@@ -46,7 +46,7 @@ class Node:
         self.pypi, self.own = publish(folder / "pypi", PYPI), publish(folder / "own", OWN)
 
     def install(self, *words: str) -> str:
-        """The version of PyTorch after `pip install` with these words."""
+        """Run `pip install` with these arguments, and return the installed version of PyTorch."""
         pip = [self.python, "-m", "pip", "--isolated", "--disable-pip-version-check"]
         arguments = [word.replace(pytorch.INDEX, self.own) for word in words]
         environment = {"PIP_CONFIG_FILE": "/dev/null"}
@@ -66,16 +66,18 @@ def test_a_build_without_cuda_is_replaced_by_the_same_version_with_it(node: Node
 
 
 @pytest.mark.parametrize("wanted, version", [("torch>=2.6,<2.11", "2.10.0+cu128"), ("torch>=2.6", "2.13.0")])
-def test_requirements_bring_no_build_without_cuda(wanted: str, version: str, node: Node, tmp_path) -> None:
+def test_installing_requirements_never_brings_a_build_without_cuda(
+    wanted: str, version: str, node: Node, tmp_path
+) -> None:
     (tmp_path / "requirements.txt").write_text(wanted + "\n", encoding="utf-8")
     words = [*pytorch.pip_options("aarch64", True), "-r", f"{tmp_path}/requirements.txt"]
-    # One with CUDA that meets the requirement stays.
+    # A build with CUDA that meets the requirement stays.
     assert node.install("torch==2.9.1+cu128", "--index-url", pytorch.INDEX) == "2.9.1+cu128"
     assert node.install(*words) == "2.9.1+cu128"
     assert node.install("--upgrade", *words) == version
 
 
-def test_elsewhere_pypi_has_a_build_with_cuda() -> None:
+def test_other_machines_need_no_extra_index() -> None:
     assert pytorch.pip_options("x86_64", True) == pytorch.pip_options("aarch64", False) == []
 
 

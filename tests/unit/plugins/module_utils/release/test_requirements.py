@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What requirements files ask for, compared with what an interpreter has."""
+"""The packages that requirements files list are compared with those that an interpreter has."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def test_included_requirements_files_are_read_too():
 
 
 def interpreter(folder: pathlib.Path, packages: dict[str, str], library: str = "pip/_vendor/packaging") -> str:
-    """An interpreter of its own that has exactly these packages, and the library that compares versions."""
+    """Create an interpreter that has exactly these packages, and the library that compares versions."""
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", str(folder)], check=True)
     (site,) = folder.glob("lib/python*/site-packages")
     for name, version in packages.items():
@@ -70,7 +70,7 @@ def interpreter(folder: pathlib.Path, packages: dict[str, str], library: str = "
 
 
 def checked(folder: pathlib.Path, text: str, packages: dict[str, str], **more: str) -> dict[str, list[str]]:
-    """The result for an interpreter with these packages and this requirements file."""
+    """Check an interpreter with these packages against this requirements file."""
     release = folder / "release"
     release.mkdir()
     # Neither runs.
@@ -116,7 +116,7 @@ def test_missing_and_wrong_packages_are_listed_with_file_and_line(tmp_path, libr
         ("x86_64", True, ""),
     ],
 )
-def test_the_proposed_command_never_takes_cuda_from_a_gpu(machine, has_gpu, options, tmp_path, monkeypatch):
+def test_the_proposed_command_keeps_cuda_on_a_gpu_node(machine, has_gpu, options, tmp_path, monkeypatch):
     monkeypatch.setattr(requirements.platform, "machine", lambda: machine)
     monkeypatch.setattr(requirements.machine, "has_nvidia", lambda _files: has_gpu)
     with pytest.raises(ReleaseError) as caught:
@@ -124,7 +124,7 @@ def test_the_proposed_command_never_takes_cuda_from_a_gpu(machine, has_gpu, opti
     assert f" -m pip install {options}-r {tmp_path}/release/requirements.txt, or name fewer" in str(caught.value)
 
 
-def test_what_only_an_installer_knows_and_what_can_not_be_compared_is_no_fault(tmp_path):
+def test_lines_that_can_not_be_checked_are_not_errors(tmp_path):
     found = checked(tmp_path, WANTED, {**INSTALLED, "aiohttp": "3.9.1", "orjson": "3.9.1"})
     assert found["checked"] == ["requirements.txt"]
     assert found["unread"] == [
@@ -134,7 +134,7 @@ def test_what_only_an_installer_knows_and_what_can_not_be_compared_is_no_fault(t
     ]
 
 
-def test_an_interpreter_that_can_not_compare_versions_is_no_fault(tmp_path):
+def test_an_interpreter_that_can_not_compare_versions_is_not_an_error(tmp_path):
     found = checked(tmp_path, "aiohttp>=3.9\n", {}, library="")
     assert found == {"checked": ["requirements.txt"], "unread": ["requirements.txt:1: aiohttp>=3.9"]}
 
@@ -146,7 +146,7 @@ def test_without_requirements_files_the_interpreter_is_not_run(tmp_path):
 
 @pytest.mark.parametrize(
     "status, output, errors, message",
-    [(1, "", "Traceback\nImportError: broken\n", "ImportError: broken"), (139, "", "", "ended with status 139")],
+    [(1, "", "Traceback\nImportError: broken\n", "ImportError: broken"), (139, "", "", "exited with status 139")],
 )
 def test_a_broken_interpreter_is_an_error_with_its_reason(status, output, errors, message):
     with pytest.raises(ValueError, match=message):

@@ -28,7 +28,7 @@ def install(folder, version):
 
 @pytest.fixture(scope="module")
 def top(tmp_path_factory):
-    """A folder with virtual environments, a home and a folder of packages, with different versions of PySyncObj."""
+    """Create virtual environments, a home and a folder of packages, each with a different version of PySyncObj."""
     folder = tmp_path_factory.mktemp("node")
     system = ["--system-site-packages"]
     for name, options in (("venv", []), ("shared", system), ("both", system)):
@@ -70,7 +70,7 @@ def test_the_reported_version_is_the_one_that_the_process_finds(top, argv, varia
         [*argv, "-c", PRINT_VERSION], cwd=top, env=environment, capture_output=True, text=True, check=True
     )
     assert asked.stdout.strip() == expected
-    # The hosts file names another environment than the one in use.
+    # The hosts file refers to a different environment than the one in use.
     assert reported(top, argv, environment, "source shared/bin/activate").get("pysyncobj", "") == expected
 
 

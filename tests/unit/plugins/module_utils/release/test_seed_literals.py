@@ -22,7 +22,7 @@ def edited(text, seeds=(A, B), encoding="utf-8"):
     return seed_edit.edit(text.encode(encoding), list(seeds), "SEEDS").source.decode(encoding)
 
 
-# Each: source, result.
+# Each case is a source and its expected result.
 CASES = {
     "annotated, as in the field": (
         'SEEDS: list[str] = [\n    # overlay\n    "100.64.0.1:8770",  # hetzner-cpu1\n'
@@ -128,7 +128,7 @@ def test_an_edited_list_keeps_its_layout(name):
         "settings.seeds",
     ],
 )
-def test_a_computed_list_is_left_alone_with_a_reason(value):
+def test_a_computed_list_is_skipped_with_a_reason(value):
     source = f"SEEDS = {value}\n"
     assert edited(source) == source
     (literal,) = seed_literals.find(source.encode(), "SEEDS")
@@ -204,7 +204,7 @@ def _comments(text):
 
 
 def _literal(chance, entries):
-    """One literal in a random layout, newlines as ``\\n``."""
+    """Return one literal in a random layout, with newlines as ``\\n``."""
     is_tuple, multiline, quote = chance.random() < 0.4, chance.random() < 0.7, chance.choice("'\"")
     opening, closing = ("(", ")") if is_tuple else ("[", "]")
     lines = []
@@ -230,7 +230,7 @@ def _literal(chance, entries):
 
 @settings(derandomize=True, max_examples=300, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_any_layout_gets_the_wanted_entries_and_nothing_else_changes(seed):
+def test_any_layout_gets_the_desired_entries_and_nothing_else_changes(seed):
     chance = random.Random(seed)
     pool = [f"203.0.113.{number}:8770" for number in range(6)] + [f"100.64.0.{number}:8770" for number in range(6)]
     lists = [chance.sample(pool, chance.randint(0, 7)) for _each in range(chance.randint(1, 3))]
@@ -251,7 +251,7 @@ def test_any_layout_gets_the_wanted_entries_and_nothing_else_changes(seed):
     assert [literal.entries for literal in result.before] == lists
     assert [literal.entries for literal in result.after] == [seed_edit.with_seeds(entries, seeds) for entries in lists]
     assert _comments(after) == _comments(text)
-    # What stands between the literals is there byte for byte, in order.
+    # The text between the literals is preserved byte for byte, in order.
     position = 0
     for part in parts:
         position = after.index(part.replace("\n", newline), position) + len(part.replace("\n", newline))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which of the seed lists in an orchestrator's source is in effect, on the shapes that the field has."""
+"""Which seed list in an orchestrator's source is active, for the patterns that RingRift's code uses."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def in_effect(texts: dict[str, str], environment: dict[str, str] | None = None) 
     return {(item["file"], item["line"]): item["in_effect"] for item in found}
 
 
-def test_a_list_that_nothing_uses_is_not_in_effect() -> None:
+def test_an_unused_list_is_not_active() -> None:
     assert in_effect({"managers/initialization_manager.py": MANAGER, "app/p2p/constants.py": CONSTANTS}) == {
         ("managers/initialization_manager.py", 5): True,
         ("app/p2p/constants.py", 4): False,
@@ -55,7 +55,7 @@ def test_a_list_that_nothing_uses_is_not_in_effect() -> None:
     }
 
 
-def test_only_the_list_in_the_branch_that_is_taken_is_in_effect() -> None:
+def test_only_the_list_in_the_branch_that_is_taken_is_active() -> None:
     texts = {"app/p2p/constants.py": CONSTANTS, "scripts/p2p_orchestrator.py": USER}
     assert in_effect(texts) == {("app/p2p/constants.py", 4): False, ("app/p2p/constants.py", 6): True}
     assert in_effect(texts, {"RINGRIFT_P2P_BOOTSTRAP_SEEDS": "203.0.113.9"}) == {
