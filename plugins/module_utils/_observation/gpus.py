@@ -1,9 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Probe of the GPUs: what `nvidia-smi` says about them.
+"""Probes the GPUs with `nvidia-smi`.
 
-It can take seconds, so it runs beside the other probes. A node without an NVIDIA GPU starts no program.
+That can take seconds, so it runs in parallel with the other probes. On a node without an NVIDIA GPU, no program is
+started.
 """
 
 from __future__ import annotations
@@ -18,9 +19,10 @@ from . import host
 from .node import LOCAL_LIMIT, Node
 from .shapes import Gpu, Gpus
 
-# The temperature is where a GPU says that it hangs.
+# The temperature is queried because a hung GPU reports its error in that field.
 FIELDS = ("index", "name", "memory.used", "temperature.gpu", "gpu_recovery_action")
-# What decides whether CUDA can start. It is a separate query, so that a failure of it can't hide the first result.
+# These fields decide whether CUDA can start. They are a separate query, so that its failure can't hide the first
+# result.
 DETAILS = (
     "index",
     "driver_version",
@@ -30,13 +32,13 @@ DETAILS = (
     "fabric.status",
     "mig.mode.current",
 )
-# A process that hangs in the driver may survive its end, so the probe as a whole ends a little later.
+# A process that hangs in the driver may survive being killed, so the timeout of the whole probe is slightly longer.
 SECONDS = LOCAL_LIMIT - 1.0
 ERROR_LENGTH = 300
 # A driver rejects the whole query if it does not know one of the fields.
 _UNKNOWN_FIELD = re.compile(r'Field "([^"]+)" is not a valid field')
 _LOST = re.compile(r"device handle for|gpu is lost|fallen off the bus", re.IGNORECASE)
-# These stand in place of a value, with exit status 0. `[N/A]` and `[Not Supported]` are no errors.
+# These appear in place of a value, with exit status 0. `[N/A]` and `[Not Supported]` are not errors.
 _ERROR_VALUE = re.compile(r"\[(GPU is lost|GPU requires reset|Unknown Error)\]|(ERR!)", re.IGNORECASE)
 
 
@@ -46,50 +48,50 @@ def without_gpus(present: bool, error: str | None = None) -> Gpus:
 
 
 def begin(node: Node) -> None:
-    """Starts to ask the driver, if there is a GPU. `network.receive` waits for the answer."""
-    if "gpus" not in node.wanted:
+    """Start querying the driver in the background, if there is a GPU. `network.collect_results` waits for it."""
+    if "gpus" not in node.requested_probes:
         return
     if not machine.has_nvidia(node.files):
         node.observation["gpus"] = without_gpus(False)
         return
-    silent: Gpus | None = without_gpus(True, _timed_out())
+    on_timeout: Gpus | None = without_gpus(True, _timeout_message())
 
-    def ask() -> None:
-        node.observation["gpus"] = node.bounded("gpus", lambda: look(node), silent, LOCAL_LIMIT)
-        # The part itself has the error.
+    def query() -> None:
+        node.observation["gpus"] = node.run_with_timeout("gpus", lambda: look(node), on_timeout, LOCAL_LIMIT)
+        # The result of the probe already contains the error.
         node.errors.pop("gpus", None)
 
-    node.ask(ask)
+    node.start_in_background(query)
 
 
-def _timed_out() -> str:
+def _timeout_message() -> str:
     return f"no answer within {LOCAL_LIMIT:g} s"
 
 
 def look(node: Node) -> Gpus | None:
-    """Return what the driver reports about the GPUs. None if it can't be queried. Raise TimeoutError.
+    """Return what the driver reports about the GPUs, or None if it can't be queried. Raises TimeoutError.
 
-    Nothing here creates a CUDA context, so running jobs are not disturbed.
+    This creates no CUDA context, so running jobs are not disturbed.
     """
     program = host.program(node, "nvidia-smi")
     if not program:
         if node.files.exists("/proc/driver/nvidia/version"):
-            # Some containers only get what CUDA needs.
+            # Some containers only get the files that CUDA needs, without `nvidia-smi`.
             return None
         return without_gpus(True, "no driver is installed")
-    until = time.monotonic() + SECONDS
+    deadline = time.monotonic() + SECONDS
 
     def run(*arguments: str) -> command.Done:
-        return command.run([node.files.real(program), *arguments], max(0.1, until - time.monotonic()))
+        return command.run([node.files.real(program), *arguments], max(0.1, deadline - time.monotonic()))
 
     rows, messages = _query(run, FIELDS)
-    gpus = [_gpu(row) for row in rows]
+    gpus = [_parse_gpu(row) for row in rows]
     lost = len({line for line in messages if _LOST.search(line)})
     error = next((line for line in messages if _LOST.search(line)), messages[0] if messages else None)
     try:
         _add_details(run, gpus)
     except TimeoutError:
-        error = _timed_out()
+        error = _timeout_message()
     return {
         "present": True,
         "found": gpus,
@@ -99,22 +101,24 @@ def look(node: Node) -> Gpus | None:
     }
 
 
-def _query(run: t.Callable[..., command.Done], wanted: t.Sequence[str]) -> tuple[list[dict[str, str]], list[str]]:
-    """Return the fields that the driver knows for each GPU, and its other lines."""
-    fields = list(wanted)
+def _query(
+    run: t.Callable[..., command.Done], requested_fields: t.Sequence[str]
+) -> tuple[list[dict[str, str]], list[str]]:
+    """Return the fields that the driver supports for each GPU, and all other lines that it printed."""
+    fields = list(requested_fields)
     while True:
-        done = run(f"--query-gpu={','.join(fields)}", "--format=csv,noheader,nounits")
-        rejected = _UNKNOWN_FIELD.search(done.output + done.errors)
+        result = run(f"--query-gpu={','.join(fields)}", "--format=csv,noheader,nounits")
+        rejected = _UNKNOWN_FIELD.search(result.output + result.errors)
         if not (rejected and rejected[1] in fields[1:]):
             break
         fields.remove(rejected[1])
-    rows, messages = parse(done.output, fields)
-    messages += [line for line in done.errors.splitlines() if line.strip()]
-    return rows, messages if rows or messages else [f"exited with status {done.status} and printed nothing"]
+    rows, messages = parse(result.output, fields)
+    messages += [line for line in result.errors.splitlines() if line.strip()]
+    return rows, messages if rows or messages else [f"exited with status {result.status} and printed nothing"]
 
 
 def parse(output: str, fields: t.Sequence[str]) -> tuple[list[dict[str, str]], list[str]]:
-    """Return the values of each GPU, and the lines that describe none."""
+    """Return the values of each GPU, and the lines that do not describe a GPU."""
     rows, messages = [], []
     for line in filter(str.strip, output.splitlines()):
         # Only the name, which is the second column, may contain a comma.
@@ -133,7 +137,7 @@ def _value(row: t.Mapping[str, str], field: str) -> str | None:
     return None if value in ("N/A", "None", "Not Supported", "ERR!") or value.startswith("[") else value
 
 
-def _gpu(row: t.Mapping[str, str]) -> Gpu:
+def _parse_gpu(row: t.Mapping[str, str]) -> Gpu:
     error = _ERROR_VALUE.search(", ".join(row.values()))
     needs_reset = error and "reset" in error[0].lower()
     return {

@@ -14,9 +14,9 @@ from .._release import installed
 from .node import Node
 
 MARKER = "Killed orphan"
-# Older kills are not reported. Seconds.
+# Kills that are older than this many seconds are not reported.
 WITHIN = 86400
-# The end of a log file that is searched, in bytes.
+# This many bytes at the end of a log file are searched.
 LOG_BYTES = 2 * 1024 * 1024
 JOURNAL_TIMEOUT = 3.0
 REPORTED = 5
@@ -28,8 +28,10 @@ def recent(node: Node) -> list[str]:
     """Return the latest log lines about killed jobs. Only RingRift's own orchestrator has such a cleaner."""
     if installed.kind(node.files, node.folder) != "field":
         return []
-    outputs = [node.files.link(f"/proc/{node.main['pid']}/fd/{number}") for number in (1, 2)] if node.main else []
-    outputs += [item.log_file for item in node.found.mechanisms]
+    outputs = (
+        [node.files.link(f"/proc/{node.main['pid']}/fd/{descriptor}") for descriptor in (1, 2)] if node.main else []
+    )
+    outputs += [mechanism.log_file for mechanism in node.startup.mechanisms]
     outputs += [f"{node.path}/{name}" for name in _USUAL_LOGS]
     paths = [path for path in dict.fromkeys(outputs) if path and path.startswith("/") and node.files.is_file(path)]
     lines = [line for path in paths for line in node.files.tail(path, LOG_BYTES, LOG_BYTES) if MARKER in line]

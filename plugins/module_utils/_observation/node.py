@@ -1,9 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The state that all probes of an observation share.
+"""The state that all probes of one observation share.
 
-Probes read and change nothing. Each has a time limit. If one fails, its part stays empty, and `errors` says why.
+Probes only read. Each has a timeout. If one fails, its part of the observation stays empty, and `errors` has the
+reason.
 """
 
 from __future__ import annotations
@@ -25,47 +26,47 @@ from .._starts.found import Found
 from .shapes import NextStart
 
 LOCAL_LIMIT = 10.0
-_Result = t.TypeVar("_Result")
+_Value = t.TypeVar("_Value")
 
 
 class Seen(Files):
-    """Reads each file and folder once, so that all probes judge the same state, and none costs time twice."""
+    """Reads each file and folder only once, so that all probes see the same state and no read is repeated."""
 
     def __init__(self, root: str = "/", home: str | None = None) -> None:
         super().__init__(root, home)
-        self._known: dict[tuple[object, ...], t.Any] = {}
+        self._cache: dict[tuple[object, ...], t.Any] = {}
 
-    def _once(self, read: t.Callable[..., _Result], *arguments: object) -> _Result:
+    def _cached(self, read: t.Callable[..., _Value], *arguments: object) -> _Value:
         key = (read.__name__, *arguments)
-        if key not in self._known:
-            self._known[key] = read(*arguments)
-        return self._known[key]  # type: ignore[no-any-return]
+        if key not in self._cache:
+            self._cache[key] = read(*arguments)
+        return self._cache[key]  # type: ignore[no-any-return]
 
     def bytes(self, path: str, limit: int = TEXT_LIMIT) -> bytes | None:
         if limit > TEXT_LIMIT + 1:
-            # Too large to keep.
+            # The content is too large to cache.
             return super().bytes(path, limit)
-        # Each probe asks for another part.
-        content = self._once(super().bytes, path, TEXT_LIMIT + 1)
+        # Probes read different lengths, so the longest one is cached.
+        content = self._cached(super().bytes, path, TEXT_LIMIT + 1)
         return None if content is None else content[:limit]
 
     def names(self, path: str) -> list[str]:
-        return self._once(super().names, path)
+        return self._cached(super().names, path)
 
     def _status(self, path: str) -> os.stat_result | None:
-        return self._once(super()._status, path)
+        return self._cached(super()._status, path)
 
 
 class Probe(t.NamedTuple):
-    """One part of an observation."""
+    """A function that produces one part of an observation, with its timeout in seconds."""
 
     name: str
     run: t.Callable[[Node], object]
-    limit: float = LOCAL_LIMIT
+    timeout: float = LOCAL_LIMIT
 
 
 class Node:
-    """The node under observation. `parameters` are those of the module `node_info`."""
+    """The node that is being observed. `parameters` are those of the module `node_info`."""
 
     def __init__(self, parameters: t.Mapping[str, t.Any], files: Files | None = None) -> None:
         self.parameters = dict(parameters)
@@ -76,63 +77,67 @@ class Node:
         self.procfs = f"{self.files.root}/proc"
         self.observation: dict[str, t.Any] = {}
         self.errors: dict[str, str] = {}
-        # Secrets, which are masked in the whole observation.
+        # These values are masked in the whole observation.
         self.secrets: set[str] = set()
-        # What runs the orchestrator, and what would start it next.
+        # These show which supervisords are running, by configuration file, and whether cron is.
         self.supervisords: dict[str, int] = {}
         self.cron_runs = False
-        # The names of all programs that run.
+        # These are the names of all running programs.
         self.programs: set[str] = set()
         self.processes: list[Process] = []
         self.main: Process | None = None
         self.arguments: list[str] = []
         self.environment: dict[str, str] = {}
-        # Everything that starts orchestrators, and the properties of systemd's units.
-        self.found = Found()
+        # These are the mechanisms that start orchestrators, and the properties of systemd's units.
+        self.startup = Found()
         self.units: dict[str, dict[str, str]] = {}
-        # What would start the orchestrator next, and how. Empty if nothing would.
+        # These describe what would start the orchestrator next, and with which command. They are empty if nothing
+        # would.
         self.next_start = unknown(NextStart)
         self.start = Start(None, "", [])
-        # The requested probes, the questions in progress, and their answers.
-        self.wanted: set[str] = set()
-        self.asking: list[threading.Thread] = []
-        self.answers: dict[str, t.Any] = {}
-        # Where the orchestrator is installed, and where it runs from: the same path, or the current release below it.
+        # These are the requested probes, the queries that run in the background, and their results.
+        self.requested_probes: set[str] = set()
+        self.background_threads: list[threading.Thread] = []
+        self.background_results: dict[str, t.Any] = {}
+        # `path` is where the orchestrator is installed. `folder` is where it runs from: `path`, or the current release
+        # in it.
         self.path: str | None = None
         self.folder: str | None = None
 
-    def bounded(self, name: str, work: t.Callable[[], _Result], empty: _Result, limit: float = LOCAL_LIMIT) -> _Result:
-        """What `work` returns. If it fails or takes too long, returns `empty` and adds the reason to `errors`."""
-        results: list[_Result] = []
-        faults: list[str] = []
+    def run_with_timeout(
+        self, name: str, work: t.Callable[[], _Value], default: _Value, timeout: float = LOCAL_LIMIT
+    ) -> _Value:
+        """Return the result of `work`. If it fails or times out, return `default` and record the reason in `errors`."""
+        results: list[_Value] = []
+        failures: list[str] = []
 
         def run() -> None:
             try:
                 results.append(work())
             except Exception as exc:
-                # Any failure of a probe says something about the node, and must not end the observation.
-                faults.append(f"{type(exc).__name__}: {exc}")
+                # Any failure of a probe is information about the node, and must not abort the observation.
+                failures.append(f"{type(exc).__name__}: {exc}")
 
         thread = threading.Thread(target=run, daemon=True)
         thread.start()
-        thread.join(limit)
+        thread.join(timeout)
         if results:
             return results[0]
-        self.errors[name] = faults[0] if faults else f"no result within {limit:g} s"
-        return empty
+        self.errors[name] = failures[0] if failures else f"no result within {timeout:g} s"
+        return default
 
-    def ask(self, question: t.Callable[[], None]) -> None:
-        """Starts a question that takes long, while other probes run. `network.receive` waits for its end."""
-        self.asking.append(threading.Thread(target=question, daemon=True))
-        self.asking[-1].start()
+    def start_in_background(self, query: t.Callable[[], None]) -> None:
+        """Run a slow query in parallel with the other probes. `network.collect_results` waits for it."""
+        self.background_threads.append(threading.Thread(target=query, daemon=True))
+        self.background_threads[-1].start()
 
     @property
     def systemd(self) -> bool:
         """Whether systemd manages the services."""
         return self.files.is_directory("/run/systemd/system")
 
-    def hide(self, environment: t.Mapping[str, str], argv: t.Sequence[str] = ()) -> None:
-        """Masks the secrets of an environment and a command line in the observation."""
+    def register_secrets(self, environment: t.Mapping[str, str], argv: t.Sequence[str] = ()) -> None:
+        """Record the secrets in an environment and a command line, so that they are masked in the observation."""
         self.secrets |= secrets.values_in(environment, argv)
 
 
@@ -147,13 +152,13 @@ def _user_who_called_su(procfs_at: str = "/proc") -> str | None:
         if real_uid:
             return user_name(int(real_uid.group(1)))
         if name.startswith("sshd"):
-            # Whoever has started the SSH server has nothing to do with this login.
+            # The user who started the SSH server has nothing to do with this login.
             break
     return None
 
 
 def home_of(user: str | None) -> str:
-    """The home folder for `~`: that of the named user, of the user who became root, or of this process."""
+    """Return the folder that `~` stands for: the home of `user`, of the user who became root, or of this process."""
     for name in (user, os.environ.get("SUDO_USER") or os.environ.get("DOAS_USER") or _user_who_called_su()):
         home = Files().home_of(name) if name else None
         if home:

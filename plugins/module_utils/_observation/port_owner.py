@@ -11,7 +11,8 @@ from .._node import procfs, secrets
 from .node import Node
 from .shapes import PortOwner
 
-# The local addresses in /proc/net/tcp and tcp6 that keep the orchestrator from listening: all addresses, and 127.0.0.1.
+# A socket on one of these local addresses (all addresses, or 127.0.0.1) keeps the orchestrator from listening. They are
+# written as in /proc/net/tcp and tcp6.
 _CONFLICTING = ("0" * 8, "0" * 32, "0100007F")
 _LISTENING = "0A"
 SHOWN_ARGUMENTS = 4
@@ -23,10 +24,10 @@ def find(node: Node) -> PortOwner | None:
     if not sockets or "processes" in node.errors:
         return None
     holders = [pid for pid in procfs.pids(node.procfs) if sockets.intersection(procfs.open_files(pid, node.procfs))]
-    orchestrators = {item["pid"] for item in node.processes if item["kind"] == "orchestrator"}
+    orchestrators = {scanned["pid"] for scanned in node.processes if scanned["kind"] == "orchestrator"}
     process = procfs.process(min(holders), node.procfs) if holders and orchestrators.isdisjoint(holders) else None
     # An orchestrator may have started since the processes were listed.
-    if process is None or any(word.endswith("p2p_orchestrator.py") for word in process.argv or ()):
+    if process is None or any(argument.endswith("p2p_orchestrator.py") for argument in process.argv or ()):
         return None
     argv = secrets.arguments(process.argv or [procfs.command_name(process.pid, node.procfs)])
     command = " ".join([os.path.basename(argv[0]), *argv[1:SHOWN_ARGUMENTS]])[:200]
@@ -34,11 +35,11 @@ def find(node: Node) -> PortOwner | None:
 
 
 def _listening_sockets(node: Node) -> set[str]:
-    wanted = {f"{address}:{node.port:04X}" for address in _CONFLICTING}
+    conflicting = {f"{address}:{node.port:04X}" for address in _CONFLICTING}
     sockets = set()
     for table in ("tcp", "tcp6"):
         for line in (node.files.text(f"/proc/net/{table}", 4 * 1024 * 1024) or "").splitlines():
             fields = line.split()
-            if len(fields) > 9 and fields[1] in wanted and fields[3] == _LISTENING:
+            if len(fields) > 9 and fields[1] in conflicting and fields[3] == _LISTENING:
                 sockets.add(f"socket:[{fields[9]}]")
     return sockets

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Probes of the running orchestrator: its process, name and token."""
+"""Probes the running orchestrator: its process, its name and its token."""
 
 from __future__ import annotations
 
@@ -26,43 +26,43 @@ GENERATION_VARIABLE = "RINGRIFT_P2P_GENERATION"
 
 
 def main_process(candidates: t.Sequence[Process], port: int, pid_namespace: str | None) -> Process | None:
-    """The node's orchestrator: that of the service, else the one with this port, else the one that has run longest.
+    """Choose the node's orchestrator: that of the service, else the one on this port, else the oldest one.
 
-    Children of orchestrators don't count, and neither do processes in other PID namespaces: they belong to containers,
+    Children of orchestrators are ignored. So are processes in other PID namespaces, because they belong to containers,
     which are other nodes.
     """
-    found = [item for item in candidates if item["kind"] == "orchestrator"]
-    pids = {item["pid"] for item in found}
-    tops = [
-        item
-        for item in found
-        if item["ppid"] not in pids and (not pid_namespace or item["pid_namespace"] in (None, pid_namespace))
+    orchestrators = [process for process in candidates if process["kind"] == "orchestrator"]
+    pids = {process["pid"] for process in orchestrators}
+    top_level = [
+        process
+        for process in orchestrators
+        if process["ppid"] not in pids and (not pid_namespace or process["pid_namespace"] in (None, pid_namespace))
     ]
 
-    def rank(item: Process) -> tuple[bool, bool, float]:
-        given = invocation.options(item["argv"])["port"] or invocation.DEFAULT_PORT
-        return not item["service"], given != port, item["started_at"]
+    def rank(process: Process) -> tuple[bool, bool, float]:
+        own_port = invocation.options(process["argv"])["port"] or invocation.DEFAULT_PORT
+        return not process["service"], own_port != port, process["started_at"]
 
-    return min(tops, key=rank, default=None)
+    return min(top_level, key=rank, default=None)
 
 
 def shown_environment(environment: t.Mapping[str, str]) -> dict[str, str]:
-    """The variables that concern the orchestrator, with secrets masked."""
-    others = ("PYTHONPATH", "PEER_LIST", "COORDINATOR_URL", "NODE_ID")
-    names = [name for name in environment if name.startswith(("RINGRIFT_", "P2P_")) or name in others]
+    """Return the variables that concern the orchestrator, with secrets masked."""
+    other_names = ("PYTHONPATH", "PEER_LIST", "COORDINATOR_URL", "NODE_ID")
+    names = [name for name in environment if name.startswith(("RINGRIFT_", "P2P_")) or name in other_names]
     return secrets.without_secrets({name: environment[name] for name in names})
 
 
 def fingerprint(token: str | None) -> str | None:
-    """A value for comparing tokens: the first 16 hexadecimal digits of a salted digest."""
+    """Return a value for comparing tokens: the first 16 hexadecimal digits of a salted digest."""
     return hashlib.sha256(f"ringrift-p2p:{token}".encode()).hexdigest()[:16] if token else None
 
 
-# --- what other probes need -----------------------------------------------------------------------------------------
+# --- facts that other probes need -----------------------------------------------------------------------------------
 
 
 def read_daemons(node: Node) -> None:
-    """Finds running supervisords with their configuration, and whether cron runs."""
+    """Find the running supervisords and their configuration files, and check whether cron is running."""
     for pid in procfs.pids(node.procfs):
         name = procfs.command_name(pid, node.procfs)
         node.programs.add(name)
@@ -70,25 +70,25 @@ def read_daemons(node: Node) -> None:
             node.cron_runs = True
         elif name == "supervisord" or name.startswith("python"):
             argv = procfs.arguments(pid, node.procfs) or []
-            places = reported.supervisord_configurations(argv, node.files.link(f"/proc/{pid}/cwd"))
-            places = [node.files.expand(place) for place in places]
-            if places:
-                node.supervisords[next(filter(node.files.exists, places), places[-1])] = pid
+            configurations = reported.supervisord_configurations(argv, node.files.link(f"/proc/{pid}/cwd"))
+            configurations = [node.files.expand(path) for path in configurations]
+            if configurations:
+                node.supervisords[next(filter(node.files.exists, configurations), configurations[-1])] = pid
 
 
 def read_processes(node: Node) -> None:
-    """Finds the processes of orchestrators and managers, and the node's own orchestrator among them."""
+    """Find the processes of orchestrators and managers, and the node's own orchestrator among them."""
     node.processes = processes.scan(node.procfs, node.service)
     node.main = main_process(node.processes, node.port, procfs.pid_namespace(node.procfs))
     if node.main:
-        # The scan masks secrets, but the token is needed for its fingerprint, and for masking it elsewhere.
+        # The scan masks secrets, but the token is needed to compute its fingerprint and to mask it elsewhere.
         node.environment = procfs.environment(node.main["pid"], node.procfs)
         node.arguments = procfs.arguments(node.main["pid"], node.procfs) or []
-        node.hide(node.environment, node.arguments)
+        node.register_secrets(node.environment, node.arguments)
 
 
 def options(node: Node) -> invocation.Options:
-    """The options of the running orchestrator, or of its next start if it is down."""
+    """Return the options of the running orchestrator, or those of its next start if none is running."""
     if node.main:
         start = start_of(node.arguments)
         return invocation.options(start.arguments if start else node.arguments)
@@ -96,28 +96,28 @@ def options(node: Node) -> invocation.Options:
 
 
 def environment(node: Node) -> dict[str, str]:
-    """The environment of the running orchestrator, or of its next start if it is down."""
+    """Return the environment of the running orchestrator, or that of its next start if none is running."""
     return node.environment if node.main else dict(node.start.environment)
 
 
 def token_of(node: Node) -> str | None:
-    """The token that the orchestrator uses. If it is down, the one in `token_file`."""
-    given, variables = options(node), environment(node)
-    token = given.get("auth_token") or variables.get(TOKEN_VARIABLE)
+    """Return the token that the orchestrator uses. If none is running, `token_file` is the fallback."""
+    command_options, variables = options(node), environment(node)
+    token = command_options.get("auth_token") or variables.get(TOKEN_VARIABLE)
     path = variables.get(f"{TOKEN_VARIABLE}_FILE")
     if not token:
-        # The default path of RingRift's software.
+        # This is the default path in RingRift's orchestrator.
         token = _first_line(node, path or f"{variables.get('HOME', '~')}/.ringrift/cluster_auth_token")
     if not token and not node.main and node.parameters.get("token_file"):
         token = _first_line(node, str(node.parameters["token_file"]))
     token = (token or "").strip() or None
     if token:
-        node.hide({TOKEN_VARIABLE: token})
+        node.register_secrets({TOKEN_VARIABLE: token})
     return token
 
 
 def _first_line(node: Node, path: str) -> str:
-    """The first line of a token file. While the token is being changed, the file has a second one."""
+    """Return the first line of a token file. During a token rotation, the file has a second line."""
     return ((node.files.text(path, 65536) or "").strip().splitlines() or [""])[0]
 
 
@@ -125,13 +125,13 @@ def _first_line(node: Node, path: str) -> str:
 
 
 def token(node: Node) -> Token:
-    """Whether there is a token, and its fingerprint."""
-    found = token_of(node)
-    return {"configured": bool(found), "fingerprint": fingerprint(found)}
+    """Report whether a token is configured, and its fingerprint."""
+    value = token_of(node)
+    return {"configured": bool(value), "fingerprint": fingerprint(value)}
 
 
 def running(node: Node) -> Running:
-    """How the running orchestrator was started."""
+    """Report how the running orchestrator was started."""
     if not node.main:
         return unknown(Running)
     uid = node.main.get("uid")
@@ -148,22 +148,22 @@ def running(node: Node) -> Running:
 
 
 def shown_processes(node: Node) -> list[dict[str, t.Any]]:
-    """The processes of orchestrators and managers. Children of the service's process belong to the service."""
+    """Report the processes of orchestrators and managers. Children of the service's process belong to the service."""
     service_pid = node.observation["service"]["pid"]
-    parents = {item["pid"]: item["ppid"] for item in node.processes}
-    shown = []
-    for item in node.processes:
-        pid, ours = item["pid"], item["service"]
-        while pid in parents and not ours:
-            ours = pid == service_pid
+    parents = {process["pid"]: process["ppid"] for process in node.processes}
+    entries = []
+    for process in node.processes:
+        pid, in_service = process["pid"], process["service"]
+        while pid in parents and not in_service:
+            in_service = pid == service_pid
             pid = parents[pid]
-        facts: dict[str, t.Any] = {**item, "service": ours}
-        shown.append({name: facts[name] for name in ShownProcess.__annotations__})
-    return shown
+        facts: dict[str, t.Any] = {**process, "service": in_service}
+        entries.append({name: facts[name] for name in ShownProcess.__annotations__})
+    return entries
 
 
 def identity(node: Node) -> Identity:
-    """The name that the orchestrator uses in the cluster, and what contradicts it."""
+    """Report the name that the orchestrator uses in the cluster, and the sources that disagree with it."""
     default = as_environment(parse_dotenv(node.files.text("/etc/default/ringrift-p2p", 65536) or ""))
     sources: list[tuple[str, str, str | None]] = [
         ("health", "GET /health", (node.observation["health"] or {}).get("node_id")),
@@ -172,18 +172,18 @@ def identity(node: Node) -> Identity:
         ("hostname", "host name", socket.gethostname()),
     ]
     if node.main:
-        place = f"pid {node.main['pid']}"
-        sources.append(("command_line", f"--node-id of {place}", options(node)["node_id"]))
-        sources.append(("environment", f"RINGRIFT_NODE_ID of {place}", node.environment.get("RINGRIFT_NODE_ID")))
+        location = f"pid {node.main['pid']}"
+        sources.append(("command_line", f"--node-id of {location}", options(node)["node_id"]))
+        sources.append(("environment", f"RINGRIFT_NODE_ID of {location}", node.environment.get("RINGRIFT_NODE_ID")))
     if node.next_start["location"]:
-        place = node.next_start["location"]
-        given = invocation.options(node.start.arguments)["node_id"]
-        sources.append(("command_line", f"--node-id in {place}", _literal(given)))
+        location = node.next_start["location"]
+        configured_name = invocation.options(node.start.arguments)["node_id"]
+        sources.append(("command_line", f"--node-id in {location}", _literal(configured_name)))
         variable = _literal(node.start.environment.get("RINGRIFT_NODE_ID"))
-        sources.append(("environment", f"RINGRIFT_NODE_ID in {place}", variable))
+        sources.append(("environment", f"RINGRIFT_NODE_ID in {location}", variable))
     return identities.identify(sources)
 
 
 def _literal(value: str | None) -> str | None:
-    """The value, unless a shell still has to make it, as with `$(hostname)`."""
+    """Return the value, or None if a shell would still have to expand it, as with `$(hostname)`."""
     return None if value is None or "$" in value or "`" in value else value

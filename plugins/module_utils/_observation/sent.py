@@ -1,15 +1,16 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks at a node like the module `node_info`, but without Ansible's own library: loading that takes a node longer.
+"""The bootstrap program that observes a node like the module `node_info`, but without Ansible's module library.
 
-Ansible calls this a JSONARGS module, and puts the arguments in place of the marker at the end.
+Loading that library would take a node longer than the observation's own code. Ansible calls this kind of file a
+JSONARGS module, and replaces the marker at its end with the arguments.
 """
 
 import sys
 
 if __name__ == "__main__":
-    # The folder that this runs in may be a user's, and this may run as root.
+    # The script's folder may belong to a user while this runs as root, so nothing may be imported from it.
     del sys.path[0]
 
 import base64
@@ -22,10 +23,10 @@ from importlib.machinery import ModuleSpec
 
 
 class Importer:
-    """Imports from memory. A zip archive would need room on the disk, and Python compiles its modules twice."""
+    """Imports modules from memory. A zip archive would need disk space, and Python would compile each module twice."""
 
     def __init__(self, sources: "dict[str, str]") -> None:
-        """`sources`: {path: text}"""
+        """Take `sources`, which maps each path to its source code."""
         self.sources = sources
 
     def find_spec(self, name: str, _path: object, _target: object = None) -> "ModuleSpec | None":
@@ -36,7 +37,7 @@ class Importer:
         return ModuleSpec(name, self, origin=path, is_package=path.endswith("/__init__.py"))  # type: ignore[arg-type]
 
     def create_module(self, _spec: ModuleSpec) -> None:
-        """Leaves that to Python."""
+        """Let Python create the module in the default way."""
 
     def exec_module(self, module: types.ModuleType) -> None:
         path = module.__spec__.origin  # type: ignore[union-attr]
@@ -44,8 +45,8 @@ class Importer:
 
 
 def main(arguments: "dict[str, object]") -> None:
-    """Prints the observation. `code` is what `_node_code.for_look` returns, the others are those of `node_info`."""
-    # Nearly all that a look creates is needed until its end.
+    """Print the observation. `code` is the packed source from `_node_code`; the others are options of `node_info`."""
+    # Garbage collection would be wasted, because nearly every object is needed until the observation is complete.
     gc.set_threshold(100_000)
     sys.meta_path.insert(0, Importer(json.loads(zlib.decompress(base64.b64decode(str(arguments["code"]))))))
     from ringrift_node._observation import table  # type: ignore[import-not-found]
@@ -56,5 +57,5 @@ def main(arguments: "dict[str, object]") -> None:
 if __name__ == "__main__":
     main(json.loads(r"""<<INCLUDE_ANSIBLE_MODULE_JSON_ARGS>>"""))
     sys.stdout.flush()
-    # A look has nothing to clean up, and must not wait for a probe that hangs.
+    # An observation has nothing to clean up, and must not wait for a hung probe.
     os._exit(0)

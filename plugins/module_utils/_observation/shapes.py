@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The shape of an observation: what `node_info` reports about one node.
+"""The schema of an observation, which is what `node_info` reports about one node.
 
-The controller checks every observation against these types, so a new fact needs a line here. Times are epoch seconds,
-durations are seconds, addresses are `host:port`. None means that the value could not be found out.
+The controller validates every observation against these types, so a new fact needs a line here. Times are epoch
+seconds, durations are seconds, and addresses are `host:port`. None means that the value could not be determined.
 """
 
 from __future__ import annotations
@@ -24,12 +24,12 @@ from .._starts.identity import Identity
 
 
 class Python(t.TypedDict):
-    """The Python that runs the modules."""
+    """The Python interpreter that runs the modules."""
 
     version: str
-    # A name that outlasts an upgrade of the distribution, if there is one.
+    # If possible, this is a path that survives an upgrade of the distribution.
     executable: str | None
-    # The name that our files on the node have for it.
+    # The managed files on the node refer to the interpreter by this path.
     in_use: str | None
 
 
@@ -42,7 +42,7 @@ class Tools(t.TypedDict):
 
 
 class Overlay(t.TypedDict):
-    """The overlay network (Tailscale)."""
+    """The state of Tailscale."""
 
     installed: bool
     daemon: bool
@@ -50,9 +50,9 @@ class Overlay(t.TypedDict):
     addresses: list[str]
     userspace: bool | None
     expired: bool
-    # When its key expires, in epoch seconds. None: never.
+    # This is when the node's key expires, or None if it never does.
     expires: float | None
-    # Whether it is connected to its coordination server, and the problems that it reports.
+    # These are whether it is connected to its coordination server, and the problems that it reports.
     online: bool | None
     health: list[str]
 
@@ -65,23 +65,27 @@ class MappedPort(t.TypedDict):
 
 
 class Resources(t.TypedDict):
+    """The resources that the orchestrator can run out of."""
+
     memory_kills: list[str]
     descriptors: int | None
     descriptors_limit: int | None
     zombies: int
-    # Above `_cluster.probe.STARVED`, the node answers late, and hears others late.
+    # Above `_cluster.probe.OVERLOADED_LOAD_PER_CORE`, the node responds late and processes heartbeats late.
     load_per_core: float | None
-    # The lines of the last day in which the orchestrator's cleaner reports that it has killed a job.
+    # These are the log lines of the last day in which the orchestrator's orphan cleaner reports a killed job.
     killed_jobs: list[str]
 
 
 class Disk(t.TypedDict):
+    """The usage of the fullest file system that holds the orchestrator's code or data."""
+
     path: str | None
     free_bytes: int | None
     total_bytes: int | None
     used_percent: float | None
     free_percent: float | None
-    # None if the file system has no fixed number of them.
+    # This is None if the file system has no fixed number of inodes.
     used_inodes_percent: float | None
 
 
@@ -91,9 +95,9 @@ class Gpu(t.TypedDict):
     index: int
     name: str
     used_mib: int | None
-    # What would bring it back, such as `Reset` or `Reboot`. None if it works.
+    # This is the recovery action that it needs, such as `Reset` or `Reboot`, or None if it works.
     needs: str | None
-    # The error that the driver prints in place of a value, such as `GPU is lost`.
+    # This is the error that the driver prints in place of a value, such as `GPU is lost`.
     error: str | None
     # The remaining values are None if the driver or the GPU does not report them.
     driver: str | None
@@ -101,21 +105,21 @@ class Gpu(t.TypedDict):
     compute_mode: str | None
     fabric_state: str | None
     fabric_status: str | None
-    # None if MIG is disabled.
+    # This is None if MIG is disabled.
     mig_instances: int | None
 
 
 class Gpus(t.TypedDict):
     """The node's NVIDIA GPUs."""
 
-    # What the kernel shows. The driver is only asked if there is one.
+    # This is true if the kernel shows a GPU. Only then is the driver queried.
     present: bool
     found: list[Gpu]
-    # What else the driver said, or why it said nothing.
+    # This is an error that the driver printed, or the reason why it could not be queried.
     error: str | None
-    # How many GPUs the driver reports as lost, or has attached without listing them.
+    # This many GPUs are reported as lost by the driver, or are attached to it without being listed.
     lost: int
-    # The newest driver library of an installed CUDA forward compatibility package.
+    # This is the version of the newest driver library in an installed CUDA forward compatibility package.
     compat_driver: str | None
 
 
@@ -129,21 +133,21 @@ class PortOwner(t.TypedDict):
 
 
 class Rival(t.TypedDict):
-    """Another program that starts or kills orchestrators on the node."""
+    """A watchdog: another program that starts or kills orchestrators on the node."""
 
     kind: str
     name: str | None
     location: str | None
     line: int | None
     active: bool
-    # Paused by a run, or still paused by a run that died.
+    # This is true if a run has paused it, including a run that has died since.
     held: bool
-    # A unit that ours takes the place of.
+    # This is true for a unit that the managed unit replaces.
     replaced: bool
 
 
 class StartMechanism(t.TypedDict):
-    """Something that starts an orchestrator, or sets its environment."""
+    """Something that starts an orchestrator or sets its environment."""
 
     kind: str
     location: str | None
@@ -158,12 +162,12 @@ class StartMechanism(t.TypedDict):
     user: str | None
     group: str | None
     unit_settings: list[list[str]]
-    # Whether it only runs where none of our files are left.
+    # This is true if it only runs when none of the managed files are left.
     alone: bool
 
 
 class NextStart(t.TypedDict):
-    """What would start the orchestrator next."""
+    """The mechanism that would start the orchestrator next."""
 
     kind: str | None
     location: str | None
@@ -188,7 +192,8 @@ class Imports(t.TypedDict):
     ok: bool | None
     error: str | None
     missing: str | None
-    # Whether the missing module is the software's own: it is in its folder, or should be. None if it is a package.
+    # If the missing module is part of the orchestrator's code, this states whether its file exists. It is None for a
+    # third-party package.
     own: t.Literal["there", "gone"] | None
     pythonpath: str | None
 
@@ -197,14 +202,14 @@ class Software(t.TypedDict):
     """The orchestrator's code on the node."""
 
     path: str | None
-    # Where it runs from: `path`, or a release below it.
+    # The orchestrator runs from this folder, which is `path` or a release in it.
     folder: str | None
     present: bool
     kind: t.Literal["embedded", "field"] | None
     release: str | None
     revision: str | None
     revision_time: float | None
-    # The revision that the running process was started from.
+    # The running process was started from this revision.
     running_revision: str | None
     dirty: bool | None
     changes: list[str]
@@ -218,7 +223,7 @@ class Software(t.TypedDict):
 
 
 class Offered(t.TypedDict):
-    """The commit that the checkout's remote has under the requested name."""
+    """The commit that the requested branch or tag points to on the checkout's remote."""
 
     name: str
     reference: str | None
@@ -227,6 +232,8 @@ class Offered(t.TypedDict):
 
 
 class Seeds(t.TypedDict):
+    """The orchestrator's seeds by source, and those that it actually uses."""
+
     command_line: list[str]
     environment: dict[str, str]
     literals: list[SeedList]
@@ -234,14 +241,14 @@ class Seeds(t.TypedDict):
 
 
 class Written(t.TypedDict):
-    """What the newest generation wrote: the digest of each file, and the settings of our unit."""
+    """What the newest generation wrote: the digest of each file, and the settings of the managed unit."""
 
     generation: str | None
     files: dict[str, str | None]
     unit: dict[str, str | None]
-    # The variables that we added to the node's own start.
+    # The collection has added these variables to the node's original startup configuration.
     environment: dict[str, str | None]
-    # Whether an earlier release has saved our own options as part of the node's command.
+    # This is true if an earlier release has saved the managed options as part of the node's original command.
     command_has_our_options: bool | None
 
 
@@ -259,20 +266,22 @@ class Running(t.TypedDict):
 
 
 class Health(t.TypedDict):
+    """The fields of the orchestrator's `/health` response that the controller uses."""
+
     node_id: str | None
     role: str | None
     leader_id: str | None
     healthy: bool | None
     version: str | None
-    # Whether it signs its messages. The embedded orchestrator of the first release did not.
+    # This is true if it signs its messages. The embedded orchestrator of the first release did not.
     signs: bool
 
 
 class Candidate(t.TypedDict):
-    """Whether a possible seed or relay answers this node."""
+    """Whether this node can reach a possible seed or relay."""
 
     tcp: bool
-    # Each attempt was refused, or there is no route.
+    # This is true if every attempt was refused or had no route.
     refused: bool
     health: bool
     node_id: str | None
@@ -286,7 +295,7 @@ class HostsFile(t.TypedDict):
 
     path: str | None
     sha256: str | None
-    # The digest of what matters to this node (`_node/hosts_text.py`).
+    # This is the digest of the parts that affect this node (see `_node/hosts_digest.py`).
     own_sha256: str | None
     preferred_leader: str | None
     exists: bool
@@ -295,8 +304,10 @@ class HostsFile(t.TypedDict):
 
 
 class Token(t.TypedDict):
+    """Whether the orchestrator has a cluster token, and a fingerprint to compare it by."""
+
     configured: bool
-    # The first 16 hexadecimal digits of the SHA-256 of "ringrift-p2p:" and the token.
+    # These are the first 16 hexadecimal digits of the SHA-256 of "ringrift-p2p:" and the token.
     fingerprint: str | None
 
 
@@ -304,7 +315,7 @@ class Hang(t.TypedDict):
     """What the keeper saved before it killed a hung orchestrator."""
 
     time: float
-    # As `ps` prints it, such as T for a stopped process.
+    # This is the process state as `ps` prints it, such as T for a stopped process.
     state: str
     wait_channel: str
     silent_seconds: int
@@ -312,15 +323,20 @@ class Hang(t.TypedDict):
 
 
 class Protection(t.TypedDict):
-    # Whether a keeper that detects hangs runs the orchestrator, or a watcher watches one that it did not start.
+    """Whether the keeper protects the orchestrator against hangs."""
+
+    # `keeper` is true if a keeper with hang detection runs the orchestrator. `watcher` is true if one monitors an
+    # orchestrator that it did not start.
     keeper: bool
     watcher: bool
-    # The limit in the start script. None if the node has none.
+    # This is the hang timeout in the start script, or None if there is none.
     hang_seconds: int | None
     last_hang: Hang | None
 
 
 class Observation(t.TypedDict):
+    """Everything that `node_info` reports about one node."""
+
     node_id: str
     time: float
     hostname: str
@@ -334,7 +350,7 @@ class Observation(t.TypedDict):
     pause: Pause | None
     tools: Tools
     firewall: bool | None
-    # Tables of its firewall that drop whatever they don't allow.
+    # These are the firewall's input chains whose policy is to drop.
     closed_by: list[str]
     overlay: Overlay
     mapped_port: MappedPort
@@ -351,27 +367,28 @@ class Observation(t.TypedDict):
     orchestrator: Software
     offered: Offered | None
     seeds: Seeds
-    # The files that were asked for, and the places where a hosts file is looked for.
+    # These are the requested files, and the paths that were searched for a hosts file.
     files: dict[str, FileState]
     written: Written
     running: Running
     view: View | None
-    # The views of nodes that could not be observed themselves, asked from this one.
+    # These are the views of nodes that could not be observed directly, and were queried from this node.
     others: dict[str, View | None]
     health: Health | None
     health_error: str | None
-    # Why `/status` could not be read although `/health` could.
+    # This is the reason why `/status` could not be read although `/health` could.
     status_error: str | None
     port_owner: PortOwner | None
-    # {kind of `_service/job_processes.KINDS`: how many run here that a restart of the orchestrator may end}
+    # For each kind of job (see `_service/job_processes.py`), this counts those that a restart of the orchestrator might
+    # kill.
     jobs: dict[str, int | None]
     forced_leader: bool | None
-    # {living peer that the run did not expect: its address}
+    # This maps each live peer that the run did not expect to its address.
     unexpected: dict[str, str]
     candidates: dict[str, Candidate]
     coordinator_environment: list[CoordinatorSetting]
     hosts_file: HostsFile
     token: Token
-    # How far this node's clock is ahead of the peers that answered.
+    # This node's clock is this many seconds ahead of the peers that responded.
     clock_offset: float | None
     errors: dict[str, str]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Probes of the orchestrator's code: its revision, its packages, its seeds and its hosts file."""
+"""Probes the orchestrator's code: its revision, its packages, its seeds and its hosts file."""
 
 from __future__ import annotations
 
@@ -31,16 +31,16 @@ if t.TYPE_CHECKING:
 
 HOSTS_FILE = "config/distributed_hosts.yaml"
 LASTING_PYTHON = "/usr/bin/python3"
-# Our files that start the lock guard, and the Python that they name for it.
-_GUARD_STARTS = ("/etc/systemd/system/ringrift-p2p-lock-guard.service", "/etc/ringrift/start")
-_GUARD_PYTHON = re.compile(r"(\S+) -I /etc/ringrift/lock_guard\.pyz")
-_DEFAULT = r"""(?:get|getenv)\(\s*["']%s["']\s*,\s*["']([^"']*)["']"""
+# These managed files start the lock guard, and the pattern finds the Python interpreter that they use.
+_LOCK_GUARD_CALLERS = ("/etc/systemd/system/ringrift-p2p-lock-guard.service", "/etc/ringrift/start")
+_LOCK_GUARD_PYTHON = re.compile(r"(\S+) -I /etc/ringrift/lock_guard\.pyz")
+_VARIABLE_DEFAULT = r"""(?:get|getenv)\(\s*["']%s["']\s*,\s*["']([^"']*)["']"""
 _MODE_FILES = ("app/p2p/constants.py", "scripts/p2p/constants.py", releases.SCRIPT)
-# Seconds that the imports of RingRift's software take at most, on a busy machine.
+# On a busy machine, the imports of RingRift's orchestrator take at most this many seconds.
 LONGEST_IMPORTS = 60.0
-# The last line of a traceback.
+# This matches the last line of a traceback.
 _EXCEPTION = re.compile(r"(\w+(?:Error|Exception|Exit|Interrupt)): (.*)")
-# Settings of our unit that depend on options of the role.
+# These settings of the managed unit depend on options of the role.
 UNIT_SETTINGS = ("NoNewPrivileges", "RestartSec", "TimeoutStopSec", "WatchdogSec")
 
 
@@ -50,32 +50,32 @@ def effective_seeds(
     literals: t.Sequence[SeedList],
     read_names: t.Collection[str],
 ) -> list[str]:
-    """The seeds that the orchestrator uses, in order: those of the command line, the environment and its source.
+    """Return the seeds that the orchestrator uses, in order: from the command line, the environment and its source.
 
-    Of the environment, only the variables that its code reads count (`read_names`).
+    An environment variable only counts if the orchestrator's code reads it (`read_names`).
     """
-    found = list(command_line)
+    addresses = list(command_line)
     for name in invocation.SEED_VARIABLES:
         if name in read_names:
-            found += invocation.split_addresses(environment.get(name, ""))
-    found += [entry for literal in literals if literal["in_effect"] for entry in literal["entries"]]
-    return list(dict.fromkeys(invocation.normal_address(item) for item in found))
+            addresses += invocation.split_addresses(environment.get(name, ""))
+    addresses += [entry for literal in literals if literal["in_effect"] for entry in literal["entries"]]
+    return list(dict.fromkeys(invocation.normal_address(address) for address in addresses))
 
 
 def orchestrator(node: Node) -> Software:
-    """Which orchestrator is installed."""
+    """Report which orchestrator is installed."""
     kind = releases.kind(node.files, node.folder)
-    wanted = node.parameters.get("path")
+    configured_path = node.parameters.get("path")
     result: Software = {
         **unknown(Software),
-        "path": node.path or (node.files.expand(str(wanted)) if wanted else None),
+        "path": node.path or (node.files.expand(str(configured_path)) if configured_path else None),
         "folder": node.folder,
         "present": kind is not None,
         "kind": t.cast('t.Literal["embedded", "field"] | None', kind),
         "release": releases.release(node.files, node.path) if node.path else None,
         "self_updating": [
-            {"location": item["location"], "line": item["line"], "command": secrets.text(item["command"])}
-            for item in [*node.found.updating, *_own_updates(node)]
+            {"location": update["location"], "line": update["line"], "command": secrets.text(update["command"])}
+            for update in [*node.startup.self_updates, *_auto_update_settings(node)]
         ],
         "interpreter": interpreter(node),
         "imports": {**unknown(Imports), "pythonpath": process.environment(node).get("PYTHONPATH")},
@@ -85,29 +85,29 @@ def orchestrator(node: Node) -> Software:
     if kind == "embedded":
         vendored = releases.bundled_engines(node.files, node.path)
         result["engines"] = releases.engines(vendored, process.environment(node))
-        _note_changes(result, releases.files_changed_in_release(node.files, f"{node.path}/current"))
+        _add_changes(result, releases.files_changed_in_release(node.files, f"{node.path}/current"))
     else:
-        _note_revision(result, node, node.folder)
+        _add_revision(result, node, node.folder)
         result["modes"] = modes(node, node.folder)
         if result["interpreter"]:
-            _note_engines(result, node, node.folder, result["interpreter"])
+            _add_packages(result, node, node.folder, result["interpreter"])
     return result
 
 
-def _note_changes(result: Software, changes: list[str] | None) -> None:
+def _add_changes(result: Software, changes: list[str] | None) -> None:
     if changes is not None:
         result["dirty"] = bool(changes)
         result["changes"] = changes[: releases.SHOWN_CHANGES]
 
 
-def _note_revision(result: Software, node: Node, folder: str) -> None:
-    """Adds the revision, its time, and the files that were changed on the node."""
+def _add_revision(result: Software, node: Node, folder: str) -> None:
+    """Add the revision, its commit time, and the files that were changed on the node."""
     from .._release.checkout import Checkout, work_tree
 
     try:
         if folder != node.path:
             result["revision"] = releases.manifest(node.files, folder).get("revision")
-            _note_changes(result, releases.files_changed_in_release(node.files, folder))
+            _add_changes(result, releases.files_changed_in_release(node.files, folder))
             return
         if work_tree(node.files, folder):
             checkout = Checkout(folder, node.files)
@@ -115,32 +115,32 @@ def _note_revision(result: Software, node: Node, folder: str) -> None:
             if node.main and node.main.get("started_at"):
                 # The start time may be up to a second too early.
                 result["running_revision"] = checkout.revision_at(float(node.main["started_at"]) + 1)
-            _note_changes(result, checkout.changes())
+            _add_changes(result, checkout.changes())
     except (TimeoutError, ReleaseError) as exc:
         node.errors["orchestrator"] = str(exc)
 
 
 def offered(node: Node) -> Offered | None:
-    """The commit that the checkout's remote has under the requested name, or why that can't be found out."""
+    """Report the commit that the requested name has on the checkout's remote, or why it can't be determined."""
     name = node.parameters.get("revision")
     if not name:
         return None
     from .._release.checkout import Checkout
 
     try:
-        found = Checkout(str(node.folder), node.files).resolve(str(name))
-        return {"name": str(name), "reference": found["reference"], "revision": found["revision"], "error": None}
+        resolved = Checkout(str(node.folder), node.files).resolve(str(name))
+        return {"name": str(name), "reference": resolved["reference"], "revision": resolved["revision"], "error": None}
     except ReleaseError as exc:
         return {"name": str(name), "reference": None, "revision": None, "error": str(exc)}
 
 
 def modes(node: Node, folder: str) -> Modes:
-    """The switches in effect, from the environment or the defaults in the source."""
+    """Return the active consensus and membership settings, from the environment or the defaults in the source."""
     environment = process.environment(node)
     sources = [node.files.text(f"{folder}/{name}") or "" for name in _MODE_FILES]
 
     def value(variable: str) -> str | None:
-        matches = (re.search(_DEFAULT % variable, source) for source in sources)
+        matches = (re.search(_VARIABLE_DEFAULT % variable, source) for source in sources)
         return environment.get(variable, next((match.group(1) for match in matches if match), None))
 
     return {
@@ -151,38 +151,42 @@ def modes(node: Node, folder: str) -> Modes:
     }
 
 
-def _own_updates(node: Node) -> list[SelfUpdate]:
+def _auto_update_settings(node: Node) -> list[SelfUpdate]:
     name = invocation.UPDATE_VARIABLE
-    places = [(item.location, item.environment) for item in node.found.mechanisms if item.active]
-    places += [(f"environment of pid {node.main['pid']}", node.environment)] if node.main else []
+    environments = [
+        (mechanism.location, mechanism.environment) for mechanism in node.startup.mechanisms if mechanism.active
+    ]
+    environments += [(f"environment of pid {node.main['pid']}", node.environment)] if node.main else []
     return [
-        {"location": place, "line": None, "command": f"{name}={environment[name]}"}
-        for place, environment in places
+        {"location": location, "line": None, "command": f"{name}={environment[name]}"}
+        for location, environment in environments
         if is_true(environment.get(name, ""))
     ]
 
 
 def interpreter(node: Node) -> str | None:
-    """The interpreter that runs the orchestrator, or would start it."""
-    tried: list[str | None] = []
-    mechanisms = [(item.start, item.environment) for item in node.found.mechanisms if item.start]
+    """Return the interpreter that runs the orchestrator, or that would start it."""
+    candidates: list[str | None] = []
+    mechanisms = [(mechanism.start, mechanism.environment) for mechanism in node.startup.mechanisms if mechanism.start]
     for start, environment in [(node.start, node.start.environment), *mechanisms]:
         folder, name = environment.get("VIRTUAL_ENV"), start.interpreter
-        tried.append(f"{folder}/bin/python" if folder else None)
-        tried.append(name and join_path(start.directory if "/" in name else None, name))
-    return releases.interpreter(node.files, node.path, node.parameters.get("venv_activate"), tried, _running(node))
+        candidates.append(f"{folder}/bin/python" if folder else None)
+        candidates.append(name and join_path(start.directory if "/" in name else None, name))
+    return releases.interpreter(
+        node.files, node.path, node.parameters.get("venv_activate"), candidates, _running_interpreters(node)
+    )
 
 
-def _running(node: Node) -> list[str | None]:
-    """Return the paths that the interpreter of the running orchestrator may have, the most likely one first.
+def _running_interpreters(node: Node) -> list[str | None]:
+    """Return the possible paths of the running orchestrator's interpreter, most likely first.
 
-    /proc/PID/exe comes last, because it resolves the link that makes a virtual environment.
+    /proc/PID/exe comes last, because it resolves the symbolic link that defines a virtual environment.
     """
     if not node.main:
         return []
     program, venv = (node.main.get("argv") or [""])[0], node.environment.get("VIRTUAL_ENV")
     if "/" in program:
-        # PWD is where the process started, if it has changed its directory since.
+        # If the process has changed its working directory, PWD still has the one in which it started.
         paths = [join_path(directory, program) for directory in (node.main.get("cwd"), node.environment.get("PWD"))]
     else:
         folders = filter(None, node.environment.get("PATH", "").split(":"))
@@ -199,7 +203,7 @@ def import_paths(node: Node) -> releases.ImportPaths:
     return releases.import_paths(process.environment(node), node.arguments, directory, node.files.home_of(user))
 
 
-def _note_engines(result: Software, node: Node, folder: str, interpreter: str) -> None:
+def _add_packages(result: Software, node: Node, folder: str, interpreter: str) -> None:
     environment = process.environment(node)
     try:
         pythonpath = environment.get("PYTHONPATH")
@@ -213,32 +217,32 @@ def _note_engines(result: Software, node: Node, folder: str, interpreter: str) -
 
 
 def imports(node: Node) -> dict[str, t.Any]:
-    """Whether the imports worked at the last start. If the node is down, the last exception in the log tells."""
+    """Report whether the imports worked at the last start, based on the last exception in the log."""
     log = node.observation["service"].get("log") or []
     errors = [match for match in map(_EXCEPTION.match, log) if match]
     failed = [match for match in errors if match[1] in ("ImportError", "ModuleNotFoundError")]
     if node.main:
-        # The next process of a loop looks healthy until it comes to the import.
+        # In a crash loop, each new process looks healthy until it reaches the failing import.
         age = time.time() - (node.main.get("started_at") or 0.0)
         if node.observation["health"] is not None or age > LONGEST_IMPORTS or len(failed) < 2:
             return {"ok": True}
     if not failed or errors[-1] is not failed[-1]:
         return {}
-    found = re.match(r"No module named '([^']+)'|cannot import name .* from '([^']+)'", errors[-1][2])
-    missing = found and (found[1] or found[2])
+    module_match = re.match(r"No module named '([^']+)'|cannot import name .* from '([^']+)'", errors[-1][2])
+    missing = module_match and (module_match[1] or module_match[2])
     return {
         "ok": False,
         "error": errors[-1][0],
-        "missing": found[1] if found else None,
-        "own": _own_module(node, missing) if missing else None,
+        "missing": module_match[1] if module_match else None,
+        "own": _state_of_own_module(node, missing) if missing else None,
     }
 
 
-def _own_module(node: Node, name: str) -> str | None:
-    """`there` for a module of the orchestrator's own code, `gone` if only the package around it is there."""
+def _state_of_own_module(node: Node, name: str) -> str | None:
+    """Return `there` if a module of the orchestrator's code exists, `gone` if only its package does, else None."""
 
     def exists(path: str) -> bool:
-        return any(node.files.exists(f"{node.folder}/{path}{end}") for end in ("", ".py"))
+        return any(node.files.exists(f"{node.folder}/{path}{suffix}") for suffix in ("", ".py"))
 
     if not node.folder or not exists(name.partition(".")[0]):
         return None
@@ -246,7 +250,7 @@ def _own_module(node: Node, name: str) -> str | None:
 
 
 def seeds(node: Node) -> Seeds:
-    """The seeds on the command line, in the environment and in the source, and which of them are used."""
+    """Report the seeds on the command line, in the environment and in the source, and which of them are used."""
     from .._release import seeds as seed_lists
 
     environment = process.environment(node)
@@ -255,93 +259,105 @@ def seeds(node: Node) -> Seeds:
     read_names: set[str] = set()
     if node.folder and releases.kind(node.files, node.folder):
         literals, read_names = seed_lists.read(node.files, node.folder, environment)
-    named = {name: environment[name] for name in invocation.SEED_VARIABLES if environment.get(name)}
+    seed_variables = {name: environment[name] for name in invocation.SEED_VARIABLES if environment.get(name)}
     return {
         "command_line": command_line,
-        "environment": named,
+        "environment": seed_variables,
         "literals": literals,
-        "effective": effective_seeds(command_line, named, literals, read_names),
+        "effective": effective_seeds(command_line, seed_variables, literals, read_names),
     }
 
 
 def python(node: Node) -> Python:
-    """The Python that runs this module. Releases of Ansible find it under different names."""
-    own = sys.executable or LASTING_PYTHON
+    """Report the Python interpreter that runs this module. Ansible versions discover it under different paths."""
+    executable = sys.executable or LASTING_PYTHON
 
     def is_same(name: str) -> bool:
-        # A virtual environment may link to the same program, but has other packages.
-        return os.path.dirname(name) == os.path.dirname(own) and os.path.realpath(name) == os.path.realpath(own)
+        # A virtual environment may link to the same executable, but has different packages.
+        return os.path.dirname(name) == os.path.dirname(executable) and os.path.realpath(name) == os.path.realpath(
+            executable
+        )
 
-    names = [name for path in _GUARD_STARTS for name in _GUARD_PYTHON.findall(node.files.text(path) or "")]
+    paths_in_use = [
+        name for path in _LOCK_GUARD_CALLERS for name in _LOCK_GUARD_PYTHON.findall(node.files.text(path) or "")
+    ]
     return {
         "version": sys.version.split()[0],
-        "executable": LASTING_PYTHON if is_same(LASTING_PYTHON) else own,
-        "in_use": next(filter(is_same, names), None),
+        "executable": LASTING_PYTHON if is_same(LASTING_PYTHON) else executable,
+        "in_use": next(filter(is_same, paths_in_use), None),
     }
 
 
 def hosts_file(node: Node) -> HostsFile:
-    """The hosts file that the orchestrator reads.
+    """Report the hosts file that the orchestrator reads.
 
-    It is looked for below `--ringrift-path`, then below the orchestrator's code: that path may be the root of the
-    repository, which has no hosts file.
+    It is searched for below `--ringrift-path` first, and then below the orchestrator's code, because that option may be
+    the root of the repository, which has no hosts file.
     """
-    wanted = node.parameters.get("hosts_file")
-    if wanted:
-        places = [node.files.expand(str(wanted))]
+    configured_path = node.parameters.get("hosts_file")
+    if configured_path:
+        candidates = [node.files.expand(str(configured_path))]
     else:
-        given = process.options(node).get("ringrift_path")
-        folders = [node.files.expand(folder).rstrip("/") for folder in (given, node.path) if folder]
-        places = list(dict.fromkeys(f"{folder}/{HOSTS_FILE}" for folder in folders))
-    path = next((place for place in places if node.files.is_file(place)), places[-1] if places else None)
-    seen = {place: node.files.describe(place) for place in places}
-    # All of them are reported: a run manages the one below the code, even if the orchestrator reads another one.
-    node.observation["files"].update(seen)
-    described = seen[path] if path else unknown(FileState)
+        ringrift_path = process.options(node).get("ringrift_path")
+        folders = [node.files.expand(folder).rstrip("/") for folder in (ringrift_path, node.path) if folder]
+        candidates = list(dict.fromkeys(f"{folder}/{HOSTS_FILE}" for folder in folders))
+    path = next(
+        (candidate for candidate in candidates if node.files.is_file(candidate)), candidates[-1] if candidates else None
+    )
+    states = {candidate: node.files.describe(candidate) for candidate in candidates}
+    # All candidates are reported, because a run manages the one below the code even if the orchestrator reads another.
+    node.observation["files"].update(states)
+    state = states[path] if path else unknown(FileState)
     text = node.files.text(path) if path else None
     return {
         "path": path,
-        "sha256": described["sha256"],
+        "sha256": state["sha256"],
         "own_sha256": None if text is None else hosts_text.digest_for(node.node_id, text),
         "preferred_leader": hosts_text.preferred_leader(text or ""),
-        "exists": described["exists"],
-        "modified": described["modified"],
-        "looked_at": places,
+        "exists": state["exists"],
+        "modified": state["modified"],
+        "looked_at": candidates,
     }
 
 
 def described_files(node: Node) -> dict[str, FileState]:
-    """The current state of the managed files. The digest of the node's own command never leaves the node."""
-    found = {str(path): node.files.describe(str(path)) for path in node.parameters.get("files") or []}
-    if generations.COMMAND in found:
-        found[generations.COMMAND]["sha256"] = None
-    return found
+    """Report the current state of the managed files. The digest of the original command never leaves the node."""
+    states = {str(path): node.files.describe(str(path)) for path in node.parameters.get("files") or []}
+    if generations.COMMAND in states:
+        states[generations.COMMAND]["sha256"] = None
+    return states
 
 
 def own_settings(node: Node) -> dict[str, str]:
-    """The variables that we have added to the node's own start."""
+    """Return the variables that the collection has added to the node's original startup configuration."""
     return as_environment(parse_environment_file(node.files.text(generations.SETTINGS) or ""))
 
 
 def written(node: Node) -> Written:
-    """What our generations have written: the newest one, the digest of each managed file, and the settings of our unit.
+    """Report the newest generation, the digest that it recorded for each file, and the settings of the managed unit.
 
-    With that, the controller sees whether somebody else has changed the files, whichever release wrote them.
+    From this, the controller can see whether somebody else has changed the files, whichever release wrote them.
     """
     try:
-        generation, left = generations.written(node.files.real(generations.STATE_FOLDER))
+        generation, path_states = generations.written(node.files.real(generations.STATE_FOLDER))
     except PermissionError:
         # Only root can read the folder.
         return unknown(Written)
-    asked = [str(path) for path in node.parameters.get("files") or []]
-    place = f"/etc/systemd/system/{node.service}.service"
-    texts = [node.files.text(path) or "" for path in (place, f"{place}.d/{generations.DROP_IN}")]
-    unit = [item for text in texts for item in parse_unit(text, "")]
+    requested = [str(path) for path in node.parameters.get("files") or []]
+    unit_path = f"/etc/systemd/system/{node.service}.service"
+    texts = [node.files.text(path) or "" for path in (unit_path, f"{unit_path}.d/{generations.DROP_IN}")]
+    directives = [directive for text in texts for directive in parse_unit(text, "")]
     return {
         "generation": generation,
-        "files": {path: left[path].get("sha256") for path in asked if path in left and path != generations.COMMAND},
-        "unit": {item.key: item.value for item in unit if item.key in UNIT_SETTINGS and generation},
+        "files": {
+            path: path_states[path].get("sha256")
+            for path in requested
+            if path in path_states and path != generations.COMMAND
+        },
+        "unit": {
+            directive.key: directive.value for directive in directives if directive.key in UNIT_SETTINGS and generation
+        },
         "environment": {**secrets.without_secrets(own_settings(node))},
-        "command_has_our_options": generations.NODE_CONF in left
+        "command_has_our_options": generations.NODE_CONF in path_states
         and our_options.in_saved_command(node.files.text(generations.COMMAND) or "") is not None,
     }

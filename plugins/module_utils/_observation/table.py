@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The table of probes: the parts of an observation, what each needs, and its value if it can't be found out."""
+"""Lists the probes that make up an observation, and runs them in order."""
 
 from __future__ import annotations
 
@@ -19,7 +19,8 @@ from . import gpus, host, network, process, protection, software, starting
 from .node import LOCAL_LIMIT, Node, Probe
 from .shapes import Observation
 
-# The probes that need no answer, and those that do: a silent node's service shows its log. `processes` needs `service`.
+# PROBES run while the network queries are in progress. LAST_PROBES need their results: for example, the service's log
+# is only read if the orchestrator does not respond. `processes` must run after `service`.
 PROBES = (
     Probe("addresses", host.addresses),
     Probe("pause", host.pause),
@@ -29,7 +30,7 @@ PROBES = (
     Probe("overlay", host.overlay),
     Probe("files", software.described_files),
     Probe("written", software.written),
-    Probe("rivals", starting.rivals),
+    Probe("rivals", starting.detected_watchdogs),
     Probe("running", process.running),
     Probe("mapped_port", host.mapped_port),
     Probe("resources", host.resources),
@@ -51,8 +52,8 @@ LAST_PROBES = (
     Probe("processes", process.shown_processes),
     Probe("identity", process.identity),
 )
-# {part: the name under which it is requested}
-_WITH = {
+# This maps a part to the probe name under which it is requested.
+_REQUESTED_AS = {
     "closed_by": "firewall",
     "jobs": "view",
     "next_start": "start_mechanisms",
@@ -61,47 +62,49 @@ _WITH = {
     "offered": "orchestrator",
     "written": "files",
 }
-# `gpus`, `view` and `candidates` are asked while the other probes run. `imports` is part of `orchestrator`, but has its
-# own name because it needs the service's log.
-_OTHERS = {"gpus", "view", "candidates", "imports"}
-# If one of these fails, it is unknown how the orchestrator runs or which files the node has.
+# `gpus`, `view` and `candidates` run in the background. `imports` is part of `orchestrator`, but has its own name
+# because it needs the service's log.
+_OTHER_PROBE_NAMES = {"gpus", "view", "candidates", "imports"}
+# If one of these probes fails, it is unknown how the orchestrator runs or which files the node has.
 STARTUP_PROBES = ("daemons", "processes", "starts", "service", "running", "files", "written")
-NAMES = tuple(sorted({_WITH.get(probe.name, probe.name) for probe in PROBES + LAST_PROBES} | _OTHERS))
+NAMES = tuple(
+    sorted({_REQUESTED_AS.get(probe.name, probe.name) for probe in PROBES + LAST_PROBES} | _OTHER_PROBE_NAMES)
+)
 
 
 def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Observation:
-    """Observes this node. Never raises for a fault of the node. `parameters` are those of the module `node_info`."""
+    """Observe this node. `parameters` are those of the module `node_info`. A problem on the node never raises."""
     node = Node(parameters, files)
-    node.wanted = set(parameters.get("probes") or NAMES)
-    if "imports" in node.wanted:
-        node.wanted.update(("orchestrator", "service"))
-    node.observation = _about_host(node)
+    node.requested_probes = set(parameters.get("probes") or NAMES)
+    if "imports" in node.requested_probes:
+        node.requested_probes.update(("orchestrator", "service"))
+    node.observation = _initial_observation(node)
     gpus.begin(node)
-    node.bounded("daemons", lambda: process.read_daemons(node), None)
-    node.bounded("processes", lambda: process.read_processes(node), None)
+    node.run_with_timeout("daemons", lambda: process.read_daemons(node), None)
+    node.run_with_timeout("processes", lambda: process.read_processes(node), None)
     # The address of the orchestrator depends on its command line.
     network.begin(node)
-    node.bounded("starts", lambda: starting.read_starts(node), None, starting.SYSTEMD_LIMIT + LOCAL_LIMIT)
-    _take(PROBES, node)
-    node.bounded("answers", lambda: network.receive(node), None, 3600.0 + LOCAL_LIMIT)
-    _take(LAST_PROBES, node)
-    if "imports" in node.wanted:
+    node.run_with_timeout("starts", lambda: starting.read_starts(node), None, starting.SYSTEMD_LIMIT + LOCAL_LIMIT)
+    _run_probes(PROBES, node)
+    node.run_with_timeout("answers", lambda: network.receive(node), None, 3600.0 + LOCAL_LIMIT)
+    _run_probes(LAST_PROBES, node)
+    if "imports" in node.requested_probes:
         node.observation["orchestrator"]["imports"].update(software.imports(node))
-    node.observation["init"] = _init(node)
+    node.observation["init"] = _init_system(node)
     node.observation["errors"] = dict(node.errors)
     observation: Observation = secrets.scrub(node.observation, node.secrets - {node.node_id})
     return observation
 
 
-def _take(probes: t.Iterable[Probe], node: Node) -> None:
+def _run_probes(selection: t.Iterable[Probe], node: Node) -> None:
     parts = node.observation
-    for name, run, limit in probes:
-        if _WITH.get(name, name) in node.wanted:
-            parts[name] = node.bounded(name, functools.partial(run, node), parts[name], limit)
+    for name, run, timeout in selection:
+        if _REQUESTED_AS.get(name, name) in node.requested_probes:
+            parts[name] = node.run_with_timeout(name, functools.partial(run, node), parts[name], timeout)
 
 
-def _about_host(node: Node) -> dict[str, t.Any]:
-    """The observation before the first probe: facts about the host, and all other parts empty."""
+def _initial_observation(node: Node) -> dict[str, t.Any]:
+    """Return the observation before the first probe, with basic facts about the host and all other parts empty."""
     return {
         **records.unknown(Observation),
         "node_id": node.node_id,
@@ -116,7 +119,7 @@ def _about_host(node: Node) -> dict[str, t.Any]:
     }
 
 
-def _init(node: Node) -> str:
+def _init_system(node: Node) -> str:
     if node.systemd:
         return "systemd"
     return "supervisord" if node.supervisords else "none"

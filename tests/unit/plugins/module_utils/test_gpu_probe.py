@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a node tells of its GPUs, with a stand-in for `nvidia-smi`."""
+"""What a node reports about its GPUs, with a fake `nvidia-smi`."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ PROGRAM = {"/usr/bin/nvidia-smi": f"#!/usr/bin/env python3\n{NVIDIA_SMI}"}
 
 
 def device(place: str, vendor: str = "0x10de", kind: str = "0x030200") -> dict[str, str]:
-    """A device on the PCI bus; by default an NVIDIA GPU."""
+    """Create a device on the PCI bus. The default is an NVIDIA GPU."""
     folder = f"/sys/bus/pci/devices/{place}"
     return {f"{folder}/vendor": f"{vendor}\n", f"{folder}/class": f"{kind}\n"}
 
 
 def observed(root: pathlib.Path, files: dict[str, str], case: str = "") -> t.Any:
-    """The part `gpus` of the observation of this host."""
+    """Return the `gpus` part of this host's observation."""
     more = {"/tmp/nvidia-smi.case": case} if case else {}
     seen = table.observe({"node_id": "a", "probes": ["gpus"]}, planted(root, {**files, **more}))
     seen = json.loads(json.dumps(seen))
@@ -68,13 +68,13 @@ IDLE = {
         ("silent", [], "exited with status 1"),
     ],
 )
-def test_what_the_driver_says(case: str, found: list[dict[str, t.Any]], error: str | None, tmp_path) -> None:
+def test_the_drivers_output_is_parsed(case: str, found: list[dict[str, t.Any]], error: str | None, tmp_path) -> None:
     seen = observed(tmp_path, {**CARD, **PROGRAM}, case)
     assert seen["present"] and seen["found"] == found
     assert (seen["error"] or "").startswith(error) if error else seen["error"] is None
 
 
-def test_a_driver_that_hangs_costs_its_time_and_not_the_observation(tmp_path, monkeypatch) -> None:
+def test_a_hung_driver_times_out_without_failing_the_observation(tmp_path, monkeypatch) -> None:
     monkeypatch.setattr(gpus, "SECONDS", 0.5)
     began = time.monotonic()
     seen = observed(tmp_path, {**CARD, **PROGRAM}, "hang")
@@ -82,7 +82,7 @@ def test_a_driver_that_hangs_costs_its_time_and_not_the_observation(tmp_path, mo
     assert time.monotonic() - began < 5
 
 
-def test_a_process_that_outlives_its_end_in_the_driver_is_given_up(tmp_path, monkeypatch) -> None:
+def test_a_process_that_survives_being_killed_in_the_driver_is_abandoned(tmp_path, monkeypatch) -> None:
     over = threading.Event()
     monkeypatch.setattr(command, "run", lambda *_arguments: over.wait())
     monkeypatch.setattr(gpus, "LOCAL_LIMIT", 0.5)
@@ -91,7 +91,7 @@ def test_a_process_that_outlives_its_end_in_the_driver_is_given_up(tmp_path, mon
     assert seen["present"] and seen["error"].startswith("no answer within")
 
 
-def test_the_driver_is_asked_while_other_probes_run(tmp_path, monkeypatch) -> None:
+def test_the_driver_is_queried_while_other_probes_run(tmp_path, monkeypatch) -> None:
     order, answered = [], threading.Event()
     ask = command.run
 
@@ -111,7 +111,7 @@ def test_the_driver_is_asked_while_other_probes_run(tmp_path, monkeypatch) -> No
     assert order == ["probe", "driver", "driver"] and seen["gpus"] and seen["gpus"]["found"] == [IDLE]
 
 
-# The host's bus has a GPU, a switch of NVIDIA's, and somebody else's display.
+# The host's bus has a GPU, an NVIDIA switch, and another vendor's display.
 BUS = {
     **device("0000:01:00.0", "0x1a03", "0x030000"),
     **device("0000:02:00.0", kind="0x068000"),
@@ -133,7 +133,7 @@ BUS = {
         ({"/.dockerenv": "", "/dev/nvidiactl": "", "/dev/nvidia-uvm": ""}, False),
     ],
 )
-def test_whether_a_node_has_a_gpu_of_its_own(files: dict[str, str], has: bool, tmp_path) -> None:
+def test_only_a_gpu_that_the_node_can_use_counts(files: dict[str, str], has: bool, tmp_path) -> None:
     assert machine.has_nvidia(planted(tmp_path, files)) is has
 
 

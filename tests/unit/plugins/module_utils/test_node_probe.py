@@ -556,10 +556,10 @@ def test_secrets_are_masked_everywhere_in_an_observation() -> None:
 def test_a_probe_that_hangs_or_fails_is_reported_as_an_error() -> None:
     probe = node.Node({"node_id": "a", "probes": ["files"]})
     over = threading.Event()
-    assert probe.bounded("slow", over.wait, "default", 0.1) == "default"
+    assert probe.run_with_timeout("slow", over.wait, "default", 0.1) == "default"
     over.set()
-    assert probe.bounded("broken", lambda: {}["x"], []) == []
-    assert probe.bounded("works", lambda: 1, None) == 1
+    assert probe.run_with_timeout("broken", lambda: {}["x"], []) == []
+    assert probe.run_with_timeout("works", lambda: 1, None) == 1
     assert (
         set(probe.errors) == {"slow", "broken"}
         and "0.1 s" in probe.errors["slow"]
@@ -637,7 +637,7 @@ def test_a_pause_of_the_runs_is_told_also_one_that_can_not_be_read(tmp_path: pat
     place.write_text(json.dumps({**pause, "more": 1}))
     assert observed(asked, files)["pause"] == pause
     place.write_text("{")
-    assert "no pause that can be read" in observed(asked, files)["pause"]["why"]
+    assert "the pause file is not valid" in observed(asked, files)["pause"]["why"]
 
 
 def test_special_files_do_not_block_an_observation(tmp_path: pathlib.Path) -> None:

@@ -71,13 +71,13 @@ server.serve_forever()
 
 @pytest.fixture(autouse=True)
 def fixture_patient(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Allows for a machine that is busy with other tests."""
+    """Extend the timeouts, because the machine may be busy with other tests."""
     for name in ("NEEDS_LIMIT", "PARTS_LIMIT"):
         monkeypatch.setattr(evidence, name, 120.0)
 
 
 def collected(**parameters: t.Any) -> dict[str, t.Any]:
-    """The collected evidence after the controller's check."""
+    """Return the collected evidence after the controller has validated it."""
     return _evidence.checked(json.loads(json.dumps(evidence.collect({"node_id": "a", **parameters}))))
 
 
@@ -86,7 +86,7 @@ def text_of(found: dict[str, t.Any], name: str) -> str:
 
 
 def log(found: dict[str, t.Any], path: pathlib.Path) -> str:
-    """The saved part of a log."""
+    """Return the saved part of a log."""
     (content,) = [content for source, content in found["texts"].values() if source == str(path)]
     return content.decode()
 
@@ -103,7 +103,7 @@ def fixture_tree(tmp_path: pathlib.Path) -> pathlib.Path:
 
 @pytest.fixture(name="port")
 def fixture_port(tree: pathlib.Path) -> t.Iterator[int]:
-    """The port of a running orchestrator. It and its child are ended afterwards."""
+    """Start an orchestrator and yield its port. It and its child are killed afterwards."""
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
     words = ["--node-id", "a", "--port", str(port), "--auth-token", TOKEN]
@@ -121,7 +121,7 @@ def fixture_port(tree: pathlib.Path) -> t.Iterator[int]:
 
 
 def plant(tree: pathlib.Path, outside: pathlib.Path) -> None:
-    """Logs and a lock file with secrets, a log of 100 MB, and a pipe, a device and a link instead of logs."""
+    """Create logs and a lock file with secrets, a 100 MB log, and a pipe, a device and a link in place of logs."""
     pem = ["-----BEGIN OPENSSH PRIVATE KEY-----", *["PLANTEDPEMBODY" * 4] * 40, "-----END OPENSSH PRIVATE KEY-----"]
     lines = [
         f"joined with password={PLANTED['in a log, by its name']}",
@@ -185,7 +185,7 @@ def test_a_user_can_not_get_files_of_root_into_the_evidence(tree: pathlib.Path, 
     assert not [name for name, (_source, content) in found["texts"].items() if b"the-roots-own-words" in content]
 
 
-def test_logs_are_the_newest_ones_and_the_others_are_named(tree: pathlib.Path) -> None:
+def test_only_the_newest_logs_are_kept_and_the_others_are_listed(tree: pathlib.Path) -> None:
     for number in range(evidence.LOG_FILES + 2):
         path = tree / f"logs/{number}.log"
         path.write_text(f"log {number}\n")
@@ -197,7 +197,7 @@ def test_logs_are_the_newest_ones_and_the_others_are_named(tree: pathlib.Path) -
     assert found["missing"][str(tree / "logs/0.log")].startswith("only the")
 
 
-def test_evidence_beyond_the_limit_is_left_out_and_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_evidence_beyond_the_limit_is_omitted_and_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     def part(name: str, text: str) -> t.Callable[..., list[evidence.Text]]:
         return lambda _node, _missing: [evidence.Text(name, "somewhere", text)]
 
@@ -212,7 +212,7 @@ def test_evidence_beyond_the_limit_is_left_out_and_reported(monkeypatch: pytest.
         ("a.txt", evidence.TEXT_LIMIT),
         ("c.txt", 90),
     ]
-    assert "cut after" in found["missing"]["a.txt"] and "more than what is left" in found["missing"]["b.txt"]
+    assert "cut after" in found["missing"]["a.txt"] and "would exceed the total limit" in found["missing"]["b.txt"]
 
 
 def test_a_part_that_fails_is_reported_and_the_others_are_kept(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -271,7 +271,7 @@ def test_with_systemd_the_evidence_has_units_journal_and_kernel_messages(
     for folder in ("run/systemd/system", "dev", "proc", "etc/ringrift"):
         (tmp_path / folder).mkdir(parents=True)
     (tmp_path / "etc/ringrift/cluster-token").write_text("planted-token-in-use planted-token-before\n")
-    # Neither its name nor its form shows that it is a secret.
+    # Neither its name nor its format shows that it is a secret.
     (tmp_path / "etc/ringrift/secrets.conf").write_text('RINGRIFT_LICENSE="planted words of a node"\n')
     oom = "6,1,5000000,-;Out of memory: Killed process 77 (python3), planted-token-before\n"
     (tmp_path / "dev/kmsg").write_text(oom)
