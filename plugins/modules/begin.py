@@ -9,10 +9,10 @@ module: begin
 short_description: "Step of the playbooks: begin a run"
 version_added: 1.1.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It is of no use by itself, and each release may change it.
-  - Reads the hosts file, the C(p2p_*) settings and, if there is one, the plan that the run follows. If anything is
-    wrong with them, it fails and lists all faults at once.
-  - Returns what the nodes will be asked. Later steps read this result.
+  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Reads the hosts file, the C(p2p_*) settings and, if there is one, the plan that the run follows. If any of them
+    is invalid, it fails and lists all validation errors at once.
+  - Returns the parameters with which the nodes are probed. Later steps read this result.
   - Runs on the controller, once for all hosts.
 author:
   - RingRift P2P contributors (@ringrift)
@@ -34,7 +34,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 scope:
-  description: The nodes that this run may touch.
+  description: The nodes that this run may change.
   type: list
   elements: str
   returned: success
@@ -59,12 +59,12 @@ voters:
   elements: str
   returned: success
 voters_outside:
-  description: Names of voters that the run may not touch. They still vote.
+  description: Names of voters that the run may not change. They still vote.
   type: list
   elements: str
   returned: success
 settings:
-  description: The settings in effect.
+  description: The active settings.
   type: dict
   returned: success
 run:

@@ -9,7 +9,7 @@ module: decide
 short_description: "Step of the playbooks: decide how a run continues"
 version_added: 1.1.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It is of no use by itself, and each release may change it.
+  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
   - Decides what the run does next, from the results that its tasks have registered so far.
   - Runs on the controller, once for all hosts.
 author:
@@ -23,14 +23,15 @@ notes:
 options:
   what:
     description:
-      - V(unheard) returns the voters outside the run's limit that no node within the limit has heard from. The run asks
-        them directly. It also returns how to listen for nodes that nobody has heard, and to those that lead.
-      - V(leaders) returns how M(ringrift.p2p.cluster_health) watches the cluster again if it is unclear who leads.
+      - V(unheard) returns the voters outside the run's limit from which no node within the limit has received a
+        heartbeat. The run queries them directly. It also returns how to wait for missing heartbeats, and how to watch
+        the nodes that act as leader.
+      - V(leaders) returns how M(ringrift.p2p.cluster_health) watches the cluster again if the leader is unclear.
       - V(pause) returns why the run must stop because runs are paused, by a voter's file or by C(p2p_paused).
-      - V(leases) returns why the run must stop with the leases that it could take, in check mode too.
+      - V(leases) returns why the run must stop if it could not acquire enough leases, also in check mode.
       - V(wave) chooses the nodes that restart next, and the conditions for that.
-      - V(end) returns whether the run waits for the cluster, and which competing managers are restored.
-      - V(paused) and V(resumed) fail if M(ringrift.p2p.run_pause) has paused or resumed runs on less than a majority of
+      - V(end) returns whether the run waits for the cluster, and which watchdogs are restored.
+      - V(paused) and V(resumed) fail if M(ringrift.p2p.run_pause) has paused or resumed runs on less than a quorum of
         the voters.
     type: str
     choices: [unheard, leaders, pause, leases, wave, end, paused, resumed]
@@ -61,43 +62,43 @@ stopped:
   type: str
   returned: with O(what=wave)
 open:
-  description: Whether the nodes have to be asked again.
+  description: Whether the nodes have to be probed again.
   type: bool
   returned: with O(what=unheard)
 voters:
-  description: Voters that the run asks directly.
+  description: Voters that the run queries directly.
   type: list
   elements: str
   returned: with O(what=unheard)
 watch:
-  description: How M(ringrift.p2p.node_info) listens for nodes that nobody has heard, and to those that lead. Empty if
-    there is no need.
+  description: How M(ringrift.p2p.node_info) waits for missing heartbeats, and watches the nodes that act as leader.
+    Empty if that is not needed.
   type: dict
   returned: with O(what=unheard)
 start_early:
-  description: Whether workers that are down may start while the run listens.
+  description: Whether workers without a running orchestrator may start while the run waits for heartbeats.
   type: bool
   returned: with O(what=unheard)
 in_doubt:
-  description: The same, including the answers of the voters that were asked directly.
+  description: Whether the leader is unclear, taking into account the voters that were queried directly.
   type: bool
   returned: with O(what=leaders)
 endpoints:
-  description: The addresses of the voters, and of other nodes that say they are the leader.
+  description: The addresses of the voters, and of other nodes that act as leader.
   type: dict
-  returned: with O(what=leaders) if it is unclear who leads
+  returned: with O(what=leaders) if the leader is unclear
 asked:
-  description: The node that asks them.
+  description: The node that queries them.
   type: str
-  returned: with O(what=leaders) if it is unclear who leads
+  returned: with O(what=leaders) if the leader is unclear
 seconds:
-  description: How many seconds there must be only one leader.
+  description: For how many seconds there must be only one leader.
   type: float
-  returned: with O(what=leaders) if it is unclear who leads
+  returned: with O(what=leaders) if the leader is unclear
 timeout:
-  description: Seconds after which watching the cluster ends.
+  description: After how many seconds the run stops watching the cluster.
   type: float
-  returned: with O(what=leaders) if it is unclear who leads
+  returned: with O(what=leaders) if the leader is unclear
 refused:
   description: Why the run must stop. Otherwise empty.
   type: str
@@ -121,16 +122,16 @@ expected:
   elements: str
   returned: with O(what=end)
 awaited:
-  description: Those that the run waits for, because it has restarted them or because they vote.
+  description: The nodes that the run waits for, because it has restarted them or because they are voters.
   type: list
   elements: str
   returned: with O(what=end)
 look:
-  description: Whether anything was done, so that the nodes are observed again.
+  description: Whether the nodes are observed again, because the run has changed something.
   type: bool
   returned: with O(what=end)
 followers:
-  description: The nodes that may still name a former leader.
+  description: The nodes that may still follow a former leader.
   type: list
   elements: str
   returned: with O(what=end)

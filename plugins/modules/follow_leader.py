@@ -7,13 +7,13 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: follow_leader
-short_description: Make a follower forget a leader that no longer leads
+short_description: Make a follower forget a former leader
 version_added: 1.4.0
 description:
-  - A follower of RingRift's orchestrator keeps naming its former leader until that leader's lease expires, which takes
-    more than five minutes. Meanwhile it passes the name on to other nodes.
-  - This module clears the name with C(POST /election/reset) on the node itself, and repeats that until the node follows
-    O(leader). It does not restart the orchestrator, and never resets a node that acts as leader.
+  - A follower of RingRift's orchestrator keeps reporting its former leader until that leader's lease expires, which
+    takes more than five minutes. In the meantime, it passes the former leader on to other nodes.
+  - This module clears the former leader with C(POST /election/reset) on the node itself, and repeats that until the
+    node follows O(leader). It does not restart the orchestrator, and never resets a node that acts as leader.
   - This is a step of the playbooks. Its options may change in any release.
 author:
   - RingRift P2P contributors (@ringrift)
@@ -27,7 +27,7 @@ notes:
   - What it may destroy. Nothing. The node has no leader for a few seconds, until its next heartbeat.
 options:
   leader:
-    description: The node that should lead.
+    description: The node that should be the leader.
     type: str
     required: true
   port:
@@ -39,7 +39,7 @@ options:
     type: path
     default: /etc/ringrift/cluster-token
   timeout:
-    description: The number of seconds after which the module gives up. That is not a failure.
+    description: The number of seconds after which the module stops trying. The task does not fail in that case.
     type: float
     default: 60
 seealso:
@@ -70,6 +70,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.follower imp
 
 
 def main() -> None:
+    """Run the module."""
     module = AnsibleModule(
         argument_spec={
             "leader": {"type": "str", "required": True},

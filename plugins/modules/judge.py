@@ -9,11 +9,11 @@ module: judge
 short_description: "Step of the playbooks: diagnose the cluster and plan the work"
 version_added: 1.1.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It is of no use by itself, and each release may change it.
+  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
   - Compares the hosts file, the variables of each host and the observations of all nodes. Returns what is wrong, which
     nodes the run works on, what it does there, and in which order.
-  - If C(p2p_plan) names a plan, checks that its premises still hold. If one has changed, the run does nothing, and
-    RV(moved) says why.
+  - If C(p2p_plan) is set, checks that the plan's preconditions still hold. If one has changed, the run does nothing,
+    and RV(moved) gives the reason.
   - Uses the results of M(ringrift.p2p.begin) and M(ringrift.p2p.observe). Runs on the controller, once for all hosts.
 author:
   - RingRift P2P contributors (@ringrift)
@@ -30,21 +30,22 @@ options:
     type: str
     default: p2p_observed
   rollback:
-    description: Whether the nodes go back to their previous generation, as predicted in C(p2p_rollback_foreseen).
+    description: Whether the nodes roll back to their previous generation, as predicted in C(p2p_rollback_foreseen).
     type: bool
     default: false
   recover:
     description:
-      - Whether the majority of the voters is lost for good and a new list of voters is made from C(p2p_survivors).
-        Fails with all reasons if that would do harm.
+      - Whether a quorum of the voters is permanently lost, so that a new voter list is built from C(p2p_survivors).
+        Fails with all reasons if that would be unsafe.
     type: bool
     default: false
   early:
-    description: Whether to plan no more than the start of workers that are down, while the run listens for others.
+    description: Whether to plan only the start of workers without a running orchestrator, while the run waits for the
+      heartbeats of other nodes.
     type: bool
     default: false
   all_files:
-    description: Whether to return what every node should have, even if it needs nothing.
+    description: Whether to return the desired state of every node, even if it needs no change.
     type: bool
     default: false
 """
@@ -62,17 +63,17 @@ before:
   type: dict
   returned: success
 lines:
-  description: The diagnosis in lines.
+  description: The diagnosis, as lines of text.
   type: list
   elements: str
   returned: success
 plan_lines:
-  description: The planned work, its order and its risk, in lines.
+  description: The planned work, its order and its risk, as lines of text.
   type: list
   elements: str
   returned: success
 moved:
-  description: The premises of the plan that have changed, one sentence each. The run does nothing then.
+  description: The preconditions of the plan that have changed, one sentence each. In that case, the run does nothing.
   type: list
   elements: str
   returned: if there are any
@@ -81,12 +82,12 @@ act:
   type: bool
   returned: success
 early:
-  description: The workers that start while the run listens.
+  description: The workers that start while the run waits for heartbeats.
   type: list
   elements: str
   returned: with O(early)
 started_early:
-  description: The same in the judgement that follows. They are its first wave, and that is over.
+  description: The workers that have already started early. They count as the plan's first wave, which is complete.
   type: list
   elements: str
   returned: if there are any
@@ -118,7 +119,7 @@ nodes:
   type: dict
   returned: success
 wanted:
-  description: What each node should have.
+  description: The desired state of each node.
   type: dict
   returned: with O(all_files)
 """

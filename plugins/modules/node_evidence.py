@@ -7,18 +7,18 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: node_evidence
-short_description: Save a sick node's logs and state before its repair
+short_description: Save an unhealthy node's logs and state before its repair
 version_added: 1.1.0
 author:
   - RingRift P2P contributors (@ringrift)
 description:
-  - Collects what a restart would destroy. This is the end of the logs and of the journal, the answers of the
-    orchestrator to C(/status) and C(/health), its processes, the content of the lock files, the state of the service,
-    and processes that were killed because memory ran out.
+  - Collects what a restart would destroy. This is the end of the logs and of the journal, the orchestrator's
+    responses to C(/status) and C(/health), its processes, the content of the lock files, the state of the service,
+    and OOM kills.
   - Writes it to C(NODE.tar.gz) in O(destination) on the controller, with mode 0600. The playbooks do this before they
-    restart a node or free its locks, unless C(p2p_evidence) is false.
-  - Secrets are masked on the node. Of environment variables, only known harmless ones are shown. Files in users'
-    folders are read with the rights of their owners, and links are not followed.
+    restart a node or clear its locks, unless C(p2p_evidence) is false.
+  - Secrets are masked on the node. Only environment variables that are known to be harmless are shown. Files in
+    users' folders are read with the permissions of their owners, and links are not followed.
   - It takes at most 20 seconds and 5 MB. If something can't be collected, the task doesn't fail. RV(missing) and
     C(MANIFEST.txt) in the archive give the reason.
   - Nothing is changed on the node. In check mode, nothing is collected.
@@ -34,7 +34,7 @@ attributes:
     support: none
     details: The state of a node changes all the time. Each call replaces the archive of the previous one.
 notes:
-  - When to use it. Before you restart or reset a sick node by hand, so that you can still find the cause.
+  - When to use it. Before you restart or reset an unhealthy node by hand, so that you can still find the cause.
   - What it may destroy. The previous archive of the same node in O(destination). Nothing on the node.
 options:
   node_id:
@@ -49,11 +49,11 @@ options:
     description: The ID of the run, for C(MANIFEST.txt) in the archive.
     type: str
   path:
-    description: The folder of the orchestrator, as in C(ringrift_path) of the hosts file. By default, the running
-      orchestrator or its next start gives the folder.
+    description: The folder of the orchestrator, as in C(ringrift_path) of the hosts file. By default, it is
+      derived from the running orchestrator or from its start command.
     type: str
   user:
-    description: The user whose home C(~) in O(path) means. By default, the user who logged in.
+    description: The user whose home folder C(~) in O(path) stands for. By default, the user who logged in.
     type: str
   port:
     description: The port of the orchestrator's HTTP interface.

@@ -9,7 +9,7 @@ module: observe
 short_description: "Step of the playbooks: observe a node"
 version_added: 1.1.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It is of no use by itself, and each release may change it.
+  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
   - Calls M(ringrift.p2p.node_info) on the node with the options that M(ringrift.p2p.begin) returned for the run. Hosts
     that don't belong to the run are skipped.
 author:
@@ -23,7 +23,7 @@ notes:
 options:
   updates:
     description:
-      - Whether to ask the remote of the node's git checkout for the requested revision as well. This needs
+      - Whether to query the remote of the node's git checkout for the requested revision as well. This needs
         C(orchestrator_update=true) for the node.
     type: bool
     default: false
@@ -42,7 +42,7 @@ observation:
   returned: if it is valid
   type: dict
 observation_invalid:
-  description: Why the node's answer is not a valid observation.
+  description: Why the node's response is not a valid observation.
   returned: if it is invalid
   type: str
 """

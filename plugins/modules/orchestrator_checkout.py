@@ -55,7 +55,7 @@ options:
     type: path
     required: true
   pythonpath:
-    description: Deprecated and without effect.
+    description: Deprecated. It has no effect.
     type: str
   requirements:
     description:
@@ -96,6 +96,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._release.rules import
 
 
 def main() -> None:
+    """Run the module."""
     module = AnsibleModule(
         argument_spec={
             "path": {"type": "path", "required": True},
@@ -107,19 +108,23 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    # Ansible would add facts about the path, read as root, although a user may have replaced the file by a link.
+    # Ansible would add facts about the path and read them as root, although a user may have replaced it with a link.
     module.add_path_info = dict
-    wanted = module.params
+    options = module.params
     try:
-        checkout = Checkout(wanted["path"])
-        if checkout.position()["revision"] == wanted["revision"]:
+        checkout = Checkout(options["path"])
+        if checkout.position()["revision"] == options["revision"]:
             module.exit_json(changed=False, done=[])
         moves = checkout.fetch(
-            wanted["revision"], wanted["reference"], wanted["interpreter"], wanted["requirements"], module.check_mode
+            options["revision"],
+            options["reference"],
+            options["interpreter"],
+            options["requirements"],
+            module.check_mode,
         )
     except (ReleaseError, OSError) as exc:
         module.fail_json(msg=str(exc))
-    diff = {"prepared": f"{wanted['path']}: {moves}\n"}
+    diff = {"prepared": f"{options['path']}: {moves}\n"}
     module.exit_json(changed=True, done=[f"fetched the next revision: {moves}"], diff=diff)
 
 

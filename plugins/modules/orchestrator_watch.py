@@ -10,7 +10,7 @@ module: orchestrator_watch
 short_description: "Step of the playbooks: watch a running orchestrator, and take over when it hangs or exits"
 version_added: 1.4.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It is of no use by itself, and may change in any release.
+  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
   - Starts the keeper as a watcher of an orchestrator that it has not started. The node's files must be in place.
   - The watcher exits once the keeper runs the orchestrator, or when the files are rolled back.
 author:

@@ -9,12 +9,12 @@ module: repair_node
 short_description: "Step of the playbooks: repair a node before its restart"
 version_added: 1.1.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It is of no use by itself, and may change in any release.
-  - Does on the node what M(ringrift.p2p.judge) has decided. It pauses or disables competing managers, starts the daemon
-    of the overlay network, installs software, writes files, and frees stale locks.
-  - After a failure, the rest is left out, and the run does not restart the node. Only one that a killed run has left
-    down is started as before.
-  - With C(-v), prints each act.
+  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Carries out the work that M(ringrift.p2p.judge) has planned for the node. It pauses or disables watchdogs, starts
+    the Tailscale daemon, installs software, writes files, and clears stale locks.
+  - After a failure, the remaining steps are skipped, and the run does not restart the node. The exception is a node
+    that a killed run has left without an orchestrator, which is started with its previous configuration.
+  - With C(-v), prints each step.
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
@@ -28,8 +28,7 @@ notes:
     M(ringrift.p2p.orchestrator_checkout), M(ringrift.p2p.node_config) and M(ringrift.p2p.stale_locks), which it runs.
 options:
   only_files:
-    description: Whether to leave competing managers and the overlay network alone, because no later step would resume
-      the managers.
+    description: Whether to skip watchdogs and Tailscale, because no later step would resume the watchdogs.
     type: bool
     default: false
 """
@@ -43,8 +42,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 returned:
-  description: What each act returned, by the name of a variable that later steps read, such as
-    C(orchestrator_configured). If one failed, C(p2p_failed) has its result.
+  description: The result of each step, under the name of the variable that later tasks read, such as
+    C(orchestrator_configured). If a step failed, C(p2p_failed) has its result.
   type: dict
   returned: always
 """

@@ -9,11 +9,11 @@ module: restart_node
 short_description: "Step of the playbooks: restart a node, or roll it back"
 version_added: 1.1.0
 description:
-  - This is a step of the role P(ringrift.p2p.p2p#role). It is of no use by itself, and may change in any release.
-  - Restarts the orchestrator with M(ringrift.p2p.orchestrator_service), which asks the other voters first. In a
-    rollback, restores the node's earlier files before that.
-  - If the node does not join the cluster then, restores what ran before, and starts it.
-  - With C(-v), prints each act.
+  - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
+  - Restarts the orchestrator with M(ringrift.p2p.orchestrator_service), which queries the other voters first. In a
+    rollback, restores the node's previous files before the restart.
+  - If the node does not rejoin the cluster, restores its previous configuration and starts that.
+  - With C(-v), prints each step.
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
@@ -37,13 +37,13 @@ EXAMPLES = r"""
 
 RETURN = r"""
 restarts:
-  description: What M(ringrift.p2p.orchestrator_service) returned, once for each call.
+  description: The result of each call of M(ringrift.p2p.orchestrator_service).
   type: list
   elements: dict
   returned: always
 returned:
-  description: What each act returned, by the name of a variable that later steps read, such as C(p2p_restarted). If one
-    failed, C(p2p_failed) has its result.
+  description: The result of each step, under the name of the variable that later tasks read, such as C(p2p_restarted).
+    If a step failed, C(p2p_failed) has its result.
   type: dict
   returned: always
 """

@@ -10,9 +10,9 @@ module: run_pause
 short_description: Pause all runs of the collection, or resume them
 version_added: 1.1.0
 description:
-  - Writes or removes a small file on a voter. It says who has paused the runs, why and since when. If a run finds this
-    file on any voter, it changes nothing.
-  - The playbook C(ringrift.p2p.pause) writes it on a majority of the voters. Each run checks for it before its first
+  - Writes or removes a small file on a voter. It records who has paused the runs, why and since when. If a run finds
+    this file on any voter, it changes nothing.
+  - The playbook C(ringrift.p2p.pause) writes it on a quorum of the voters. Each run checks for it before its first
     change and before each restart.
   - The file stays after a reboot. Only O(state=resumed) removes it.
 author:
@@ -22,12 +22,12 @@ extends_documentation_fragment:
 notes:
   - When to use it. To prevent changes by other runs while you work on the cluster. Usually the playbooks
     C(ringrift.p2p.pause) and C(ringrift.p2p.resume) do that.
-  - What it may destroy. O(state=resumed) also ends a pause that somebody else has set.
+  - What it may destroy. O(state=resumed) also removes a pause that somebody else has set.
 options:
   state:
     description:
-      - V(paused) pauses runs. An existing pause stays as it is, even if somebody else has set it.
-      - V(resumed) ends the pause. RV(done) says who had set it.
+      - V(paused) pauses runs. An existing pause is not changed, even if somebody else has set it.
+      - V(resumed) removes the pause. RV(done) reports who had set it.
       - Without it, the module only returns the current pause.
     type: str
     choices: [paused, resumed]
@@ -35,13 +35,13 @@ options:
     description: The reason for the pause. Required with O(state=paused).
     type: str
   who:
-    description: Who pauses them. Required with O(state=paused).
+    description: Who is pausing the runs. Required with O(state=paused).
     type: str
   since:
     description: The start of the pause, in UTC. Required with O(state=paused).
     type: str
   path:
-    description: The file.
+    description: The path of the pause file.
     type: path
     default: /var/lib/ringrift-p2p/paused.json
 seealso:
@@ -57,7 +57,7 @@ EXAMPLES = r"""
     since: "2026-01-25T03:00:00Z"
   become: true
 
-- name: Resume them
+- name: Resume the runs
   ringrift.p2p.run_pause:
     state: resumed
   become: true
@@ -80,12 +80,13 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import pause as pauses
 
 
-def shown(pause: pauses.Pause | None) -> str:
-    """A pause for the diff."""
+def format_pause(pause: pauses.Pause | None) -> str:
+    """Format a pause for the diff."""
     return "".join(f"{key}: {value}\n" for key, value in pause.items()) if pause else "no pause\n"
 
 
 def main() -> None:
+    """Run the module."""
     module = AnsibleModule(
         argument_spec={
             "state": {"type": "str", "choices": ["paused", "resumed"]},
@@ -113,11 +114,11 @@ def main() -> None:
                 pauses.write(path, after)
             else:
                 pauses.remove(path)
-    except OSError as problem:
-        module.fail_json(msg=f"The pause {path} can't be {'written' if state else 'read'}: {problem}.")
+    except OSError as error:
+        module.fail_json(msg=f"The pause {path} can't be {'written' if state else 'read'}: {error}.")
     result = {"changed": bool(done), "done": done, "pause": after}
     if done:
-        result["diff"] = {"before": shown(before), "after": shown(after)}
+        result["diff"] = {"before": format_pause(before), "after": format_pause(after)}
     module.exit_json(**result)
 
 

@@ -15,8 +15,8 @@ description:
   - This is a step of the playbook C(ringrift.p2p.bundle).
   - Packs the files of a run on the controller. These are its report, the evidence from its nodes, the end of the audit
     log, the hosts file, and the versions of ansible-core, the collection and Python.
-  - C(p2p_run) names the run. The default is the newest one in C(p2p_reports_directory). The archive is written there as
-    C(p2p-support-RUN.tar.gz), with mode 0600. Its C(CONTENTS.txt) lists all files with size and digest.
+  - C(p2p_run) selects the run. The default is the newest one in C(p2p_reports_directory). The archive is written there
+    as C(p2p-support-RUN.tar.gz), with mode 0600. Its C(CONTENTS.txt) lists all files with size and digest.
   - The secrets in the hosts file are masked everywhere. All other secrets were masked when the files were written. With
     C(p2p_mask_addresses), each address is replaced by the same placeholder everywhere.
   - The module runs on the controller, and connects to no node or other host.
@@ -30,7 +30,7 @@ attributes:
   idempotent:
     support: full
 notes:
-  - When to use it. To send the files of a run to somebody who helps you.
+  - When to use it. To send the files of a run to somebody who is helping you debug it.
   - What it may destroy. An earlier archive of the same run.
 options:
   hosts_file:
@@ -62,7 +62,7 @@ contents:
   type: dict
   returned: success
 lines:
-  description: A summary with the path, the contents, and what was masked or left out.
+  description: A summary with the path, the contents, and what was masked or omitted.
   type: list
   elements: str
   returned: success
