@@ -270,8 +270,8 @@ def view_of(watch: Watch, samples: t.Sequence[Sample]) -> View:
     An observer that responded to most samples counts as responding, even if it missed the latest one.
     """
     view: View = {**views.view_from_samples(watch.observer, samples), "peers": watch.peers()}
-    # The only reason to reject a response is that it came from a node with another name.
-    has_wrong_name = bool(samples) and samples[-1]["answers"] and not view["answers"]
+    names = [sample["node_id"] for sample in samples if sample["answers"] and sample["node_id"] is not None]
+    has_wrong_name = bool(names) and names[-1] != watch.observer
     if has_wrong_name or view["samples"] <= 2 * view["failures"]:
         return view
     return {**view, "answers": True, "error": None}
