@@ -233,7 +233,7 @@ def _systemd_service(node: Node, unresponsive: bool) -> Service:
         # The unit expects notifications, but the software may not send them.
         python, path = software.interpreter(node), process.environment(node).get("PYTHONPATH")
         with contextlib.suppress(OSError):
-            state["notify"] = releases.can_notify(node.files, node.folder, python, path)
+            state["notify"] = releases.can_notify(node.files, node.folder, python, path, software.import_paths(node))
     if state["installed"] and (unresponsive or (state["restarts"] or 0) >= LOOP_RESTARTS):
         path = next((mechanism.log_file for mechanism in node.startup.mechanisms if mechanism.name == unit), None)
         state["log_file"], state["log"] = path, services.unit_log(unit, path, node.files)
