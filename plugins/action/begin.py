@@ -14,7 +14,9 @@ from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _regular_file
 from ..plugin_utils._base._module_action import Result, Variables
+from ..plugin_utils._base._settings import Settings
 from ..plugin_utils._report import _report_files
+from ..plugin_utils._report._run_shapes import Setup
 from ..plugin_utils._run import _controller, _inputs, _questions
 
 
@@ -26,7 +28,7 @@ class ActionModule(_controller.RunAction):
         try:
             return self._begun(task_vars)
         except AnsibleActionFail:
-            if task_vars.get("p2p_diagnose_only") and not self._task.check_mode:
+            if _controller.registered(task_vars).get("p2p_diagnose_only") and not self._task.check_mode:
                 _controller.tell_of_failure(self, task_vars)
             raise
 
@@ -40,14 +42,15 @@ class ActionModule(_controller.RunAction):
             text = _regular_file.read(source)
             settings = _inputs.resolve_names(settings, text, source)
             # Before a recovery removes voters, even those that the operator calls gone are asked.
-            asked = {**settings, "p2p_gone": []} if task_vars.get("p2p_recovering") else settings
+            recovering = _controller.registered(task_vars).get("p2p_recovering")
+            asked: Settings = {**settings, "p2p_gone": []} if recovering else settings
             hosts = list(task_vars["ansible_play_batch"])
             resting = _controller.values_of_hosts(self, _controller.host_variables(task_vars, hosts), "p2p_maintenance")
-            setup = _questions.prepare(text, source, asked, hosts, run_id, resting)
+            questions = _questions.prepare(text, source, asked, hosts, run_id, resting)
         except (OSError, _inputs.RunError) as exc:
             raise AnsibleActionFail(str(exc)) from exc
-        return {
-            "changed": False,
+        setup: Setup = {
+            **questions,
             "settings": settings,
             "seen_lately": _inputs.seen_lately(report, now.timestamp(), settings["p2p_lost_after"]),
             "lost_long": _inputs.lost_long(report, now.timestamp(), settings["p2p_lost_after"]),
@@ -57,6 +60,5 @@ class ActionModule(_controller.RunAction):
                 "user": os.environ.get("SUDO_USER") or getpass.getuser(),
                 "controller": platform.node(),
             },
-            "_ansible_verbose_override": True,
-            **setup,
         }
+        return {"changed": False, "_ansible_verbose_override": True, **setup}

@@ -15,11 +15,15 @@ from ansible.errors import AnsibleActionFail
 from ..module_utils._node import files
 from ..plugin_utils._base import _regular_file, _text
 from ..plugin_utils._base._data import as_data
-from ..plugin_utils._base._module_action import Arguments, Result, Variables
+from ..plugin_utils._base._module_action import Result, Variables
+from ..plugin_utils._base._results import ConfigResult, ObserveResult
+from ..plugin_utils._base._settings import Settings
 from ..plugin_utils._node_files import _source_release, _update
+from ..plugin_utils._node_files._shapes import NodeSettings
 from ..plugin_utils._node_files._source_tree import Packed
 from ..plugin_utils._observation import _contacts
 from ..plugin_utils._report import _console, _plan_words, _premises, _report_files
+from ..plugin_utils._report._run_shapes import Judgement
 from ..plugin_utils._run import (
     _controller,
     _early_start,
@@ -32,7 +36,6 @@ from ..plugin_utils._run import (
     _secrets_file,
     _waves,
 )
-from ..plugin_utils._run._shapes import Judgement, Settings
 
 OPTIONS = {
     "observed": {"type": "str", "default": "p2p_observed"},
@@ -43,11 +46,23 @@ OPTIONS = {
 }
 
 
-def release_finder() -> t.Callable[[Arguments], Packed]:
+class _MoreInputs(t.TypedDict, total=False):
+    """The fields of `_judgement.Inputs` that depend on the kind of run."""
+
+    early: bool
+    recovering: bool
+    previews: t.Mapping[str, ConfigResult]
+    last: bool
+    selected: t.Sequence[str] | None
+    not_started: t.Mapping[str, str]
+    busy: t.Mapping[str, str]
+
+
+def release_finder() -> t.Callable[[NodeSettings], Packed]:
     """A function that returns the release for a node's options. Equal options of several nodes are looked up once."""
     releases: dict[str, Packed] = {}
 
-    def find(own: Arguments) -> Packed:
+    def find(own: NodeSettings) -> Packed:
         wanted: _source_release.Settings = {
             "repository": own["repository"],
             "revision": own["revision"],
@@ -90,7 +105,7 @@ class ActionModule(_controller.RunAction):
     def _members_and_voters(self, task_vars: Variables) -> tuple[list[str], list[str]]:
         """Return the nodes for the report of a failed evaluation. It includes those that `p2p_gone` did not remove."""
         setup = _controller.setup(task_vars)
-        if setup["settings"].get("p2p_gone"):
+        if setup["settings"]["p2p_gone"]:
             with contextlib.suppress(OSError, _inputs.RunError):
                 source = _controller.hosts_file(self, task_vars)
                 cluster = _inputs.read_cluster(_regular_file.read(source), source, setup["settings"])
@@ -124,7 +139,7 @@ class _Look:
         self.action, self.task_vars, self.all_files = action, task_vars, all_files
         self.is_first, self.setup = register == "p2p_observed", _controller.setup(task_vars)
         self.variables = _controller.host_variables(task_vars, self.setup["scope"])
-        observed = {name: own.get(register) or {} for name, own in self.variables.items()}
+        observed = {name: t.cast(ObserveResult, own.get(register) or {}) for name, own in self.variables.items()}
         observed = _questions.with_asked_voters(observed, _controller.voters_asked(task_vars))
         observed = _contacts.with_contacts(observed, self.setup["voters"], _controller.connected_before(task_vars))
         self.observed = _questions.with_watch(observed, _controller.cluster_watched(task_vars))
@@ -159,8 +174,8 @@ class _Look:
 
     def rollback(self) -> tuple[Judgement, list[str]]:
         """What a rollback does."""
-        settings, asked = self.setup["settings"], self.setup["settings"].get("p2p_run") or ""
-        if settings.get("p2p_plan"):
+        settings, asked = self.setup["settings"], self.setup["settings"]["p2p_run"] or ""
+        if settings["p2p_plan"]:
             raise AnsibleActionFail("a rollback follows no plan: run it without p2p_plan")
         acted = _report_files.acted_runs(_report_files.directory_of(settings), self.setup["run"]["id"], asked)
         previews = {name: own.get("p2p_rollback_foreseen") or {} for name, own in self.variables.items()}
@@ -178,17 +193,18 @@ class _Look:
             not_started=_waves.not_started(before, variables),
             busy=_waves.skipped_for_jobs(before, variables),
         )
-        waited = self.task_vars.get("p2p_waited") or {}
+        waited = _controller.registered(self.task_vars).get("p2p_waited") or {}
         judgement["look_again"] = _ending.needs_another_look(judgement["before"]["state"], waited)
         return judgement
 
-    def _judge(self, text: bytes | None = None, settings: Settings | None = None, **more: t.Any) -> Judgement:
+    def _judge(
+        self, text: bytes | None = None, settings: Settings | None = None, **more: t.Unpack[_MoreInputs]
+    ) -> Judgement:
         """The judgement. `text`, `settings`: in place of the run's own. `more`: further `_judgement.Inputs`."""
         action, task_vars, setup = self.action, self.task_vars, self.setup
         outside = [name for name in setup["expected"] if name not in self.variables and name in task_vars["hostvars"]]
         everyone = {**self.variables, **_controller.host_variables(task_vars, outside)}
         asked = _controller.voters_asked(task_vars)
-        again = _text.cleaned(_controller.leaders_watched(task_vars) or {})
         seen = _judgement.Inputs(
             self.observed,
             outside=_questions.views_outside(setup, self.observed, asked),
@@ -199,7 +215,7 @@ class _Look:
             updates=_update.agreed_revisions(
                 {name: own.get("p2p_observed") or {} for name, own in self.variables.items()}
             ),
-            leaders=again if again.get("nodes") and not again.get("failed") else None,
+            leaders=_controller.leaders_watched(task_vars),
             saved=(self.digest, os.stat(self.source).st_mtime),
             check_mode=action._task.check_mode,
             all_files=self.all_files,
@@ -213,7 +229,11 @@ class _Look:
                 text or self.text, self.source, settings or setup["settings"], setup["scope"], seen, given, find_release
             )
 
-        acts = not (action._task.check_mode or task_vars.get("p2p_diagnose_only") or seen.previews is not None)
+        acts = not (
+            action._task.check_mode
+            or _controller.registered(task_vars).get("p2p_diagnose_only")
+            or seen.previews is not None
+        )
         file = _secrets_file.SecretsFile(setup["settings"], self.source, action._loader)
         return _secrets_file.judge_with_secrets(file, setup, self.observed, judge, self.is_first, acts)
 

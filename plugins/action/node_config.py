@@ -24,7 +24,7 @@ class ActionModule(ModuleAction):
         if isinstance(entries, list) and any(_lacks_secret(entry) for entry in entries):
             variables = task_vars or {}
             file = _secrets_file.SecretsFile(
-                variables["p2p_begun"]["settings"], _controller.hosts_file(self, variables), self._loader
+                _controller.setup(variables)["settings"], _controller.hosts_file(self, variables), self._loader
             )
             try:
                 kept = file.read()

@@ -8,12 +8,14 @@ from __future__ import annotations
 import json
 import os
 import time
+import typing as t
 
 from ansible.errors import AnsibleActionFail, AnsibleError
 
 from ..plugin_utils._base import _answers, _changes, _text
 from ..plugin_utils._base._bounded import LimitExceeded, bounded
 from ..plugin_utils._base._module_action import ModuleAction, Result, Variables
+from ..plugin_utils._base._results import TaskResult
 from ..plugin_utils._report import _evidence, _report_files
 
 # Bytes of memory that one answer may take.
@@ -42,7 +44,7 @@ class ActionModule(ModuleAction):
             with bounded(_evidence.SECONDS, GROWTH):
                 answer = super().run(tmp, task_vars)
                 if answer.get("failed") or answer.get("skipped"):
-                    return {**kept, "missing": [_text.one_line(_changes.reason(answer))]}
+                    return {**kept, "missing": [_text.one_line(_changes.reason(t.cast(TaskResult, answer)))]}
                 found = _evidence.checked(answer.get("evidence"))
                 content = _evidence.archive(node, found, str(arguments.get("run") or ""), time.time())
             _report_files.write_private(target, content)

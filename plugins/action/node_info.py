@@ -88,13 +88,14 @@ def module_output(res: Result) -> str:
         if isinstance(exc, RecursionError) or '"observation"' in output:
             return json.dumps({"observation_invalid": "its answer is no JSON that can be read"})
         said = _causes.error_line(str(res.get("stderr") or "")) or _causes.error_line(output)
-        return json.dumps({"failed": True, "msg": _causes.ran_nothing(said, res.get("rc"))})
+        return json.dumps({"failed": True, "msg": _causes.ran_nothing(said, res.get("rc")), "launch_error": said})
 
 
 def checked(answer: Result, node_id: str) -> Result:
     """Reduces an answer to `{observation}`, `{observation_invalid}` or `{failed, msg}`. Pure."""
     if answer.get("failed"):
-        return {"failed": True, "msg": _shown(answer.get("msg") or "the module failed")}
+        cause = {"launch_error": _shown(answer["launch_error"])} if "launch_error" in answer else {}
+        return {"failed": True, "msg": _shown(answer.get("msg") or "the module failed"), **cause}
     if "observation_invalid" in answer and "observation" not in answer:
         return {"observation_invalid": _shown(answer["observation_invalid"])}
     try:

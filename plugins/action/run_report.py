@@ -13,8 +13,10 @@ from ansible import constants as C
 from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _changes
-from ..plugin_utils._base._module_action import Arguments, Result, Variables, warn_of_deprecated
+from ..plugin_utils._base._module_action import Result, Variables, warn_of_deprecated
+from ..plugin_utils._base._settings import ReportSettings
 from ..plugin_utils._report import _evidence, _folder, _report, _report_files, _telling
+from ..plugin_utils._report._run_shapes import Judgement
 from ..plugin_utils._report._shapes import Plan, Report, Run
 from ..plugin_utils._run import _controller, _ending, _inputs, _waves
 
@@ -34,7 +36,11 @@ class ActionModule(_controller.ControllerAction):
         warn_of_deprecated(self._task.action, self._task.args)
         if arguments["report"] is not None:
             # The playbook has made it.
-            given = {"p2p_reports_directory": arguments["directory"], "p2p_muted_findings": [], "p2p_fail_on": "none"}
+            given: ReportSettings = {
+                "p2p_reports_directory": arguments["directory"],
+                "p2p_muted_findings": [],
+                "p2p_fail_on": "none",
+            }
             return _written(arguments["report"], arguments["audit"], given)
         judgement, setup = _controller.judgement(task_vars), _controller.setup(task_vars)
         report, audit = self._made(task_vars, arguments["diagnose_only"], arguments["rollback"])
@@ -95,7 +101,7 @@ class ActionModule(_controller.ControllerAction):
             "other_run": (task_vars.get("p2p_lease") or {}).get("other_run") or "",
             # For the command that the operator should run next.
             "survivors": ",".join(survivors if recovers else ()),
-            "leader": setup["settings"].get("p2p_leader") or "",
+            "leader": setup["settings"]["p2p_leader"] or "",
             "gone": ",".join(setup["settings"]["p2p_gone"]),
             "given": _controller.inventory_options(),
             "hosts_file": {"backup": backup, "digest": edited["digest"]} if backup else None,
@@ -104,8 +110,8 @@ class ActionModule(_controller.ControllerAction):
     def _made(self, task_vars: Variables, diagnose_only: bool, rollback: bool) -> tuple[Report, t.Sequence[object]]:
         """The report and the events for the audit log, from what the tasks of the run registered."""
         judgement, setup = _controller.judgement(task_vars), _controller.setup(task_vars)
-        last_look = task_vars.get("p2p_judged_again") or {}
-        again = None if last_look.get("failed") else last_look.get("before")
+        last_look = t.cast(Judgement, task_vars.get("p2p_judged_again") or {})
+        again = None if last_look.get("failed") or "before" not in last_look else last_look["before"]
         variables = _controller.host_variables(task_vars, setup["scope"])
         touched = {name: variables[name] for name in judgement["touched"] or setup["scope"][:1] if name in variables}
         followers = {name: own for name, own in variables.items() if (own.get("p2p_followed") or {}).get("changed")}
@@ -118,7 +124,9 @@ class ActionModule(_controller.ControllerAction):
             problems += _ending.left_as_they_are(judgement)
         if not rollback:
             run["lasting"] = _changes.lasting(acts)
-        last = "p2p_observed" if again is None else "p2p_observed_again"
+        last: t.Literal["p2p_observed", "p2p_observed_again"] = (
+            "p2p_observed" if again is None else "p2p_observed_again"
+        )
         report = _report.build(
             judgement["before"],
             again,
@@ -146,7 +154,7 @@ def _printed_by_callback() -> bool:
     return C.DEFAULT_STDOUT_CALLBACK == "ringrift.p2p.console" or "ringrift.p2p.report" in (C.CALLBACKS_ENABLED or ())
 
 
-def _written(report: Report, audit: t.Sequence[object], settings: Arguments, plan: Plan | None = None) -> Result:
+def _written(report: Report, audit: t.Sequence[object], settings: ReportSettings, plan: Plan | None = None) -> Result:
     try:
         return _report_files.write(report, audit, settings, plan)
     except OSError as exc:

@@ -22,6 +22,7 @@ import typing as t
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import guard, lease
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _voter_change, _wave_order
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 WINDOW = 6.0
 TIME_TO_LIVE = 3600.0
@@ -193,15 +194,17 @@ def _joined(world: World, node: str, said: Said, changing: bool) -> bool:
     return bool(guard.joined(node, _views(world, said), world.voters, newly_listed=new)["joined"])
 
 
-def _cluster(world: World) -> dict[str, t.Any]:
+@functools.lru_cache(maxsize=None)
+def _cluster(world: World) -> t.Any:
     """The hosts file."""
-    return {"hosts": {name: {"belongs": True} for name in world.names}, "voters": list(world.voters)}
+    return partial.cluster({"hosts": {name: {"belongs": True} for name in world.names}, "voters": world.voters})
 
 
 @functools.lru_cache(maxsize=None)
 def _change(world: World, said: Said) -> tuple[bool, bool]:
     """(whether a run that observes this finds that the list of voters changes, whether it may go on then)."""
-    change = _voter_change.requested_change(_cluster(world), _views(world, said), {})
+    views: t.Any = _views(world, said)
+    change = _voter_change.requested_change(_cluster(world), views, {})
     return bool(change), not (change and _voter_change.refusals(change, world.names, world.names, said.up))
 
 
@@ -211,7 +214,7 @@ def _waves(
 ) -> tuple[tuple[str, ...], ...]:
     nodes = {name: {"answers": name not in down, "connected": name not in down} for name in world.names}
     order = {"batch_percent": 30, "former": world.former if changing else ()}
-    planned = _wave_order.waves(wanted, _cluster(world), {}, {"leader": leader, "nodes": nodes}, order)
+    planned = partial.waves(wanted, _cluster(world), {}, {"leader": leader, "nodes": nodes}, order)
     return tuple(tuple(wave) for wave in planned)
 
 

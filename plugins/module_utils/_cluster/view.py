@@ -84,6 +84,10 @@ class View(Facts):
     # Whether the newest sample was answered, under the right name.
     answers: bool
     error: str | None
+    # The name in the newest answer, if it is not the observer's.
+    other_name: str | None
+    # Whether it is a voter that has lost its election state.
+    state_lost: bool
     samples: int
     # How many samples were not answered.
     failures: int
@@ -128,8 +132,8 @@ class NodeState(t.TypedDict):
     term: int | None
 
 
-class State(t.TypedDict):
-    """What all views together prove."""
+class StateSummary(t.TypedDict):
+    """What all views together prove about the cluster as a whole."""
 
     expected: int
     connected: int
@@ -140,6 +144,11 @@ class State(t.TypedDict):
     leader_agreed: bool
     term: int | None
     quorum: Quorum
+
+
+class State(StateSummary):
+    """What all views together prove."""
+
     nodes: dict[str, NodeState]
 
 
@@ -168,6 +177,8 @@ _Value = t.TypeVar("_Value")
 
 # Names for the event-loop lag in milliseconds, the best first.
 _LAG_KEYS = ("loop_lag_max_ms", "event_loop_lag_max_ms", "event_loop_lag_ms", "loop_lag_ms", "lag_ms")
+# Every release of the embedded orchestrator reports a lost election state with these words in `election_fault`.
+_STATE_LOST = "election.journal is lost, and "
 
 
 def _mapping(value: object) -> t.Mapping[str, t.Any]:
@@ -305,12 +316,14 @@ def view_from_samples(observer: str, samples: t.Sequence[Answer | Sample]) -> Vi
     answers = bool(reduced and reduced[-1]["answers"])
     error = reduced[-1]["error"] if reduced else "not sampled"
     name = _first(sample["node_id"] for sample in latest)
-    if answers and name is not None and name != observer:
-        answers, error = False, f"answers under the name {name}"
+    other_name = name if answers and name != observer else None
+    if other_name:
+        answers, error = False, f"answers under the name {other_name}"
     return {
         "observer": observer,
         "answers": answers,
         "error": None if answers else error,
+        "other_name": other_name,
         "samples": len(reduced),
         "failures": len(reduced) - len(answered),
         "window": reduced[-1]["time"] - reduced[0]["time"] if reduced else 0.0,
@@ -322,6 +335,7 @@ def view_from_samples(observer: str, samples: t.Sequence[Answer | Sample]) -> Vi
         "leader_id": newest["leader_id"] if newest else None,
         "voting": newest["voting"] if newest else None,
         "election_fault": newest["election_fault"] if newest else None,
+        "state_lost": newest is not None and _STATE_LOST in (newest["election_fault"] or ""),
         "relay_via": newest["relay_via"] if newest else None,
         # These last, so the newest answer that has them counts.
         "term": _first(sample["term"] for sample in latest),
@@ -347,7 +361,7 @@ def _leader_for(latest: t.Sequence[Sample]) -> float:
     return same[0]["time"] - same[-1]["time"] if same else 0.0
 
 
-def over_window(view: t.Mapping[str, t.Any] | None) -> t.Mapping[str, t.Any] | None:
+def over_window(view: View | None) -> View | None:
     """The view, with the only leader that it named within the window if its newest answer names none.
 
     For reports: an orchestrator that is blocked for a moment does not disagree. The guard uses the newest answer. What

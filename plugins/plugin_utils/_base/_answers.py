@@ -10,7 +10,7 @@ import typing as t
 
 from . import _causes, _text
 
-_OUTCOME = ("changed", "failed", "skipped", "msg", "diff")
+_OUTCOME = ("changed", "failed", "skipped", "msg", "diff", "launch_error")
 
 
 def printed(output: str) -> t.Any:
@@ -31,6 +31,7 @@ def documented(answer: object, keys: t.Iterable[str]) -> dict[str, t.Any]:
     said = _causes.error_line(str(answer.get("module_stderr") or ""))
     if found.get("failed") and answer.get("module_stdout") == "":
         found["msg"] = _text.one_line(_causes.ran_nothing(said, answer.get("rc")))
+        found["launch_error"] = _text.one_line(said)
     elif found.get("failed") and said:
         found["msg"] = f"{str(found.get('msg') or 'the module crashed').splitlines()[0]}: {_text.one_line(said)}"
     return found

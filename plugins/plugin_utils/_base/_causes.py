@@ -37,6 +37,18 @@ _UNKNOWN_KEY = (
 )
 # OpenSSH's own warnings link to its website.
 _URL = r"https?://(?!(www\.)?openssh\.(com|org))[^\s'\"]+"
+_OLD_PYTHON = _cause(
+    r"future feature annotations is not defined|minimum of python version|requires python|python 2",
+    "the node's Python is too old",
+    "Install Python 3.8 or later (3.9 for ansible-core 2.20 or later), and set ansible_python_interpreter to it.",
+)
+# The node prints nothing in this case, so the pattern never matches. See `of_launch_error`.
+_NO_SHELL = _cause(
+    r"(?!)",
+    "the user cannot run commands on the node",
+    "Check the user's shell with `getent passwd <user>`, and look for an `exit` in ~/.bashrc.",
+)
+
 CAUSES = (
     _ssh(
         r"too long for unix domain socket|controlpath .*too long|unix_listener: cannot bind",
@@ -141,22 +153,12 @@ CAUSES = (
         "Check `ssh_user` and `ssh_key` in the hosts file. A key with a passphrase must be in an SSH agent "
         "(`ssh-add`), and cron has no agent.",
     ),
-    _cause(
-        r"future feature annotations is not defined|minimum of python version|requires python|python 2|"
-        r"could not be run: syntaxerror",
-        "the node's Python is too old",
-        "Install Python 3.8 or later (3.9 for ansible-core 2.20 or later), and set ansible_python_interpreter to it.",
-    ),
+    _OLD_PYTHON,
     _cause(
         r"python[\d.]*'?: ((command )?not found|no such file)|no such file or directory: b?'?\S*python|"
         r"interpreter .*not found",
         "there is no Python on the node",
         "Install Python 3.8 or later, or set ansible_python_interpreter to it.",
-    ),
-    _cause(
-        r"before it ran anything",
-        "the user cannot run commands on the node",
-        "Check the user's shell with `getent passwd <user>`, and look for an `exit` in ~/.bashrc.",
     ),
     _cause(
         r"deserialization failed|no start of json|could not be parsed as json",
@@ -231,10 +233,9 @@ CAUSES = (
         on_node=False,
     ),
 )
-# What ssh says if a jump host is in the way, and how `of` names that.
+# What ssh prints if a jump host is in the way.
 _OF_JUMP_HOST = re.compile(
-    r"kex_exchange_identification: connection closed by remote host\s+connection closed by unknown port 65535|"
-    r"the node's jump host",
+    r"kex_exchange_identification: connection closed by remote host\s+connection closed by unknown port 65535",
     re.IGNORECASE,
 )
 # What Ansible puts before ssh's own words.
@@ -248,10 +249,27 @@ _BEFORE = re.compile(
 def of(text: str, of_ssh: bool = True) -> Cause | None:
     """The known cause that a text mentions. `of_ssh`: whether the controller's own ssh may have said it."""
     cause = next((item for item in CAUSES if (of_ssh or not item.of_ssh) and item.pattern.search(text)), None)
-    if cause is None or not cause.of_ssh or not _OF_JUMP_HOST.search(text) or "the node" not in cause.meaning:
+    return _of_jump_host(cause) if cause and _OF_JUMP_HOST.search(text) else cause
+
+
+def _of_jump_host(cause: Cause) -> Cause:
+    """Return the same cause for the node's jump host, if it can apply to one."""
+    if not cause.of_ssh or "the node" not in cause.meaning:
         return cause
     meaning = cause.meaning.replace("the node", "the node's jump host", 1)
     return cause._replace(meaning=meaning, remedy=f"This applies to its `ssh_proxy`. {cause.remedy}")
+
+
+def of_launch_error(error: str) -> Cause | None:
+    """Return why a node could not run a module, from the last error that it printed."""
+    if not error:
+        return _NO_SHELL
+    return _OLD_PYTHON if error.lower().startswith("syntaxerror") else None
+
+
+def with_variants() -> list[Cause]:
+    """Return every cause that a failure can have."""
+    return [*map(_of_jump_host, CAUSES), *CAUSES, _NO_SHELL]
 
 
 def first_command(output: str) -> str | None:

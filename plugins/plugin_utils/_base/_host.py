@@ -8,31 +8,38 @@ from __future__ import annotations
 import typing as t
 
 
-class Host(t.TypedDict):
-    name: str
-    line: int
+class HostSummary(t.TypedDict):
+    """What the stages after the evaluation need to know about a host."""
+
     provider: str
-    provider_evidence: str
-    role: str | None
-    status: str | None
-    # Whether the host is part of the cluster, and why not.
+    # Whether the host is part of the cluster.
     belongs: bool
-    excluded_reason: str | None
     port: int
     # Where everybody can reach it. None if it has no such address.
     public_address: str | None
     public_port: int
     tailscale_address: str | None
     overlay: bool
+    nat_blocked: bool
+    # Its only address is an SSH gateway.
+    gateway_only: bool
+
+
+class Host(HostSummary):
+    name: str
+    line: int
+    provider_evidence: str
+    role: str | None
+    status: str | None
+    # Why the host is not part of the cluster, and whether that is because `ssh_host` is missing.
+    excluded_reason: str | None
+    lacks_address: bool
     ssh_host: str | None
     ssh_user: str | None
     ssh_port: int
     ssh_key: str | None
     ssh_proxy: str | None
     voter: bool
-    nat_blocked: bool
-    # Its only address is an SSH gateway.
-    gateway_only: bool
     force_relay: bool
     # The primary relay comes first.
     relays: list[str]

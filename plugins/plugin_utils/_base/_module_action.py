@@ -66,5 +66,6 @@ class ModuleAction(ActionBase):
             cleared = json.dumps(self.documented(_answers.printed(output)))
         except (ValueError, RecursionError):
             said = _causes.error_line(str(res.get("stderr") or "")) or _causes.error_line(output)
-            cleared = json.dumps({"failed": True, "msg": f"the module could not be run{said and ': '}{said}"})
+            failure = {"failed": True, "msg": f"the module could not be run{said and ': '}{said}"}
+            cleared = json.dumps({**failure, "launch_error": said} if said else failure)
         return super()._parse_returned_data({**res, "stdout": cleared}, *profile)

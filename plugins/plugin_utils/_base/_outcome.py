@@ -9,6 +9,8 @@ import dataclasses
 import enum
 import typing as t
 
+from ...module_utils._service.act import Guard
+
 # The host variable that carries the outcome from task to task.
 VARIABLE = "p2p_outcome"
 
@@ -38,7 +40,7 @@ class Step(t.TypedDict):
     failed: str | None
     changed: bool
     # The guard's verdict, if the step asked for one.
-    guard: dict[str, object] | None
+    guard: Guard | None
     before: object
     after: object
 

@@ -9,6 +9,8 @@ import fnmatch
 import re
 import typing as t
 
+from ._host import HostSummary
+
 
 class Provider(t.NamedTuple):
     """One provider, or a kind of machine. A name that is known here is also its group in the inventory."""
@@ -53,9 +55,9 @@ _BY_PREFIX = {prefix: name for name, provider in _TABLE.items() for prefix in (n
 _PREFIX = re.compile(rf"({'|'.join(sorted(_BY_PREFIX, key=len, reverse=True))})(?![a-z])", re.IGNORECASE)
 
 
-def managed(host: t.Mapping[str, t.Any] | None) -> bool:
+def managed(host: HostSummary | None) -> bool:
     """Whether runs configure this host."""
-    return bool(host and host.get("belongs") and host.get("provider") not in UNMANAGED)
+    return bool(host and host["belongs"] and host["provider"] not in UNMANAGED)
 
 
 def of_key(stated: str) -> str:
@@ -66,7 +68,7 @@ def of_key(stated: str) -> str:
     return lowered if lowered in PROVIDERS else of_name(lowered) or "other"
 
 
-def patterns(providers: t.Any) -> tuple[list[tuple[re.Pattern[str], str]], list[str]]:
+def patterns(providers: object) -> tuple[list[tuple[re.Pattern[str], str]], list[str]]:
     """``([(pattern of names, provider)], faults)`` of the option that maps providers to lists of name patterns."""
     if providers is None:
         return [], []
@@ -85,7 +87,7 @@ def patterns(providers: t.Any) -> tuple[list[tuple[re.Pattern[str], str]], list[
     return found, faults
 
 
-def of_ids(entry: dict[str, t.Any]) -> dict[str, str]:
+def of_ids(entry: t.Mapping[str, object]) -> dict[str, str]:
     """The keys of the entry that hold a provider's id, with the provider."""
     return {key: provider for key, provider in _ID_KEYS.items() if entry.get(key)}
 
@@ -97,12 +99,12 @@ def of_name(name: str) -> str | None:
 
 
 def decide(
-    name: str, entry: dict[str, t.Any], patterns: t.Iterable[tuple[re.Pattern[str], str]] = ()
+    name: str, entry: t.Mapping[str, object], patterns: t.Iterable[tuple[re.Pattern[str], str]] = ()
 ) -> tuple[str, str]:
     """``(provider, evidence)``, from the key ``provider``, a provider's id, the patterns or the name, in this order."""
     stated = entry.get("provider")
     if stated:
-        provider = of_key(stated)
+        provider = of_key(str(stated))
         return provider, "key provider" if provider != "other" else f"key provider: {stated}"
     for key, provider in _ID_KEYS.items():
         if entry.get(key):

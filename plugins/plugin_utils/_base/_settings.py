@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks the operator's settings against the argument specifications of the roles. Pure."""
+"""Define the settings of a run, and check all settings against the argument specifications of the roles. Pure."""
 
 from __future__ import annotations
 
@@ -16,8 +16,97 @@ from ansible.parsing.splitter import split_args
 from . import _names, _switch, _text
 from ._names import Names
 
-Data = t.Mapping[str, t.Any]
+Busy = t.Literal["wait", "leave", "restart"]
+Rotation = t.Literal["both", "new"]
+# One role, or {least video memory in GB: role}.
+GpuRole = t.Union[str, t.Dict[t.Union[str, float], str]]
 
+
+class PinnedSeed(t.TypedDict, total=False):
+    """An entry of `p2p_pinned_seeds`, as the operator wrote it."""
+
+    address: str
+    node: str | None
+
+
+class MuteSetting(t.TypedDict, total=False):
+    """An entry of `p2p_muted_findings`, as the operator wrote it. `_mutes` validates it."""
+
+    code: object
+    node: object
+    until: object
+    reason: object
+
+
+class ReportSettings(t.TypedDict):
+    """The settings that writing a report needs."""
+
+    p2p_reports_directory: str
+    p2p_muted_findings: list[MuteSetting]
+    p2p_fail_on: t.Literal["none", "critical", "high", "medium", "low"]
+
+
+class _FromTags(t.TypedDict, total=False):
+    # The names of the repairs that `--tags` and `--skip-tags` choose. Missing or None if all are chosen.
+    p2p_tags: list[str] | None
+
+
+class Settings(ReportSettings, _FromTags):
+    """The validated options of the role `p2p`, except for secrets. An option without a default may be None."""
+
+    p2p_providers: dict[str, list[str]]
+    p2p_pinned_seeds: list[PinnedSeed]
+    p2p_seeds_count: int
+    p2p_seeds_minimum: int
+    p2p_gpu_role: GpuRole
+    p2p_add_relays: bool
+    p2p_relay_capacity: int | None
+    p2p_batch: int
+    p2p_window: float
+    p2p_answer_limit: float
+    p2p_stable_for: float
+    p2p_timeout: float
+    p2p_join_grace: float
+    p2p_join_timeout: float
+    p2p_busy: Busy
+    p2p_busy_wait: float
+    p2p_lost_after: float
+    p2p_gone: list[str]
+    p2p_leader: str
+    p2p_survivors: list[str]
+    p2p_lag_limit_ms: float
+    p2p_clock_limit: float
+    p2p_disk_limit_percent: float
+    p2p_paused: object
+    p2p_pause_reason: str | None
+    p2p_maintenance: object
+    p2p_plan: str | None
+    p2p_lease_path: str
+    p2p_lease_seconds: float
+    p2p_evidence: bool
+    p2p_protect: bool
+    p2p_secrets_file: str
+    p2p_rotation: Rotation | None
+    p2p_run: str
+    p2p_mask_addresses: bool
+
+
+class Option(t.TypedDict, total=False):
+    """An option in a role's argument specification."""
+
+    type: str
+    elements: str
+    choices: list[str]
+    default: object
+    no_log: bool
+
+
+Options = t.Mapping[str, Option]
+# Ansible variables that have not been validated.
+Unchecked = t.Mapping[str, object]
+
+# Settings that don't affect what a run does to the cluster. Changing any other one invalidates a saved plan.
+NOT_PREMISES = ("p2p_plan", "p2p_fail_on", "p2p_muted_findings", "p2p_reports_directory", "p2p_evidence", "p2p_run")
 # {setting: (smallest, largest)}. Argument specifications can't express ranges.
 RANGES = {
     "p2p_window": (2, 3600),
@@ -94,7 +183,7 @@ def plain(value: object) -> t.Any:
     return "".join(str(value))
 
 
-def checked(options: Data, values: Data) -> tuple[dict[str, t.Any], list[str]]:
+def checked(options: Options, values: Unchecked) -> tuple[dict[str, t.Any], list[str]]:
     """``(settings, faults)``: the values that are set, converted to the types of ``options``, and all faults in them.
 
     ``options``: the options of a role's argument specification. None counts as not set.
@@ -136,21 +225,21 @@ def checked(options: Data, values: Data) -> tuple[dict[str, t.Any], list[str]]:
     return found, faults
 
 
-def unclear(given: Data, found: Data) -> list[str]:
+def unclear(given: Unchecked, found: Unchecked) -> list[str]:
     """Warnings for values that releases have read differently. `found`: what `checked` made of those `given`."""
     name = "p2p_disk_limit_percent"
     used = found.get(name)
-    if used is None or _names.bare(str(given[name])) in (f"{used:g}", str(used)):
+    if not isinstance(used, (int, float)) or _names.bare(str(given[name])) in (f"{used:g}", str(used)):
         return []
     return [f"{name}: {given[name]} is the share that has to be free. Write {used:g}, the share in use, to be clear"]
 
 
-def _typed(options: Data, given: Data) -> tuple[dict[str, t.Any], list[str]]:
+def _typed(options: Options, given: Unchecked) -> tuple[dict[str, t.Any], list[str]]:
     """The values in the types of their options, and a fault for each that has another one."""
     found, faults = {}, []
     for name, value in given.items():
         option = options[name]
-        spec = {key: option[key] for key in ("type", "elements", "choices") if key in option}
+        spec = {key: value for key, value in option.items() if key in ("type", "elements", "choices")}
         # The validator would take an unclear number as one, or fail.
         unclear = _is_number(option) and _is_unclear(value, option)
         result = None if unclear else ArgumentSpecValidator({name: spec}).validate({name: value})
@@ -161,17 +250,17 @@ def _typed(options: Data, given: Data) -> tuple[dict[str, t.Any], list[str]]:
     return found, faults
 
 
-def _is_unclear(value: object, option: Data) -> bool:
+def _is_unclear(value: object, option: Option) -> bool:
     """Whether this is no number for people: a boolean, an endless whole number, or 1.500, which may be 1500."""
     thousands = isinstance(value, str) and re.match(r"[1-9]\d{0,2}\.\d{3}\Z", value)
     return isinstance(value, bool) or bool(thousands) or (option["type"] == "int" and "inf" in str(value).lower())
 
 
-def _is_number(option: Data) -> bool:
+def _is_number(option: Option) -> bool:
     return option.get("type") in ("int", "float")
 
 
-def _type_fault(name: str, value: t.Any, option: Data) -> str:
+def _type_fault(name: str, value: t.Any, option: Option) -> str:
     kind = str(option.get("type"))
     if "choices" in option:
         close = Names(option["choices"]).meant(str(value)).close
@@ -195,7 +284,7 @@ _EXPECTED = {
 }
 
 
-def _meant(name: str, value: t.Any, option: Data) -> t.Any:
+def _meant(name: str, value: t.Any, option: Option) -> t.Any:
     """A value as people type it after ``-e``: a list as ``a, b`` or ``["a", "b"]``, a choice with a capital, a time as
     3m.
     """
@@ -288,7 +377,7 @@ def misspelt(given: t.Iterable[str], options: t.Collection[str]) -> dict[str, st
     return found
 
 
-def differing(run: t.Iterable[str], variables: t.Mapping[str, Data]) -> list[str]:
+def differing(run: t.Iterable[str], variables: t.Mapping[str, Unchecked]) -> list[str]:
     """The options of a run that are not the same for all hosts, as in the file of one group."""
     # A deprecated stage keeps its result as p2p_plan.
     return [
@@ -306,7 +395,7 @@ class OfHosts(t.NamedTuple):
     warnings: list[str]
 
 
-def of_hosts(run: Data, nodes: Data, variables: t.Mapping[str, Data], play: Data) -> OfHosts:
+def of_hosts(run: Options, nodes: Options, variables: t.Mapping[str, Unchecked], play: Unchecked) -> OfHosts:
     """Every fault of the settings in the variables of all hosts, which may stand in the file of one group alone.
 
     ``run``: the options of a run, which are the same for all hosts; ``nodes``: those of single nodes; ``variables``:
@@ -349,20 +438,21 @@ def of_hosts(run: Data, nodes: Data, variables: t.Mapping[str, Data], play: Data
     )
 
 
-def _numbers(options: Data, values: Data) -> list[str]:
+def _numbers(options: Options, values: Unchecked) -> list[str]:
     """The options that are a text and have a number, which may not be what was written."""
     return [
         name
         for name, value in values.items()
         if isinstance(value, (int, float))
         and not isinstance(value, bool)
-        and options.get(name, {}).get("type") == "str"
+        and name in options
+        and options[name].get("type") == "str"
         # `checked` rejects this.
         and not (name == "orchestrator_revision" and isinstance(value, float))
     ]
 
 
-def for_ansible(variables: Data, extra_vars: t.Iterable[str]) -> list[str]:
+def for_ansible(variables: Unchecked, extra_vars: t.Iterable[str]) -> list[str]:
     """Return a message for each variable that seems to ask for a check or a limit, but has no effect here.
 
     `extra_vars`: the texts after -e.
@@ -379,13 +469,13 @@ def for_ansible(variables: Data, extra_vars: t.Iterable[str]) -> list[str]:
     ]
 
 
-def _is_used(name: str, variables: Data) -> bool:
+def _is_used(name: str, variables: Unchecked) -> bool:
     """Whether another variable refers to this one. Then it is the operator's own."""
     texts = (str(value) for other, value in variables.items() if other not in (name, "hostvars", "vars"))
     return any(re.search(rf"\{{[{{%].*\b{re.escape(name)}\b", text, re.DOTALL) for text in texts if name in text)
 
 
-def _has_effect(value: object, name: str, option: Data) -> bool:
+def _has_effect(value: object, name: str, option: Option) -> bool:
     """Whether a run would do something else with this value for the setting than with its default."""
     found, faults = checked({name: option}, {name: value})
     return not faults and found.get(name) not in (None, option.get("default"))

@@ -7,25 +7,16 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.view import State, Views
+from ...module_utils._cluster.view import State
 from .._findings import _findings
 from .._findings._findings import Finding
 from .._hosts_file import _hosts_edit, _yaml_lines
 from .._hosts_file._hosts_edit import Edits
 from .._hosts_file._shapes import Cluster
-from .._observation._facts import Known
+from .._hosts_file._yaml_lines import Scalar
+from .._observation._facts import Views, has_heard
 
-STATUS = {"status": "terminated"}
-
-
-def unreached(report: Known | None) -> dict[str, str]:
-    """The nodes that could not be reached when the newest report was written, and since when."""
-    records = ((report or {}).get("history") or {}).get("findings") or {}
-    return {
-        name.partition(" ")[2]: str(record.get("since") or record.get("first_seen"))
-        for name, record in records.items()
-        if name.startswith("UNREACHABLE ") and record.get("present", True)
-    }
+STATUS: dict[str, Scalar] = {"status": "terminated"}
 
 
 def find(lost_long: t.Mapping[str, str], lost: t.Container[str], state: State, cluster: Cluster) -> list[Finding]:
@@ -78,7 +69,7 @@ def still_alive(names: t.Iterable[str], observed: t.Container[str], views: Views
     """An error message for each machine in `p2p_gone` that is still alive."""
     found = []
     for name in names:
-        seen_by = [who for who, view in views.items() if view and (view["peers"].get(name) or {}).get("moved")]
+        seen_by = [who for who, view in views.items() if has_heard(view, name)]
         if name in observed or seen_by:
             how = "it was reached just now" if name in observed else f"{seen_by[0]} receives its heartbeats"
             found.append(f"p2p_gone has {name}, but {how}: remove it from p2p_gone, or terminate the machine first.")

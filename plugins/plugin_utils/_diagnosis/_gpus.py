@@ -16,7 +16,6 @@ from ...module_utils._observation.shapes import Gpu, Gpus, Observation
 from .._base._host import Host
 from .._findings import _findings
 from .._findings._findings import Finding
-from .._observation._facts import section
 from . import _torch
 from ._shapes import GpuCount
 
@@ -84,7 +83,7 @@ def count(observation: Observation, host: Host) -> GpuCount | None:
     assessment = _assess("", observation, host)
     if not assessment.total:
         return None
-    jobs = section(observation, "jobs").values()
+    jobs = observation["jobs"].values()
     idle = sum(gpu["used_mib"] is not None and gpu["used_mib"] < IDLE_MIB for gpu in assessment.ready)
     known_idle = bool(jobs) and all(number == 0 for number in jobs)
     counts: GpuCount = {"total": assessment.total, "ready": len(assessment.ready), "without_job": idle * known_idle}
@@ -99,17 +98,17 @@ def find(node: str, observation: Observation, host: Host) -> list[Finding]:
 
 
 def _assess(node: str, observation: Observation, host: Host) -> _Assessment:
-    gpus = observation.get("gpus")
-    total = _total(gpus, host) if "gpus" in observation else 0
+    gpus = observation["gpus"]
+    total = _total(gpus, host)
     if not total:
         return _Assessment()
     if gpus is None:
         # Some container images lack nvidia-smi although CUDA works, so this needs no finding.
         return _Assessment(total, unknown=total)
-    faults = [_fault(gpu, bool(host.get("container"))) for gpu in gpus["found"]]
+    faults = [_fault(gpu, host["container"]) for gpu in gpus["found"]]
     working = [gpu for gpu, fault in zip(gpus["found"], faults) if not fault][:total]
     causes = [fault for fault in faults if fault]
-    error, lost = gpus["error"] or "", gpus.get("lost", 0)
+    error, lost = gpus["error"] or "", gpus["lost"]
     if error.startswith(TIMED_OUT):
         findings = [_findings.make("GPU_UNKNOWN", node, [f"nvidia-smi: {error}"], remedy=SLOW)]
         findings += [_unusable(node, causes)] if causes else []
@@ -125,35 +124,35 @@ def _assess(node: str, observation: Observation, host: Host) -> _Assessment:
 
 def _total(gpus: Gpus | None, host: Host) -> int:
     """Return how many NVIDIA GPUs the node should have."""
-    name, discrete = host.get("gpu") or "", host.get("discrete_gpu")
+    name, discrete = host["gpu"] or "", host["discrete_gpu"]
     if name and not discrete:
         return 0
     # Such as `8x RTX 4090`.
     several = re.match(r"(\d{1,2})\s*[x×]", name, re.IGNORECASE)
     promised = 0 if not discrete or _OTHER_MAKERS.search(name) else int(several[1]) if several else 1
-    if gpus is None or (several and host.get("container")):
+    if gpus is None or (several and host["container"]):
         # A container with many rights also sees the GPUs of others.
         return promised
-    return max(promised, len(gpus["found"]) + gpus.get("lost", 0), int(gpus["present"]))
+    return max(promised, len(gpus["found"]) + gpus["lost"], int(gpus["present"]))
 
 
 def _fault(gpu: Gpu, container: bool) -> _Cause | None:
     """Return why CUDA cannot use a GPU that the driver lists."""
     name, index = f"GPU {gpu['index']} ({gpu['name']})", str(gpu["index"])
-    state, status = gpu.get("fabric_state"), gpu.get("fabric_status")
+    state, status = gpu["fabric_state"], gpu["fabric_status"]
     if gpu["needs"]:
         cause = _Cause(f"{name} needs: {gpu['needs']}", RESET if gpu["needs"] == "Reset" else REBOOT)
-    elif gpu.get("error"):
+    elif gpu["error"]:
         cause = _Cause(f"{name} reports: {gpu['error']}", REBOOT)
     elif state in ("In Progress", "Not Started") or (state == "Completed" and status not in (None, "Success")):
         evidence = f"{name}: the fabric manager is not ready ({status if state == 'Completed' else state})"
         cause = _Cause(evidence, FABRIC, command=("systemctl", "restart", "nvidia-fabricmanager"))
-    elif gpu.get("mig_instances") == 0:
+    elif gpu["mig_instances"] == 0:
         remedy = "Disable MIG on the GPU, or create an instance with `nvidia-smi mig`."
         cause = _Cause(
             f"{name} has MIG enabled, but no instance", remedy, command=("nvidia-smi", "-i", index, "-mig", "0")
         )
-    elif gpu.get("compute_mode") == "Prohibited":
+    elif gpu["compute_mode"] == "Prohibited":
         remedy = "Set the GPU's compute mode to DEFAULT."
         cause = _Cause(
             f"{name} has the compute mode Prohibited", remedy, command=("nvidia-smi", "-i", index, "-c", "0")
@@ -165,11 +164,11 @@ def _fault(gpu: Gpu, container: bool) -> _Cause | None:
 
 def _driver_causes(gpus: Gpus, host: Host) -> list[_Cause]:
     """Return why the driver lists too few GPUs, if it shows a reason."""
-    error, container = gpus["error"], host.get("container")
+    error, container = gpus["error"], host["container"]
     fault = next((fault for fault in FAULTS if re.search(fault.pattern, error or "", re.IGNORECASE)), None)
     if fault:
         return [_Cause(f"{fault.meaning}: {error}", fault.in_container if container else fault.on_machine)]
-    if gpus.get("lost"):
+    if gpus["lost"]:
         listed = len(gpus["found"])
         return [_Cause(f"the kernel has {listed + gpus['lost']} GPUs, but nvidia-smi lists {listed}", REBOOT)]
     return [_Cause(f"nvidia-smi: {error}")] if error and not gpus["found"] else []
@@ -177,7 +176,7 @@ def _driver_causes(gpus: Gpus, host: Host) -> list[_Cause]:
 
 def _missing(gpus: Gpus, total: int, host: Host) -> _Cause:
     seen = f"the driver lists {len(gpus['found'])} of {total} GPUs" if gpus["present"] else "the node has no NVIDIA GPU"
-    return _Cause(f"{seen}, and the hosts file names {host.get('gpu') or 'one'}", MISSING, "medium")
+    return _Cause(f"{seen}, and the hosts file names {host['gpu'] or 'one'}", MISSING, "medium")
 
 
 def _unusable(node: str, causes: t.Sequence[_Cause]) -> Finding:

@@ -13,8 +13,7 @@ from .._base import _providers, _text
 from .._findings import _findings
 from .._findings._findings import Finding
 from .._hosts_file._shapes import Cluster
-from .._observation._facts import coordinates, is_field, section
-from ._shapes import Observations
+from .._observation._facts import Observations, coordinates, is_field
 
 
 class Healer(t.NamedTuple):
@@ -38,21 +37,17 @@ AUTO_DEPLOYER = (
 
 def find(observations: Observations, cluster: Cluster) -> list[Finding]:
     """Return one finding that lists each active healer with its off switch."""
-    running = {
-        name: item for name, item in observations.items() if is_field(item) and section(item, "running").get("pid")
-    }
+    running = {name: item for name, item in observations.items() if is_field(item) and item["running"]["pid"]}
     if not running:
         return []
     evidence = []
     for healer in HEALERS:
         nodes = [
-            name
-            for name, item in sorted(running.items())
-            if _is_active(healer, item, cluster["hosts"][name].get("role"))
+            name for name, item in sorted(running.items()) if _is_active(healer, item, cluster["hosts"][name]["role"])
         ]
         if nodes:
             evidence.append(f"{healer.name}: enabled on {_text.names(nodes, 12)}; {healer.switch}=0 switches it off")
-    leader = cluster.get("preferred_leader")
+    leader = cluster["preferred_leader"]
     if leader and not _providers.managed(cluster["hosts"].get(leader)):
         switches = " and ".join(f"{healer.switch}=0" for healer in HEALERS)
         evidence.append(f"the settings of the leader {leader} cannot be checked; set {switches} there by hand")
@@ -63,4 +58,4 @@ def find(observations: Observations, cluster: Cluster) -> list[Finding]:
 def _is_active(healer: Healer, observation: Observation, role: str | None) -> bool:
     if healer.only_on_coordinators and not (coordinates(observation) or role == "coordinator"):
         return False
-    return is_true(section(section(observation, "running"), "environment").get(healer.switch, "1"))
+    return is_true(observation["running"]["environment"].get(healer.switch, "1"))

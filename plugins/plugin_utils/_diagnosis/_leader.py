@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.view import State, View, Views
+from ...module_utils._cluster.view import State, View
 from ...module_utils._observation.shapes import Observation
 from ...module_utils._starts.found import COORDINATOR
 from .._base import _text
@@ -15,11 +15,10 @@ from .._base._host import Host
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._shapes import Cluster
-from .._observation._facts import DOTENV, coordinates, is_field, section, unknown_leader
+from .._observation._facts import DOTENV, Observations, Views, coordinates, is_field, unknown_leader
 from .._plan import _raft, _succession
 from .._plan._shapes import ClusterPlan
 from . import _state, _unmanaged_leader
-from ._shapes import Observations
 
 # A run that repairs these brings the node back.
 RETURNS = ("SERVICE_DOWN", "SERVICE_HUNG", "NODE_ID_MISMATCH")
@@ -30,13 +29,11 @@ def coordinator(node: str, observation: Observation, host: Host, plan: ClusterPl
 
     No node needs the switch while an unmanaged preferred leader leads.
     """
-    declared, preferred_leader = coordinates(observation), cluster.get("preferred_leader")
-    if section(plan["nodes"], node).get("coordinator"):
+    declared, preferred_leader = coordinates(observation), cluster["preferred_leader"]
+    if plan["nodes"][node]["coordinator"]:
         # Some versions ignore the switch in these files, so there it may have no effect.
-        time = section(observation, "orchestrator").get("revision_time")
-        certain = [
-            item for item in declared if time is not None or str(item.get("location")).rpartition("/")[2] not in DOTENV
-        ]
+        time = observation["orchestrator"]["revision_time"]
+        certain = [item for item in declared if time is not None or item["location"].rpartition("/")[2] not in DOTENV]
         if not is_field(observation) or certain:
             return []
         if preferred_leader == node:
@@ -46,27 +43,25 @@ def coordinator(node: str, observation: Observation, host: Host, plan: ClusterPl
             )
         evidence = [f"it is the coordinator, but nothing on the node sets {COORDINATOR}=true for certain"]
         return [_findings.make("COORDINATOR_ENV", node, evidence)]
-    matters = is_field(observation) or host.get("discrete_gpu")
+    matters = is_field(observation) or host["discrete_gpu"]
     if not declared or not matters or _may_coordinate(host, plan, cluster):
         return []
-    evidence = [
-        f"{item.get('location')}:{item.get('line') or 0} sets {COORDINATOR}={item.get('value')}" for item in declared
-    ]
+    evidence = [f"{item['location']}:{item['line'] or 0} sets {COORDINATOR}={item['value']}" for item in declared]
     return [_findings.make("COORDINATOR_ENV", node, evidence)]
 
 
 def forced(node: str, observation: Observation, host: Host, plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
     """Whether the node was forced to be leader although it is not the coordinator. It forces itself again and again."""
-    coordinates = section(plan["nodes"], node).get("coordinator") or cluster.get("preferred_leader") == node
-    if not observation.get("forced_leader") or coordinates or _may_coordinate(host, plan, cluster):
+    coordinates = plan["nodes"][node]["coordinator"] or cluster["preferred_leader"] == node
+    if not observation["forced_leader"] or coordinates or _may_coordinate(host, plan, cluster):
         return []
     return [_findings.make("LEADER_FORCED", node, ["forced_leader_override in its /status"])]
 
 
 def _may_coordinate(host: Host, plan: ClusterPlan, cluster: Cluster) -> bool:
     """Return whether the node is a declared coordinator while no other node can lead."""
-    planned = plan.get("coordinator") or plan.get("leader")
-    return bool(cluster.get("preferred_leader") and host.get("coordinator") and not planned)
+    planned = plan["coordinator"] or plan["leader"]
+    return bool(cluster["preferred_leader"] and host["coordinator"] and not planned)
 
 
 def unknown(observations: Observations, cluster: Cluster) -> list[Finding]:
@@ -89,8 +84,8 @@ def disagreement(
 
     `nodes_by_code`: the nodes that have a finding with this code.
     """
-    leader, answers = plan.get("leader") or plan.get("coordinator"), _state.answering(views)
-    without_raft = [name for name, planned in plan["nodes"].items() if planned.get("without_raft")]
+    leader, answers = plan["leader"] or plan["coordinator"], _state.answering(views)
+    without_raft = [name for name, planned in plan["nodes"].items() if planned["without_raft"]]
     elects = f"Raft runs, and elects a leader in addition to {leader} from time to time"
     found = [_findings.make("RAFT_ELECTS", name, [elects]) for name in without_raft]
     manual = _unmanaged_leader.find(cluster, plan, observations)
@@ -103,20 +98,21 @@ def disagreement(
         *(nodes_by_code.get("COORDINATOR_ENV") or ()),
         *involved.intersection(nodes_by_code.get("RESTART_PENDING") or ()),
     }
-    repaired.update(name for name in nodes_by_code.get("CONFIG_DRIFT") or () if plan["nodes"][name].get("steps_down"))
-    if is_field(observations.get(leader or "") or {}):
+    repaired.update(name for name in nodes_by_code.get("CONFIG_DRIFT") or () if plan["nodes"][name]["steps_down"])
+    if leader and leader in observations and is_field(observations[leader]):
         # It leads again as soon as it is back.
         repaired.update(name for code in RETURNS for name in nodes_by_code.get(code) or () if name == leader)
     with_raft = _raft.raft_voters(cluster["voters"], observations)
     claims_by_raft = any(answers[name]["role"] == "leader" for name in with_raft if name in answers and name != leader)
     raft_may_elect = claims_by_raft or len(with_raft) >= state["quorum"]["majority"]
     # Followers change sides by themselves once the cause is gone.
-    cause_known = bool(without_raft) or (bool(plan.get("leader")) and leader in repaired)
+    cause_known = bool(without_raft) or (bool(plan["leader"]) and leader in repaired)
     # For a forced leader or Raft, a restart alone changes nothing.
+    explained = {*repaired, *forced, *(with_raft if raft_may_elect else ())}
     astray = {
         name: why
         for name, why in _disagreeing(answers, cluster, plan, observations).items()
-        if name not in {*repaired, *forced, *(with_raft if raft_may_elect else ())} and not cause_known
+        if name not in explained and not cause_known
     }
     found += [_findings.make("LEADER_ASTRAY", name, [why]) for name, why in sorted(astray.items())]
     if state["leader_agreed"]:
@@ -135,7 +131,7 @@ def disagreement(
         names = sorted({*astray, *repaired})
         evidence += [f"to be restarted for it, one at a time: {_text.names(names, 12)}"] if names else []
         return [*found, _findings.make("LEADER_DISAGREEMENT", None, evidence)]
-    preferred = cluster.get("preferred_leader")
+    preferred = cluster["preferred_leader"]
     somebody_leads = any(view["role"] == "leader" for view in answers.values())
     awaited = None if preferred in answers or somebody_leads else preferred
     remedy, first = _remedy(awaited, raft_may_elect)
@@ -167,8 +163,8 @@ def _disagreeing(
     named = {name: view["leaders_seen"] for name, view in answers.items()}
     claiming = [name for name, view in answers.items() if view["roles_seen"] == ["leader"]]
     voters = [name for name in cluster["voters"] if name in answers]
-    coordinator = str(plan.get("leader") or plan.get("coordinator"))
-    may_coordinate = bool(plan.get("leader")) or is_field(observations.get(coordinator) or {})
+    coordinator = str(plan["leader"] or plan["coordinator"])
+    may_coordinate = bool(plan["leader"]) or (coordinator in observations and is_field(observations[coordinator]))
     if not claiming:
         if coordinator in answers and may_coordinate and not any(named.values()):
             return {coordinator: "there is no leader, and only this node can start an election"}
@@ -179,7 +175,7 @@ def _disagreeing(
         return name == coordinator and may_coordinate, followers, answers[name]["term"] or 0
 
     leader = max(claiming, key=claim)
-    if plan.get("leader") and coordinator not in answers:
+    if plan["leader"] and coordinator not in answers:
         # The intended leader only shows in heartbeats, so every node that responds as leader is a second one.
         leader = coordinator
     if claiming != [leader]:

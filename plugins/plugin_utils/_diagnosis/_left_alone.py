@@ -9,8 +9,7 @@ import typing as t
 
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
-from .._observation._facts import answering_name, answers, section
-from ._shapes import Observations
+from .._observation._facts import Observations, answering_name, answers
 
 QUORUM_CODES = ("QUORUM_AT_RISK", "QUORUM_UNKNOWN")
 
@@ -20,12 +19,12 @@ def same_machine(observations: Observations) -> dict[str, Finding]:
     machines: dict[tuple[str, str], list[str]] = {}
     for name, item in observations.items():
         # Containers on one host have the same boot ID.
-        if item.get("boot_id") and item.get("pid_namespace"):
+        if item["boot_id"] and item["pid_namespace"]:
             machines.setdefault((str(item["boot_id"]), str(item["pid_namespace"])), []).append(name)
     found = {}
     for names in machines.values():
         seen = observations[names[0]]
-        known = (answering_name(seen), section(seen, "identity").get("effective"), names[0])
+        known = (answering_name(seen), seen["identity"]["effective"], names[0])
         owner = next(name for name in known if name in names)
         for name in names:
             if name != owner:
@@ -41,9 +40,9 @@ def started_elsewhere(observations: Observations) -> dict[str, Finding]:
         name: _findings.make("STARTED_ELSEWHERE", name, evidence)
         for name, item in observations.items()
         if answers(item)
-        and not item.get("port_owner")
-        and not section(item, "running").get("pid")
-        and not {"daemons", "processes"} & set(item.get("errors") or {})
+        and not item["port_owner"]
+        and not item["running"]["pid"]
+        and not {"daemons", "processes"} & set(item["errors"])
     }
 
 

@@ -14,11 +14,11 @@ from .._observation._facts import answers
 def find(node: str, observation: Observation) -> list[Finding]:
     """Locks that keep the orchestrator from starting, or may do so."""
     found = []
-    for lock in observation.get("locks") or []:
-        evidence, path = [f"{lock.get('path')}: {lock.get('reason')}"], str(lock.get("path"))
-        if lock.get("verdict") == "stale":
+    for lock in observation["locks"]:
+        evidence, path = [f"{lock['path']}: {lock['reason']}"], lock["path"]
+        if lock["verdict"] == "stale":
             found.append(_findings.make("STALE_LOCK", node, evidence, path=path))
-        elif lock.get("verdict") in ("foreign", "unreadable"):
+        elif lock["verdict"] in ("foreign", "unreadable"):
             severity = "low" if answers(observation) else "medium"
             show = _findings.command_on_node(["ls", "-l", path])
             found.append(_findings.make("LOCK_UNDECIDED", node, evidence, path=path, severity=severity, first=show))

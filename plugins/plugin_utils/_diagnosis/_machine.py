@@ -8,15 +8,16 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._node.command import SERVICE
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._observation.shapes import Modes, Observation
 from ...module_utils._release import pytorch
 from ...module_utils._service.manager import reasons
+from ...module_utils._service.reported import Service
 from ...module_utils._starts.environment import is_true
+from .._base._settings import Settings
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
-from .._observation._facts import answers, process_age, section
+from .._observation._facts import answers, process_age
 from . import _packages
-from ._shapes import Settings
 
 # Above this, RingRift's software stops its work.
 DISK_FULL_PERCENT = 90.0
@@ -38,63 +39,63 @@ WITHOUT_SWIM = (
 )
 
 
-def resources(node: str, observation: Observation, limits: Settings) -> list[Finding]:
+def resources(node: str, observation: Observation, settings: Settings) -> list[Finding]:
     """Resources that the orchestrator runs out of, and whether it restarts again and again."""
     found: list[Finding] = []
 
-    def add(code: str, *evidence: str, **details: t.Any) -> None:
-        found.append(_findings.make(code, node, evidence, **details))
+    def add(code: str, *evidence: str, severity: str | None = None, **details: t.Unpack[_findings.Details]) -> None:
+        found.append(_findings.make(code, node, evidence, severity=severity, **details))
 
-    lag = section(observation, "view").get("lag_ms")
-    if lag is not None and lag > limits["lag_limit_ms"]:
-        add("LOOP_BLOCKED", f"event loop blocked for {lag:.0f} ms (limit {limits['lag_limit_ms']:.0f} ms)")
-    offset = observation.get("clock_offset")
-    if offset is not None and abs(offset) > limits["clock_limit"]:
-        add("CLOCK_SKEW", f"{offset:+.1f} s compared with its peers (limit {limits['clock_limit']:.0f} s)")
-    disk = section(observation, "disk")
-    used = disk.get("used_percent")
-    if used is not None and used >= limits["disk_limit_percent"]:
+    lag = observation["view"]["lag_ms"] if observation["view"] else None
+    if lag is not None and lag > settings["p2p_lag_limit_ms"]:
+        add("LOOP_BLOCKED", f"event loop blocked for {lag:.0f} ms (limit {settings['p2p_lag_limit_ms']:.0f} ms)")
+    offset = observation["clock_offset"]
+    if offset is not None and abs(offset) > settings["p2p_clock_limit"]:
+        add("CLOCK_SKEW", f"{offset:+.1f} s compared with its peers (limit {settings['p2p_clock_limit']:.0f} s)")
+    disk = observation["disk"]
+    used = disk["used_percent"]
+    if used is not None and used >= settings["p2p_disk_limit_percent"]:
         severity = "high" if used >= DISK_FULL_PERCENT else None
-        path = str(disk.get("path"))
+        path = str(disk["path"])
         largest = _findings.command_on_node(["du", "-xh", "-t", "100M", path])
         add("DISK_LOW", f"{path}: {used:.1f} % used", severity=severity, first=largest)
-    inodes = disk.get("used_inodes_percent")
-    if inodes is not None and inodes >= limits["disk_limit_percent"]:
-        evidence = f"{disk.get('path')}: {inodes:.1f} % of its inodes used"
+    inodes = disk["used_inodes_percent"]
+    if inodes is not None and inodes >= settings["p2p_disk_limit_percent"]:
+        evidence = f"{disk['path']}: {inodes:.1f} % of its inodes used"
         add("DISK_LOW", evidence, first=_catalogue.on_node("df -i"))
-    usage = section(observation, "resources")
-    if usage.get("memory_kills"):
+    usage = observation["resources"]
+    if usage["memory_kills"]:
         add("MEMORY_KILLS", *usage["memory_kills"][-3:])
-    if usage.get("killed_jobs"):
+    if usage["killed_jobs"]:
         add("TRAINING_KILLED", *usage["killed_jobs"], first=log_command(observation))
-    open_now, limit = usage.get("descriptors"), usage.get("descriptors_limit")
+    open_now, limit = usage["descriptors"], usage["descriptors_limit"]
     if open_now and limit and open_now >= DESCRIPTORS_SHARE * limit:
-        pid = str(section(observation, "running").get("pid"))
+        pid = str(observation["running"]["pid"])
         more = _findings.command_on_node(["prlimit", f"--nofile={4 * limit}", "--pid", pid])
         add("DESCRIPTORS_LOW", f"{open_now} of {limit} in use", first=more)
-    if (usage.get("zombies") or 0) >= ZOMBIES:
+    if (usage["zombies"] or 0) >= ZOMBIES:
         add("ZOMBIES", f"{usage['zombies']} zombies")
-    service, age = section(observation, "service"), process_age(observation)
-    restarts = service.get("restarts") or 0
+    service, age = observation["service"], process_age(observation)
+    restarts = service["restarts"] or 0
     loop = f"restarted {restarts} times" if restarts >= LOOP_RESTARTS else None
-    if service.get("state") in ("BACKOFF", "FATAL"):
+    if service["state"] in ("BACKOFF", "FATAL"):
         loop = f"its state in supervisord is {service['state']}"
     if _hit_start_limit(service):
-        add("START_LIMIT_HIT", f"the unit {service.get('name')} is in the state failed", *last_logged(observation))
+        add("START_LIMIT_HIT", f"the unit {service['name']} is in the state failed", *last_logged(observation))
     elif loop and (age is None or age < LOOP_SECONDS):
         add("RESTART_LOOP", loop, *last_logged(observation), first=log_command(observation))
     return found
 
 
-def _hit_start_limit(service: t.Mapping[str, t.Any]) -> bool:
+def _hit_start_limit(service: Service) -> bool:
     """Return whether systemd has given up on the unit."""
-    refused = any(START_REFUSED in line for line in service.get("log") or ())
-    return refused and str(service.get("state")).startswith("failed")
+    refused = any(START_REFUSED in line for line in service["log"])
+    return refused and str(service["state"]).startswith("failed")
 
 
 def last_logged(observation: Observation) -> list[str]:
     """The last reason that the orchestrator logged for its end, as evidence. Empty if there is none."""
-    log = reasons(section(observation, "service").get("log") or [])
+    log = reasons(observation["service"]["log"])
     return [f"last logged: {line}" for line in log[-1:]]
 
 
@@ -102,58 +103,59 @@ def log_command(observation: Observation | None) -> str | None:
     """The command that shows what the orchestrator logged last. None where nothing is known about the node."""
     if not observation:
         return None
-    service = section(observation, "service")
-    path = service.get("log_file") or (None if observation.get("init") == "systemd" else CONTAINER_LOG)
-    journal = ["journalctl", "-n", "50", "-u", str(service.get("name") or SERVICE)]
+    service = observation["service"]
+    path = service["log_file"] or (None if observation["init"] == "systemd" else CONTAINER_LOG)
+    journal = ["journalctl", "-n", "50", "-u", str(service["name"] or SERVICE)]
     return _findings.command_on_node(["tail", "-n", "50", path] if path else journal)
 
 
 def _install(observation: Observation, package: str) -> str:
     """The command that installs a missing package."""
-    has_gpu = bool(section(observation, "gpus").get("present"))
-    options = pytorch.pip_options(observation.get("machine") or "", has_gpu) if package.startswith("torch") else []
+    has_gpu = observation["gpus"] is not None and observation["gpus"]["present"]
+    options = pytorch.pip_options(observation["machine"] or "", has_gpu) if package.startswith("torch") else []
     return _packages.install_command(observation, [*options, package])
 
 
 def imports(node: str, observation: Observation) -> list[Finding]:
     """Whether the orchestrator is down because its imports fail."""
-    orchestrator = section(observation, "orchestrator")
-    result = orchestrator.get("imports") or {}
-    if result.get("ok") is not False or answers(observation):
+    orchestrator = observation["orchestrator"]
+    result = orchestrator["imports"]
+    if result["ok"] is not False or answers(observation):
         return []
-    path, missing = result.get("pythonpath") or "", result.get("missing") or result.get("error")
-    evidence = f"{orchestrator.get('interpreter')} with PYTHONPATH={path}: {missing}"
-    if result.get("own") == "there":
+    path, missing = result["pythonpath"] or "", result["missing"] or result["error"]
+    evidence = f"{orchestrator['interpreter']} with PYTHONPATH={path}: {missing}"
+    if result["own"] == "there":
         summary = "The orchestrator cannot find its own code"
         remedy = "`stabilize` starts the service with its code directory in PYTHONPATH."
         finding = _findings.make("IMPORTS_BROKEN", node, [evidence], summary=summary, remedy=remedy)
         return [{**finding, "repairable": True, "repair": _catalogue.RESTART, "first": _catalogue.STABILIZE_NODE}]
-    if result.get("own") == "gone":
+    if result["own"] == "gone":
         remedy = "Part of the orchestrator's own code is missing. Restore or update it."
         update = f"{_catalogue.STABILIZE_NODE} -e orchestrator_update=true"
         return [_findings.make("IMPORTS_BROKEN", node, [evidence], remedy=remedy, first=update)]
-    module = str(result.get("missing") or "").partition(".")[0]
+    module = str(result["missing"] or "").partition(".")[0]
     first = _install(observation, PACKAGES.get(module, module)) if module else None
     return [_findings.make("IMPORTS_BROKEN", node, [evidence], first=first)]
 
 
-def engines(node: str, observation: Observation, protocols: t.Mapping[str, t.Any]) -> list[Finding]:
+def engines(node: str, observation: Observation, protocols: t.Mapping[str, object]) -> list[Finding]:
     """Dangerous versions and settings that are in effect. `protocols`: the section of the hosts file."""
     # {evidence: the command that ends it}
     found: dict[str, str] = {}
-    orchestrator = section(observation, "orchestrator")
-    installed, modes = orchestrator.get("engines") or {}, orchestrator.get("modes") or {}
-    version = installed.get("pysyncobj")
-    if version and switched_on("raft", "consensus", modes, protocols) and _version(version) < SAFE_PYSYNCOBJ:
+    orchestrator = observation["orchestrator"]
+    installed, modes = orchestrator["engines"], orchestrator["modes"]
+    version = installed["pysyncobj"]
+    uses_raft = switched_on("raft", "consensus", modes, protocols)
+    if version and uses_raft and _version(version) < SAFE_PYSYNCOBJ:
         risk = "before 0.3.16, a restart of all voters loses the term and can overwrite committed data"
         found[f"PySyncObj {version} with Raft on: {risk}"] = _install(observation, "pysyncobj>=0.3.16")
-    if installed.get("swim_transport") == "tcp" and switched_on("swim", "membership", modes, protocols):
+    if installed["swim_transport"] == "tcp" and switched_on("swim", "membership", modes, protocols):
         found["SWIM over TCP never forms a cluster: switch it off, or set its transport to UDP"] = WITHOUT_SWIM
-    service = section(observation, "service")
-    if service.get("watchdog") and service.get("notify") is False:
-        unit = service.get("unit_path") or service.get("name")
+    service = observation["service"]
+    if service["watchdog"] and service["notify"] is False:
+        unit = service["unit_path"] or service["name"]
         why = f"{unit} has WatchdogSec, but its process never notifies: systemd keeps killing it"
-        found[why] = _without_watchdog(str(service.get("name")))
+        found[why] = _without_watchdog(service["name"])
     return [_findings.make("ENGINE_UNSAFE", node, found, first=next(iter(found.values())))] if found else []
 
 
@@ -165,9 +167,14 @@ def _without_watchdog(unit: str) -> str:
     return f'ansible NODE -b -m shell -a "{script}"'
 
 
-def switched_on(switch: str, mode: str, modes: t.Mapping[str, t.Any], protocols: t.Mapping[str, t.Any]) -> bool:
+def switched_on(
+    switch: t.Literal["raft", "swim"],
+    mode: t.Literal["consensus", "membership"],
+    modes: Modes,
+    protocols: t.Mapping[str, object],
+) -> bool:
     """Whether an engine is on, by the node's own settings (`modes`) or, if it has none, by the hosts file."""
-    own_switch, own_mode = modes.get(switch), modes.get(mode)
+    own_switch, own_mode = modes[switch], modes[mode]
     if own_switch is not None or own_mode is not None:
         return is_true(own_switch) or str(own_mode).lower() in (switch, "hybrid")
     in_file = protocols.get(switch)

@@ -7,41 +7,38 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.view import State
 from ...module_utils._observation.shapes import Observation
 from .._base import _text
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._shapes import Cluster
-from .._observation import _proof
-from .._observation._facts import answering_name, answers, is_field, process_age, section
+from .._observation._facts import Observations, answering_name, answers, is_field, process_age
 from .._plan import _reach
 from . import _start
-from ._shapes import Observations
 
 UNLISTED_SHOWN = 12
 
 
 def identity(node: str, observation: Observation) -> list[Finding]:
     """Whether the orchestrator uses the node's name."""
-    name, identity = answering_name(observation), section(observation, "identity")
+    name, identity = answering_name(observation), observation["identity"]
     if name and name != node:
-        evidence = [f"it responds as {name} (from {identity.get('source') or 'an unknown place'})"]
-    elif not name and identity.get("effective") and identity["effective"] != node:
-        evidence = [f"{identity.get('source')} says {identity['effective']}"]
+        evidence = [f"it responds as {name} (from {identity['source'] or 'an unknown place'})"]
+    elif not name and identity["effective"] and identity["effective"] != node:
+        evidence = [f"{identity['source']} says {identity['effective']}"]
     else:
         return []
     return [_findings.make("NODE_ID_MISMATCH", node, evidence)]
 
 
-def unheard(node: str, observation: Observation, state: State, grace: float) -> list[Finding]:
-    """Whether a node answers, but no other node hears it."""
-    if not answers(observation) or state["nodes"][node]["connected"]:
+def unheard(node: str, observation: Observation, connected: bool, out: bool, grace: float) -> list[Finding]:
+    """Whether a node answers, but no other node hears it. `out`: it is proven to be disconnected."""
+    if not answers(observation) or connected:
         return []
     evidence, age = ["no other node received a heartbeat from it during the check"], process_age(observation)
     if age is not None and age < grace:
         return [_start.starting(node, age, grace, evidence)]
-    return [_findings.make("NOT_CONNECTED" if _proof.is_out(node, state) else "NOT_HEARD", node, evidence)]
+    return [_findings.make("NOT_CONNECTED" if out else "NOT_HEARD", node, evidence)]
 
 
 def unlisted(observations: Observations, cluster: Cluster) -> list[Finding]:
@@ -52,7 +49,7 @@ def unlisted(observations: Observations, cluster: Cluster) -> list[Finding]:
     # {node: its address, and the node that reported it}
     places: dict[str, tuple[str, str]] = {}
     for observer, observation in sorted(observations.items()):
-        for name, place in (observation.get("unexpected") or {}).items():
+        for name, place in observation["unexpected"].items():
             if name not in known and not (places.get(name) or ("",))[0]:
                 places[name] = (place, observer)
     if not places:
@@ -74,7 +71,7 @@ def unlisted(observations: Observations, cluster: Cluster) -> list[Finding]:
 
 def tokens(observations: Observations, given: bool) -> list[Finding]:
     """Whether all nodes have the same token, or none has one. A run can only end that if it is `given` the token."""
-    names = {node: section(item, "token").get("fingerprint") or "none" for node, item in observations.items()}
+    names = {node: item["token"]["fingerprint"] or "none" for node, item in observations.items()}
     found = _difference("TOKEN_MISMATCH", {node: f"token {name}" for node, name in names.items()})
     if given:
         return found
@@ -89,8 +86,8 @@ def tokens(observations: Observations, given: bool) -> list[Finding]:
 
 def revisions(observations: Observations) -> list[Finding]:
     """Whether all nodes run the same revision of RingRift's software."""
-    of_field = {node: section(item, "orchestrator") for node, item in observations.items() if is_field(item)}
-    found = {node: str(item["revision"])[:12] for node, item in of_field.items() if item.get("revision")}
+    of_field = {node: item["orchestrator"] for node, item in observations.items() if is_field(item)}
+    found = {node: str(item["revision"])[:12] for node, item in of_field.items() if item["revision"]}
     return _difference("REVISION_SKEW", found)
 
 

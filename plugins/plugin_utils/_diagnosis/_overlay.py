@@ -13,7 +13,6 @@ from ...module_utils._observation.shapes import Observation
 from .._base._host import Host
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
-from .._observation._facts import section
 from .._plan._own_addresses import ADDRESS
 from .._plan._shapes import ClusterPlan
 
@@ -30,15 +29,15 @@ STATES = {
 
 def _is_unknown(observation: Observation) -> bool:
     """Return whether a probe failed, so that a missing daemon or address proves nothing."""
-    return bool({"overlay", "daemons"} & set(observation.get("errors") or ()))
+    return bool({"overlay", "daemons"} & set(observation["errors"]))
 
 
 def daemon_command(observation: Observation, userspace: bool) -> list[str] | None:
     """The command that starts the overlay's daemon. None if it runs or is not installed, or its start is unknown."""
-    overlay = section(observation, "overlay")
-    if overlay.get("daemon") or not overlay.get("installed") or _is_unknown(observation):
+    overlay = observation["overlay"]
+    if overlay["daemon"] or not overlay["installed"] or _is_unknown(observation):
         return None
-    if observation.get("init", "systemd") == "systemd":
+    if observation["init"] == "systemd":
         return ["systemctl", "enable", "--now", "tailscaled"]
     # On-start scripts do the same. The daemon needs its own session to keep running when the connection ends.
     daemon = "tailscaled --tun=userspace-networking --socks5-server=localhost:1055"
@@ -46,7 +45,7 @@ def daemon_command(observation: Observation, userspace: bool) -> list[str] | Non
 
 
 def _expiring_key(node: str, observation: Observation) -> list[Finding]:
-    expires = section(observation, "overlay").get("expires")
+    expires = observation["overlay"]["expires"]
     if expires is None or not 0 < expires - observation["time"] <= WARNED_BEFORE:
         return []
     day = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(expires))
@@ -55,44 +54,44 @@ def _expiring_key(node: str, observation: Observation) -> list[Finding]:
 
 def find(node: str, observation: Observation, host: Host, connected: bool = True) -> list[Finding]:
     """Why a node is not in the overlay at the address that the hosts file gives."""
-    wanted = host.get("tailscale_address") if host.get("overlay") else None
-    overlay = section(observation, "overlay")
-    if not wanted or not overlay or _is_unknown(observation):
+    wanted = host["tailscale_address"] if host["overlay"] else None
+    overlay = observation["overlay"]
+    if not wanted or _is_unknown(observation):
         return []
-    if overlay.get("daemon") and overlay.get("expired"):
+    if overlay["daemon"] and overlay["expired"]:
         return [_findings.make("OVERLAY_KEY_EXPIRED", node, ["its key has expired: `tailscale up --force-reauth`"])]
-    state = overlay.get("state")
-    if overlay.get("daemon") and state in STATES:
+    state = overlay["state"]
+    if overlay["daemon"] and state and state in STATES:
         code, evidence = STATES[state]
         found = _findings.make(code, node, [evidence])
         return [{**found, "remedy": "Log the node in again.", "first": LOGIN} if state == "NeedsLogin" else found]
-    if overlay.get("daemon") and overlay.get("online") is False:
+    if overlay["daemon"] and overlay["online"] is False:
         messages = [f"Tailscale reports: {line}" for line in overlay["health"]] or [
             "Tailscale reports that it is offline"
         ]
         # Existing connections keep working for a while without the coordination server.
         return [_findings.make("OVERLAY_OFFLINE", node, messages, severity="medium" if connected else None)]
-    own = [str(item).partition("/")[0] for item in observation.get("addresses") or []]
-    if wanted in own or (wanted in (overlay.get("addresses") or []) and overlay.get("daemon")):
+    own = [str(item).partition("/")[0] for item in observation["addresses"]]
+    if wanted in own or (wanted in (overlay["addresses"]) and overlay["daemon"]):
         findings = _expiring_key(node, observation)
-        if overlay.get("userspace") and not host.get("userspace_tailscale"):
+        if overlay["userspace"] and not host["userspace_tailscale"]:
             evidence = "tailscaled runs in userspace: set needs_userspace_tailscale: true in the hosts file"
             findings.append(_findings.make("OVERLAY_DOWN", node, [evidence], severity="medium"))
         return findings
-    others = [item for item in [*own, *(overlay.get("addresses") or [])] if addresses.is_overlay(item)]
-    command = daemon_command(observation, bool(host.get("userspace_tailscale")))
+    others = [item for item in [*own, *(overlay["addresses"])] if addresses.is_overlay(item)]
+    command = daemon_command(observation, host["userspace_tailscale"])
     if command:
         evidence, remedy = f"tailscaled is not running: `{shlex.join(command)}`", "`stabilize` starts the daemon."
         finding = _findings.make("OVERLAY_DOWN", node, [evidence], remedy=remedy, command=command)
         return [{**finding, "repairable": True, "repair": _catalogue.OVERLAY}]
-    if overlay.get("daemon") and not (state or others):
+    if overlay["daemon"] and not (state or others):
         # The daemon runs, but there is no client to query it.
         return []
     if others:
         evidence = f"its Tailscale address is {others[0]}, but the hosts file says {wanted}"
-    elif not overlay.get("installed"):
+    elif not overlay["installed"]:
         evidence = f"the hosts file says {wanted}, but Tailscale is not installed: install it, then `tailscale up`"
-    elif not overlay.get("daemon"):
+    elif not overlay["daemon"]:
         evidence = "tailscaled is not running. Start it, or set needs_userspace_tailscale: true for a container"
     else:
         evidence = f"tailscaled has no address (state {state or 'unknown'}): `tailscale up`"
@@ -104,6 +103,6 @@ def missing_addresses(plan: ClusterPlan) -> list[Finding]:
     summary, remedy = "The hosts file lacks the node's Tailscale address", "The next run writes it into the hosts file."
     return [
         _findings.make("FILE_CONTRADICTION", node, [f"{ADDRESS}: {edit[ADDRESS]}"], summary=summary, remedy=remedy)
-        for node, edit in sorted((plan.get("edits") or {}).items())
+        for node, edit in sorted(plan["edits"].items())
         if ADDRESS in edit
     ]

@@ -10,7 +10,6 @@ import typing as t
 
 from ...module_utils._observation.shapes import Observation
 from .._findings import _findings
-from .._observation._facts import section
 
 
 def install_command(observation: Observation, arguments: t.Sequence[str], replaces_torch: bool = False) -> str:
@@ -18,23 +17,23 @@ def install_command(observation: Observation, arguments: t.Sequence[str], replac
 
     It runs as the owner of the environment, because root would leave files there that the owner can't replace.
     """
-    software = section(observation, "orchestrator")
-    python, installer = software.get("interpreter") or "python3", section(software, "installer")
-    torch = section(software, "torch") if replaces_torch else {}
+    software = observation["orchestrator"]
+    python, installer = software["interpreter"] or "python3", software["installer"]
+    torch = software["torch"]
     pip = [python, "-m", "pip", "install", *arguments]
     variables = ["PIP_BREAK_SYSTEM_PACKAGES=1"]
-    user = installer.get("owner")
-    if torch.get("user_base"):
+    user = installer["owner"]
+    if replaces_torch and torch["user_base"]:
         # This copy hides any other, so it is the one to replace.
-        user, argv = torch.get("user"), [python, "-m", "pip", "install", "--user", *arguments]
+        user, argv = torch["user"], [python, "-m", "pip", "install", "--user", *arguments]
         variables.append(f"PYTHONUSERBASE={torch['user_base']}")
-    elif installer.get("has_pip") or not user:
+    elif installer["has_pip"] or not user:
         argv = pip
-    elif installer.get("uv"):
+    elif installer["uv"]:
         variables, argv = ["UV_BREAK_SYSTEM_PACKAGES=1"], [installer["uv"], "pip", "install", "--python", python]
         # uv prefers an extra index to PyPI for every package that it has, in whatever version.
         argv += [*(["--index-strategy=unsafe-best-match"] if "--extra-index-url" in arguments else []), *arguments]
-    elif installer.get("has_ensurepip"):
+    elif installer["has_ensurepip"]:
         argv = ["sh", "-c", f"{shlex.join([python, '-m', 'ensurepip'])} && {shlex.join(pip)}"]
     else:
         argv = ["python3", "-m", "pip", "--python", python, "install", *arguments]

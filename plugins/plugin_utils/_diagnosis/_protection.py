@@ -21,7 +21,7 @@ _STATES = {"T": "stopped by a signal", "D": "waiting for a disk or a device", "R
 
 def is_protected(observation: Observation) -> bool | None:
     """Return whether the node recovers from a crash and a hang by itself, or None if that is unknown."""
-    protection = observation.get("protection")
+    protection = observation["protection"]
     if protection is None:
         return None
     # The collection's unit for the embedded orchestrator has systemd's watchdog instead of a keeper.
@@ -31,7 +31,7 @@ def is_protected(observation: Observation) -> bool | None:
 
 def find(node: str, observation: Observation, connected: bool) -> list[Finding]:
     """Return the last hang of a node, and what a connected node would not survive."""
-    protection = observation.get("protection")
+    protection = observation["protection"]
     if protection is None:
         return []
     findings = []

@@ -6,20 +6,21 @@
 from __future__ import annotations
 
 from ...module_utils._observation.shapes import Observation
+from .._base._node_plan import NodePlan
 from .._findings import _findings
 from .._findings._findings import Finding
 from .._hosts_file import _file_findings
 from .._hosts_file._shapes import Cluster
 from .._observation import _proof
-from .._observation._facts import Known, section
 from .._plan._shapes import ClusterPlan
 
 
-def find(node: str, observation: Observation, planned: Known) -> list[Finding]:
+def find(node: str, observation: Observation, planned: NodePlan) -> list[Finding]:
     """Whether a node that others can't dial uses a relay. `planned`: its part of the plan."""
-    names, running = planned.get("relays") or [], section(observation, "running")
-    uses_relay = section(observation, "view").get("relay_via") or "--relay-peers" in (running.get("argv") or [])
-    if not names or not running.get("pid") or uses_relay:
+    names, running = planned["relays"], observation["running"]
+    view = observation["view"]
+    uses_relay = (view and view["relay_via"]) or "--relay-peers" in (running["argv"])
+    if not names or not running["pid"] or uses_relay:
         return []
     evidence = [f"planned relays: {', '.join(names)}"]
     return [_findings.make("NAT_WITHOUT_RELAY", node, evidence)]
@@ -28,19 +29,19 @@ def find(node: str, observation: Observation, planned: Known) -> list[Finding]:
 def nat(plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
     """Nodes for which `nat_blocked` in the hosts file contradicts what other nodes observed."""
     found = []
-    for node, nat in sorted((plan.get("nat") or {}).items()):
-        declared = nat.get("declared")
-        if nat.get("observed") is True and not declared:
+    for node, nat in sorted(plan["nat"].items()):
+        declared = nat["declared"]
+        if nat["observed"] is True and not declared:
             evidence = f"nat_blocked is not set, but {nat['asked']} nodes could not connect to it"
             remedy = "The next run writes `nat_blocked: true` into the hosts file."
             found.append(_findings.make("FILE_CONTRADICTION", node, [evidence], remedy=remedy))
-        elif nat.get("closed_by") and not declared and nat["asked"] >= _proof.WITNESSES and not nat["reached"]:
+        elif nat["closed_by"] and not declared and nat["asked"] >= _proof.WITNESSES and not nat["reached"]:
             chain, port = nat["closed_by"][0], cluster["hosts"][node]["port"]
             evidence = f"{nat['asked']} nodes could not connect to it; the chain {chain} drops packets by default"
             rule = f"nft insert rule {chain} tcp dport {port} accept"
             first = _findings.command_on_node(rule.split())
             found.append(_findings.make("PORT_CLOSED", node, [evidence, rule], first=first))
-        elif nat.get("observed") is False and declared:
+        elif nat["observed"] is False and declared:
             evidence = f"nat_blocked is set, but {nat['reached']} of {nat['asked']} nodes could connect to it"
             summary = "The node is marked nat_blocked, but other nodes can connect to it"
             remedy = "Remove nat_blocked from its entry in the hosts file."
@@ -51,14 +52,14 @@ def nat(plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
 def is_refuted(finding: Finding, plan: ClusterPlan, cluster: Cluster) -> bool:
     """Return whether a voter is called unfit only for `nat_blocked`, although other nodes have just connected to it."""
     name = finding["node"] or ""
-    if finding["code"] != "VOTER_UNFIT" or section(plan.get("nat") or {}, name).get("observed") is not False:
+    if finding["code"] != "VOTER_UNFIT" or name not in plan["nat"] or plan["nat"][name]["observed"] is not False:
         return False
     return not _file_findings.unfit_reasons({**cluster["hosts"][name], "nat_blocked": False})
 
 
 def shortage(plan: ClusterPlan) -> list[Finding]:
     """Whether nodes lack relays."""
-    lacking = (plan.get("relays") or {}).get("shortage")
+    lacking = plan["relays"]["shortage"]
     if not lacking:
         return []
     evidence = [

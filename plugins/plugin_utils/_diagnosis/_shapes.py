@@ -7,17 +7,16 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.view import ReachedState, State, View
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._cluster.view import ReachedState, State, StateSummary
+from .._base._changes import Failure
 from .._findings._findings import Finding
+from .._node_files import _firewall
 from .._node_files import _shapes as _node_files
+from .._observation._facts import Views
 from .._observation._status import Status
 
-# {node: what it reports}
-Observations = t.Mapping[str, Observation]
 
-
-class Target(_node_files.Target, total=False):
+class Target(_node_files.Target):
     """What a node should have."""
 
     # What the operator asked for and the node does not have yet. It is a reason for a restart.
@@ -26,53 +25,40 @@ class Target(_node_files.Target, total=False):
     keeps_files: bool
 
 
-class Limits(t.TypedDict):
-    """The limits of the diagnosis. The settings of a run have the same names, after `p2p_`."""
+class Context(t.NamedTuple):
+    """What the run knows besides the observations. Reasons are sentences for people."""
 
-    # Seconds after a start in which a node is not expected to answer or to be connected.
-    join_grace: float
-    lag_limit_ms: float
-    # Seconds.
-    clock_limit: float
-    disk_limit_percent: float
-
-
-class Settings(Limits, total=False):
-    """The limits, and what the run knows. Reasons are sentences for people."""
-
-    # The nodes that this run may change. All, if it is missing.
-    scope: list[str]
-    targets: dict[str, Target]
-    # {node: why it was not reached}, and {node: the command that helps}, if there is one.
-    unreachable: dict[str, str]
-    ways_out: dict[str, str | None]
+    # The nodes that this run may change. None: all.
+    scope: t.Collection[str] | None = None
+    targets: t.Mapping[str, Target] = {}
+    unreachable: t.Mapping[str, Failure] = {}
     # {node: why its answer is not an observation}
-    invalid: dict[str, str]
+    invalid: t.Mapping[str, str] = {}
     # {node: since when it could not be reached}, of those for which that is long.
-    lost_long: dict[str, str]
+    lost_long: t.Mapping[str, str] = {}
     # The views of voters outside the scope.
-    views: dict[str, View | None]
+    views: Views = {}
     # The result of a second look at who leads, if there was one.
-    leaders: ReachedState | None
-    disable_rivals: bool
-    reset_leader: bool
-    token_given: bool
+    leaders: ReachedState | None = None
+    disable_rivals: bool = False
+    reset_leader: bool = False
+    token_given: bool = False
     # {node: why its firewall is not active}
-    unfiltered: dict[str, str | None]
+    unfiltered: t.Mapping[str, _firewall.Missing | None] = {}
     # {node: why it is in maintenance}
-    maintenance: dict[str, str]
+    maintenance: t.Mapping[str, str] = {}
     # {node without an orchestrator: the path where it should be}
-    bare: dict[str, str]
+    bare: t.Mapping[str, str] = {}
     # HOSTS_FILE_OLDER, if the voters have a newer hosts file.
-    older_hosts_file: list[Finding]
+    older_hosts_file: t.Sequence[Finding] = ()
     # {node that runs leave alone: the finding that says why}
-    left_alone: dict[str, Finding]
+    left_alone: t.Mapping[str, Finding] = {}
     # At the end of a run: {node: why it could not be started}, and {node: the jobs that it was left to}.
-    not_started: dict[str, str]
-    busy: dict[str, str]
+    not_started: t.Mapping[str, str] = {}
+    busy: t.Mapping[str, str] = {}
     # Why runs are paused, and why this one does nothing.
-    paused: list[str]
-    refused: list[str]
+    paused: t.Sequence[str] = ()
+    refused: t.Sequence[str] = ()
 
 
 class Work(t.TypedDict):
@@ -113,9 +99,13 @@ class NodeDiagnosis(_NodeDiagnosis, total=False):
     failed_probes: list[str]
 
 
-class Diagnosis(t.TypedDict):
+class _Unevaluated(t.TypedDict, total=False):
+    # False if an error kept the run from looking for findings. Otherwise the key is missing.
+    evaluated: bool
+
+
+class _Conclusions(_Unevaluated):
     findings: list[Finding]
-    state: State
     quorum_status: Status
     work: Work
     # Why the run has not reached its aim.
@@ -123,3 +113,24 @@ class Diagnosis(t.TypedDict):
     # There are neither problems nor findings of severity high or critical.
     healthy: bool
     nodes: dict[str, NodeDiagnosis]
+
+
+class Diagnosis(_Conclusions):
+    state: State
+
+
+class DiagnosisSummary(_Conclusions):
+    """A diagnosis without the state of single nodes, which is large. The stages after the evaluation get this."""
+
+    state: StateSummary
+
+
+def no_work() -> Work:
+    """Return the work of a run that changes no node."""
+    return {"configure": [], "restart": [], "down": [], "forced": []}
+
+
+def summarize(diagnosis: Diagnosis) -> DiagnosisSummary:
+    """Return the diagnosis without the state of single nodes."""
+    state = {key: value for key, value in diagnosis["state"].items() if key != "nodes"}
+    return t.cast(DiagnosisSummary, {**diagnosis, "state": state})

@@ -8,13 +8,13 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._cluster import view as _view
-from ...module_utils._cluster.view import State, View, Views
-from .._observation._facts import Known, section
+from ...module_utils._cluster.view import ReachedState, State, View
+from .._observation._facts import Views, has_heard
 
 
 def views_and_state(
     views: Views,
-    second_look: Known | None,
+    second_look: ReachedState | None,
     members: t.Sequence[str],
     voters: t.Sequence[str],
     lost: t.Sequence[str] = (),
@@ -24,8 +24,8 @@ def views_and_state(
     `second_look`: what `cluster_health` returned if the first views left open who leads. It replaces what they report
     about the leader.
     """
-    found = t.cast(t.Dict[str, t.Optional[View]], {name: _view.over_window(view) for name, view in views.items()})
-    for name, node in (second_look.get("nodes") or {} if second_look else {}).items():
+    found = {name: _view.over_window(view) for name, view in views.items()}
+    for name, node in (second_look["nodes"] if second_look else {}).items():
         view, role, leader = found.get(name), node["role"], node["leader_id"]
         if view and node["answers"]:
             found[name] = {
@@ -40,7 +40,7 @@ def views_and_state(
     if second_look and not second_look["reached"] and len(second_look["leaders_seen"]) > 1:
         # Two leaders take turns, so none is agreed on, even if all nodes name the same one now.
         return found, {**state, "leader_agreed": False, "leaders_seen": second_look["leaders_seen"]}
-    return found, _with_leader_out_of_reach(_with_only_witness(state, members, lost), answering(found))
+    return found, _with_leader_out_of_reach(_with_only_witness(state, members, set(lost)), answering(found))
 
 
 def _with_only_witness(state: State, members: t.Sequence[str], lost: t.Container[str]) -> State:
@@ -80,7 +80,7 @@ def in_doubt(state: State, views: Views) -> bool:
     claiming = [name for name, view in answers.items() if "leader" in view["roles_seen"]]
     asked = [answers[name] for name in {*claiming, *state["quorum"]["alive_ids"]} if name in answers]
     # The time between the first and last answer can be a little shorter than that between the questions.
-    lasting = [view for view in asked if view.get("leader_for", 0.0) >= 0.9 * _view.LEADER_SECONDS]
+    lasting = [view for view in asked if view["leader_for"] >= 0.9 * _view.LEADER_SECONDS]
     if asked and (len(lasting) == len(asked) or sum(view["role"] == "leader" for view in lasting) > 1):
         return False
     terms = {answers[name]["term"] for name in state["quorum"]["alive_ids"] if name in answers} - {None}
@@ -89,10 +89,10 @@ def in_doubt(state: State, views: Views) -> bool:
 
 def answering(views: Views) -> dict[str, View]:
     """The views of the nodes that answer."""
-    return {name: t.cast(View, view) for name, view in views.items() if view and view["answers"]}
+    return {name: view for name, view in views.items() if view and view["answers"]}
 
 
 def _leader_out_of_reach(state: State, answers: t.Mapping[str, View]) -> bool:
     """Whether the leader does not answer the run, although other nodes see its heartbeat move."""
     leader = state["leader"] or ""
-    return leader not in answers and any(section(view["peers"], leader).get("moved") for view in answers.values())
+    return leader not in answers and any(has_heard(view, leader) for view in answers.values())

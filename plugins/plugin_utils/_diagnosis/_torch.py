@@ -12,7 +12,7 @@ from ...module_utils._observation.shapes import Gpu, Observation
 from ...module_utils._release import pytorch
 from .._findings import _findings
 from .._findings._findings import Finding
-from .._observation._facts import is_field, section
+from .._observation._facts import is_field
 from . import _packages
 
 NO_BUILD = "No published PyTorch build suits this driver and GPU. Upgrade NVIDIA's driver, or replace the machine."
@@ -30,12 +30,12 @@ class Assessment(t.NamedTuple):
 
 def assess(node: str, observation: Observation, working: t.Sequence[Gpu]) -> Assessment:
     """Return the assessment of the GPUs that the driver reports as working."""
-    software = section(observation, "orchestrator")
-    version, cuda = section(software, "torch").get("version"), section(software, "torch").get("cuda")
+    software = observation["orchestrator"]
+    version, cuda = software["torch"]["version"], software["torch"]["cuda"]
     if not version:
         return _without_version(node, observation, working)
     if not cuda:
-        evidence = [f"PyTorch {version} of {software.get('interpreter')} is a CPU build"]
+        evidence = [f"PyTorch {version} of {software['interpreter']} is a CPU build"]
         return Assessment(findings=[_replace("TORCH_WITHOUT_CUDA", node, evidence, observation, working)])
     ready: list[Gpu] = []
     doubts: list[str] = []
@@ -52,18 +52,18 @@ def assess(node: str, observation: Observation, working: t.Sequence[Gpu]) -> Ass
 
 
 def _without_version(node: str, observation: Observation, working: t.Sequence[Gpu]) -> Assessment:
-    error = section(observation, "errors").get("orchestrator")
+    error = observation["errors"].get("orchestrator")
     if not working or not (error or is_field(observation)):
         # The embedded orchestrator runs no jobs, so the driver alone decides.
         return Assessment(working)
-    python = section(observation, "orchestrator").get("interpreter") or "the orchestrator's interpreter"
+    python = observation["orchestrator"]["interpreter"] or "the orchestrator's interpreter"
     # Jobs may use another interpreter.
     evidence = f"PyTorch could not be checked: {error}" if error else f"no PyTorch was found for {python}"
     return Assessment(unknown=len(working), findings=[_unknown(node, [evidence], observation)])
 
 
 def _hardware(gpu: Gpu) -> pytorch.Hardware:
-    return pytorch.Hardware(pytorch.numbers(gpu.get("driver")), pytorch.numbers(gpu.get("compute_capability")))
+    return pytorch.Hardware(pytorch.numbers(gpu["driver"]), pytorch.numbers(gpu["compute_capability"]))
 
 
 def _incompatibility(version: str, cuda: str, gpu: Gpu, observation: Observation) -> tuple[str | None, bool]:
@@ -72,7 +72,7 @@ def _incompatibility(version: str, cuda: str, gpu: Gpu, observation: Observation
     driver = pytorch.required_driver(cuda_version, hardware)
     if driver:
         reason = f"it needs driver {driver} or later, but {gpu['driver']} is installed"
-        compat = pytorch.numbers(section(observation, "gpus").get("compat_driver"))
+        compat = pytorch.numbers(observation["gpus"]["compat_driver"] if observation["gpus"] else None)
         # Forward compatibility does not work on consumer GPUs, and elsewhere only if jobs load its library.
         if compat >= (driver,) and "GeForce" not in gpu["name"]:
             return f"{reason}; it works only if jobs load the installed forward compatibility library", False
@@ -84,15 +84,15 @@ def _replace(
     code: str, node: str, evidence: t.Iterable[str], observation: Observation, working: t.Sequence[Gpu]
 ) -> Finding:
     """Return the finding with the command that installs a suitable build."""
-    version = section(section(observation, "orchestrator"), "torch")["version"]
-    arguments = pytorch.matching_build(version, observation.get("machine") or "", list(map(_hardware, working)))
+    version = observation["orchestrator"]["torch"]["version"] or ""
+    arguments = pytorch.matching_build(version, observation["machine"] or "", list(map(_hardware, working)))
     if arguments is None:
         return _findings.make(code, node, evidence, remedy=NO_BUILD, first=_findings.command_on_node(["nvidia-smi"]))
     return _findings.make(code, node, evidence, first=_packages.install_command(observation, arguments, True))
 
 
 def _unknown(node: str, evidence: t.Iterable[str], observation: Observation) -> Finding:
-    python = section(observation, "orchestrator").get("interpreter") or "python3"
+    python = observation["orchestrator"]["interpreter"] or "python3"
     return _findings.make(
         "GPU_UNKNOWN",
         node,

@@ -14,9 +14,9 @@ from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._shapes import Cluster
 from .._observation import _facts, _presence
+from .._observation._facts import Observations
 from .._observation._presence import Presence
 from .._plan._shapes import ClusterPlan
-from ._shapes import Observations
 
 # RingRift's two installers name the launch agent com.ringrift.p2p and com.ringrift.p2p-orchestrator.
 LAUNCH_AGENT = "~/Library/LaunchAgents/com.ringrift.p2p*.plist"
@@ -57,7 +57,7 @@ def _folder(path: str | None) -> str:
 def _reset_command(name: str, cluster: Cluster, observations: Observations) -> str:
     """Return the command that clears the forced-leader flag as soon as the restarted orchestrator responds."""
     host = cluster["hosts"].get(name)
-    has_token = any(_facts.section(item, "token").get("fingerprint") for item in observations.values())
+    has_token = any(item["token"]["fingerprint"] for item in observations.values())
     header = " -H 'Authorization: Bearer <token>'" if has_token else ""
     url = f"http://127.0.0.1:{host['port'] if host else DEFAULT_PORT}/election/reset"
     return f"curl -fsS --retry 60 --retry-delay 2 --retry-all-errors -d '{{}}'{header} {url}"
@@ -72,13 +72,13 @@ def find(cluster: Cluster, plan: ClusterPlan, observations: Observations) -> lis
     """Return LEADER_DOWN or LEADER_UNMANAGED findings for a cluster of RingRift's orchestrator."""
     if not _facts.runs_field(observations, {}):
         return []
-    leader = plan.get("leader")
+    leader = plan["leader"]
     return _second_leaders(leader, cluster, observations) if leader else _missing_leader(cluster, plan, observations)
 
 
 def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observations) -> list[Finding]:
     """Return a finding if the preferred leader does not lead and the run cannot start it."""
-    name, views = cluster.get("preferred_leader"), _presence.responding_views(observations)
+    name, views = cluster["preferred_leader"], _presence.responding_views(observations)
     # Nodes that receive no heartbeats at all prove nothing about the leader's.
     witnesses = {observer for observer, view in views if any(peer["moved"] for peer in view["peers"].values())}
     # A leader whose heartbeats arrive is not down, whatever keeps the run from checking it.
@@ -88,7 +88,7 @@ def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observati
     if name not in cluster["hosts"] and not still_named and _presence.named_leaders(views):
         # The name is probably misspelt, which LEADER_UNKNOWN reports.
         return []
-    standby = plan.get("standby")
+    standby = plan["standby"]
     command, remedy = failover_command(standby), f"Start the orchestrator on {name}, or make another node the leader."
     if _presence.of(name, views) is Presence.FOLLOWS:
         headline = f"The preferred leader {name} is running but does not lead."
@@ -103,7 +103,7 @@ def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observati
             evidence.append("nodes still name it as leader, and none takes over by itself")
     if _providers.managed(cluster["hosts"].get(name)):
         remedy += f" `stabilize` starts {name} if SSH reaches it, --limit includes it and it is not in maintenance."
-    if standby and any(_facts.section(observations[standby], "jobs").values()):
+    if standby and any(observations[standby]["jobs"].values()):
         remedy += f" The run waits for the jobs on {standby}; add `-e p2p_busy=restart` to end them instead."
     finding = _findings.make("LEADER_DOWN", None, evidence, headline=headline, remedy=remedy)
     return [_findings.for_person(finding, command)]

@@ -16,7 +16,7 @@ from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._node_files import _paths
 from .._observation import _proof
-from .._observation._facts import answers, is_field, process_age, section
+from .._observation._facts import answers, has_file, is_field, process_age
 from .._observation._status import Status
 from . import _files, _gpus
 from ._shapes import Target, Work
@@ -33,6 +33,10 @@ OFF_TAILSCALE = ("OVERLAY_OFFLINE", "OVERLAY_STOPPED", "OVERLAY_KEY_EXPIRED", "O
 OF_VOTERS = ("LEADER_DOWN", "LEADER_DISAGREEMENT", "QUORUM_AT_RISK", "QUORUM_UNKNOWN")
 
 
+# The node and the code of a finding.
+Subject = t.Tuple[t.Optional[str], str]
+
+
 def later(finding: Finding) -> Finding:
     """The finding as one that the node's next start repairs."""
     remedy = "No action is needed. The node is connected, and gets the planned configuration at its next start."
@@ -46,7 +50,7 @@ def waiting_nodes(
     targets: t.Mapping[str, Target],
 ) -> set[str]:
     """The nodes that nothing requires to restart now: they work, or have just been started."""
-    keep_files = {name for name, target in targets.items() if target.get("keeps_files")}
+    keep_files = {name for name, target in targets.items() if target["keeps_files"]}
     need_work = {
         item["node"]
         for item in findings
@@ -66,18 +70,18 @@ def waiting_nodes(
         for name, observation in observations.items()
         if name in settled
         # Where files of ours started the embedded orchestrator, they are kept as they should be.
-        and (is_field(observation) or not section(observation, "running").get("generation"))
+        and (is_field(observation) or not observation["running"]["generation"])
         and name in targets
         and name not in need_work
         and not _asks_for_restart(targets[name], observation)
-        and not _files.runs_other_code(observation, targets[name].get("revision"))
+        and not _files.runs_other_code(observation, targets[name]["revision"])
     }
 
 
 def _asks_for_restart(target: Target, observation: Observation) -> bool:
     """Whether the operator wants something of the node that takes effect at its next start."""
-    asked = set(target.get("asked") or ())
-    if not is_field(observation) and target.get("keeps_files"):
+    asked = set(target["asked"])
+    if not is_field(observation) and target["keeps_files"]:
         # The embedded orchestrator reads the list of voters while it runs.
         asked.discard("voters")
     return bool(asked)
@@ -97,10 +101,10 @@ def without_waiting(
     found = []
     for item in findings:
         node = item["node"]
-        if node and node in waiting and item["code"] in FILES and not targets[node].get("asked"):
-            if not (section(observations[node], "files").get(_paths.START) or {}).get("exists"):
+        if node and node in waiting and item["code"] in FILES and not targets[node]["asked"]:
+            if not has_file(observations[node], _paths.START):
                 continue
-            if not _files.open_to_others(observations[node], targets[node].get("modes") or {}):
+            if not _files.open_to_others(observations[node], targets[node]["modes"]):
                 item = later(item)
         found.append(item)
     return found
@@ -110,7 +114,7 @@ def work(
     findings: t.Iterable[Finding],
     codes: t.Mapping[str, t.Collection[str]],
     observations: t.Mapping[str, Observation],
-    scope: t.Collection[str],
+    scope: t.Container[str],
     targets: t.Mapping[str, Target],
     grace: float,
     waiting: t.Container[str],
@@ -130,17 +134,17 @@ def work(
             restart.discard(node)
         if node in scope and _proof.is_down(observation):
             down.add(node)
-        target = section(targets, node)
-        generation = section(observation, "running").get("generation")
-        same_files = not target.get("generation") or generation == target["generation"]
-        other_code = _files.runs_other_code(observation, target.get("revision"))
+        target = targets.get(node)
+        generation = observation["running"]["generation"]
+        same_files = target is None or not target["generation"] or generation == target["generation"]
+        other_code = _files.runs_other_code(observation, target["revision"] if target else None)
         if node in configure and node not in waiting and (other_code or not same_files):
             restart.add(node)
         if node in restart and same_files and (other_code or set(FORCED) & set(codes[node])):
             forced.add(node)
     # Nodes that run without joining, or whose own service tries in vain, need room and no further start.
     out = {node for node in observations if "NOT_CONNECTED" in codes[node]}
-    failing = {node for node in down if section(observations[node], "service").get("restarts")}
+    failing = {node for node in down if observations[node]["service"]["restarts"]}
     # A lock may be the only reason: root can write to a part of the disk that does not count as free.
     out |= {node for node in failing if "STALE_LOCK" not in codes[node]}
     stuck = {node for node in out if _proof.has_full_disk(observations[node])}
@@ -185,14 +189,16 @@ def problems(
     all_voters: bool,
     statuses: t.Mapping[str, Status],
     quorum_status: Status,
-) -> list[str]:
-    """Why a run that should repair these nodes has not reached its aim, one sentence each.
+) -> dict[str, list[Subject]]:
+    """Why a run that should repair these nodes has not reached its aim: `{sentence: the findings in it}`.
 
     `without_seeds`: nodes for which there are too few seeds, and why. `all_voters`: whether the run may repair all
     voters. Only then an agreed leader and a voter to spare are part of the aim.
     """
     # Missing seeds come first, because they explain other problems of their nodes.
-    found = [f"no seeds were written: {without_seeds[name]}" for name in nodes if name in without_seeds]
+    found: dict[str, list[Subject]] = {
+        f"no seeds were written: {without_seeds[name]}": [] for name in nodes if name in without_seeds
+    }
     by_node: dict[str | None, list[Finding]] = {}
     for item in findings:
         by_node.setdefault(item["node"], []).append(item)
@@ -203,25 +209,33 @@ def problems(
             for item in by_node.get(name, ())
             if (not connected if item.get("starting") else item["repairable"] or item.get("missed"))
         ]
-        codes = ", ".join(dict.fromkeys(item["code"] for item in own))
+        named = own if own or connected else by_node.get(name, [])
+        codes = ", ".join(dict.fromkeys(item["code"] for item in named))
+        subjects = [(item["node"], item["code"]) for item in named]
         if not connected:
-            codes = codes or ", ".join(dict.fromkeys(item["code"] for item in by_node.get(name, ())))
             problem = "is not connected" if statuses[name] == "failed" else "is in an unknown state"
-            found.append(f"{name} {problem}" + (f" ({codes})" if codes else ""))
+            found[f"{name} {problem}" + (f" ({codes})" if codes else "")] = subjects
         elif codes:
-            found.append(f"{name} is connected but needs repair ({codes})")
+            found[f"{name} is connected but needs repair ({codes})"] = subjects
     quorum = state["quorum"]
     if not quorum["ok"]:
         problem = "quorum is lost" if quorum_status == "failed" else "quorum is unknown"
-        found.append(
-            f"{problem}: {quorum['alive']} of {quorum['voters']} voters confirmed, {quorum['majority']} needed"
-        )
+        found[f"{problem}: {quorum['alive']} of {quorum['voters']} voters confirmed, {quorum['majority']} needed"] = []
     elif not state["leader_agreed"] and all_voters and statuses.get(state["leader"] or "") == "unknown":
-        found.append(f"the leader {state['leader']} could not be verified")
+        found[f"the leader {state['leader']} could not be verified"] = []
     elif not state["leader_agreed"] and all_voters:
-        found.append(f"no agreed leader: {', '.join(map(str, state['leaders_seen'])) or 'none named'}")
-    of_cluster = [
-        item["code"] for item in findings if item["node"] is None and (item["repairable"] or item.get("missed"))
-    ]
-    found += [f"cluster: {code}" for code in of_cluster if all_voters or code not in OF_VOTERS]
-    return list(dict.fromkeys(found))
+        found[f"no agreed leader: {', '.join(state['leaders_seen']) or 'none named'}"] = []
+    for item in by_node.get(None, ()):
+        if (item["repairable"] or item.get("missed")) and (all_voters or item["code"] not in OF_VOTERS):
+            found[f"cluster: {item['code']}"] = [(None, item["code"])]
+    return found
+
+
+def with_problems(findings: t.Iterable[Finding], named: t.Mapping[str, t.Iterable[Subject]]) -> list[Finding]:
+    """Return the findings, each with the problem that names it. `named` is the result of `problems`."""
+    problem_of = {subject: problem for problem, subjects in named.items() for subject in subjects}
+    marked: list[Finding] = []
+    for item in findings:
+        problem = problem_of.get((item["node"], item["code"]))
+        marked.append({**item, "problem": problem} if problem else item)
+    return marked

@@ -9,9 +9,17 @@ import re
 import shlex
 import typing as t
 
+from .._base._causes import Cause
 from ._catalogue import CATALOGUE, SEVERITIES
 
 Severity = t.Annotated[str, {"enum": list(SEVERITIES)}]
+
+
+class KnownCause(t.TypedDict):
+    """A known reason why a node can't be checked."""
+
+    meaning: str
+    remedy: str
 
 
 class BasicFinding(t.TypedDict):
@@ -25,13 +33,13 @@ class BasicFinding(t.TypedDict):
     remedy: str
     repairable: bool
     repair: t.Annotated[str | None, "the stage that repairs it; null: a person has to"]
+    first: t.NotRequired[t.Annotated[str | None, "the first command to run, if it is not the usual one"]]
+    headline: t.NotRequired[t.Annotated[str, "the first line of a run, if this is its most severe finding"]]
+    cause: t.NotRequired[t.Annotated[KnownCause, "why a node can't be checked, if that is known"]]
+    problem: t.NotRequired[t.Annotated[str, "the entry of `problems` that it explains"]]
 
 
-class Finding(BasicFinding, total=False):
-    """A finding, with what only some have."""
-
-    # The first command to run, if it is not that of the catalogue.
-    first: str | None
+class _Details(t.TypedDict, total=False):
     # The place in the hosts file, or the path of a lock.
     line: int
     path: str | None
@@ -43,7 +51,16 @@ class Finding(BasicFinding, total=False):
     starting: bool
     # It keeps a run from reaching its aim, although no run can repair it.
     missed: bool
-    # The sentence for the first line of a run, if this is its most severe finding.
+
+
+class Finding(BasicFinding, _Details):
+    """A finding, with what only some have."""
+
+
+class Details(_Details, total=False):
+    """The optional keys that `make` accepts."""
+
+    first: str | None
     headline: str
 
 
@@ -55,7 +72,7 @@ def make(
     summary: str | None = None,
     remedy: str | None = None,
     severity: str | None = None,
-    **details: t.Any,
+    **details: t.Unpack[Details],
 ) -> Finding:
     """A finding with the texts of the catalogue where none are given. Raises KeyError for an unknown code."""
     entry = CATALOGUE[code]
@@ -70,6 +87,11 @@ def make(
         "repair": entry.repair,
     }
     return t.cast(Finding, {**finding, **details})
+
+
+def with_cause(finding: Finding, cause: Cause | None) -> Finding:
+    """Return the finding with the reason why a node can't be checked, if that is known."""
+    return {**finding, "cause": {"meaning": cause.meaning, "remedy": cause.remedy}} if cause else finding
 
 
 def without_repair(finding: Finding) -> Finding:
@@ -91,7 +113,7 @@ def _weight(finding: BasicFinding) -> tuple[int, int]:
     return SEVERITIES.index(finding["severity"]), CATALOGUE[finding["code"]].rank
 
 
-def first_command(findings: t.Sequence[t.Mapping[str, t.Any]]) -> str:
+def first_command(findings: t.Sequence[BasicFinding]) -> str:
     """The first command for equal findings, with the names of their nodes; the reader fills in words such as <url>.
 
     Nodes that need another one, because their paths differ, are not in it.

@@ -9,6 +9,7 @@ as a voter that is offline, becomes a finding.
 
 from __future__ import annotations
 
+import functools
 import hashlib
 import re
 import typing as t
@@ -48,7 +49,8 @@ def parse(
 ) -> Cluster:
     """Reads the file. `providers`, `gpu_role`: the settings `p2p_providers` and `p2p_gpu_role`.
 
-    Raises ClusterFileError if the file has faults, and ValueError for an invalid setting.
+    Each content is parsed once. Ansible's workers inherit the result from the inventory plugin, which runs before they
+    are forked. Raises ClusterFileError if the file has faults, and ValueError for an invalid setting.
     """
     patterns, problems = _providers.patterns(providers)
     problems = [*_gpu_roles.role_faults(gpu_role), *problems]
@@ -56,6 +58,22 @@ def parse(
         raise ValueError("; ".join(problems))
     # Ansible's templates return subclasses of `str`, which the parser refuses.
     content = "".join((text,)).encode("utf-8", "surrogatepass") if isinstance(text, str) else text
+    roles = "".join((gpu_role,)) if isinstance(gpu_role, str) else tuple(gpu_role.items())
+    cluster = _parsed(content, "".join((source,)), tuple(patterns), roles)
+    # Callers add findings and change hosts, which must not reach the cache.
+    hosts = {name: host.copy() for name, host in cluster["hosts"].items()}
+    return {**cluster, "hosts": hosts, "voters": list(cluster["voters"]), "findings": list(cluster["findings"])}
+
+
+@functools.lru_cache(maxsize=4)
+def _parsed(
+    content: bytes,
+    source: str,
+    patterns: tuple[tuple[re.Pattern[str], str], ...],
+    roles: str | tuple[tuple[str | float, str], ...],
+) -> Cluster:
+    """Parse the file. `roles` is the setting `p2p_gpu_role` in a hashable form."""
+    gpu_role = roles if isinstance(roles, str) else dict(roles)
     try:
         plain, misspelt, faults = _spelling.corrected(_yaml_lines.decode(content)[0])
         tree = _yaml_lines.load(plain)
@@ -117,7 +135,7 @@ class _Reader:
         self.faults.append(Fault(path, line, 1, message))
 
     def cluster(
-        self, source: str, digest: str, patterns: list[tuple[re.Pattern[str], str]]
+        self, source: str, digest: str, patterns: t.Sequence[tuple[re.Pattern[str], str]]
     ) -> tuple[Cluster, dict[str, int]]:
         """The content, without corrections and findings, and the line of each voter."""
         preferred_leader = self.host_name("preferred_leader")
@@ -176,7 +194,10 @@ class _Reader:
         return names
 
     def hosts(
-        self, patterns: list[tuple[re.Pattern[str], str]], voter_lines: dict[str, int], coordinators: t.Container[str]
+        self,
+        patterns: t.Sequence[tuple[re.Pattern[str], str]],
+        voter_lines: dict[str, int],
+        coordinators: t.Container[str],
     ) -> dict[str, Host]:
         """The hosts. Adds those to `voter_lines` that are voters by their entry."""
         hosts: dict[str, Host] = {}

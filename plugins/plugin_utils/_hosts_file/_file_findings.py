@@ -14,7 +14,6 @@ from .._base._host import Host
 from .._findings import _findings
 from .._findings._findings import Finding
 from . import _gpu_roles, _values
-from ._host_entry import NO_ADDRESS
 from ._hosts_edit import Edits
 from ._shapes import Cluster
 from ._spelling import Correction
@@ -187,7 +186,7 @@ def _status(host: Host) -> t.Iterator[_Contradiction]:
 
 def _addresses(host: Host) -> t.Iterator[_Contradiction]:
     entry = host["entry"]
-    if (host["excluded_reason"] or "").startswith(NO_ADDRESS):
+    if host["lacks_address"]:
         others = [key for key, value in entry.items() if addresses.is_number(addresses.split(str(value))[1])]
         read = "Write it as ssh_host." if others else "Give it one in ssh_host."
         summary = f"The node is left out, because {host['excluded_reason']}"
@@ -245,7 +244,7 @@ def _kept_from_training(host: Host, gpu_role: _gpu_roles.GpuRole) -> t.Iterator[
     if reason:
         role = _gpu_roles.role_for(host["gpu_vram_gb"], gpu_role)
         yield _Contradiction(
-            "role" if reason.startswith("role") else "training_enabled",
+            "role" if host["role"] == "coordinator" else "training_enabled",
             f"A GPU node ({host['gpu'] or 'GPU without a name'}) is kept from training: {reason}",
             evidence=(
                 f"wanted: role: {role}, training_enabled: true",
@@ -260,15 +259,15 @@ def unfit_reasons(host: Host) -> list[str]:
     found = []
     if not host["belongs"]:
         found.append(f"it is not part of the cluster: {host['excluded_reason']}")
-    if host.get("nat_blocked"):
+    if host["nat_blocked"]:
         found.append("it is marked nat_blocked, and voters must accept connections")
-    if host.get("container"):
+    if host["container"]:
         found.append("it is a container, which may be stopped or moved at any time")
-    if host.get("ephemeral"):
+    if host["ephemeral"]:
         found.append("is_ephemeral is true")
-    if host.get("gateway_only"):
+    if host["gateway_only"]:
         found.append("only its SSH gateway is known, no address of its own")
-    if host.get("ssh_host") is not None and addresses.kind(host["ssh_host"] or "") == addresses.LOOPBACK:
+    if host["ssh_host"] is not None and addresses.kind(host["ssh_host"] or "") == addresses.LOOPBACK:
         found.append("its ssh_host is this machine itself, which the other voters can't reach by that name")
     return found
 

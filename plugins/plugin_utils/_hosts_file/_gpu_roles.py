@@ -10,10 +10,9 @@ import typing as t
 
 from .._base import _names, _switch
 from .._base._host import Host
+from .._base._settings import GpuRole
 from ._hosts_edit import Edits
 
-# The option `p2p_gpu_role`: one role, or {least video memory in GB: role}.
-GpuRole = t.Union[str, t.Dict[t.Union[str, float], str]]
 DEFAULT_ROLE = "gpu_training_primary"
 
 _NO_GPU = re.compile(

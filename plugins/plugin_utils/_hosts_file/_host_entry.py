@@ -16,9 +16,6 @@ from ._yaml_lines import Fault, Node
 
 DEFAULT_PORT = 8770
 DEFAULT_SSH_PORT = 22
-# Why a host without any is left out.
-NO_ADDRESS = "it has no address"
-
 _SSH_USER = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.@\\$-]*\Z")
 
 
@@ -31,21 +28,60 @@ class _SshTarget(t.NamedTuple):
     kind: str
 
 
+class Values(t.TypedDict, total=False):
+    """The keys of an entry that `_values.KINDS` converts. A value that is empty or invalid is None."""
+
+    tailscale_ip: str | None
+    p2p_public_host: str | None
+    ssh_host: str | None
+    ssh_user: str | None
+    ssh_key: str | None
+    ringrift_path: str | None
+    ssh_proxy: str | None
+    role: str | None
+    status: str | None
+    venv_activate: str | None
+    provider: str | None
+    relay_primary: str | None
+    relay_secondary: str | None
+    relay_tertiary: str | None
+    relay_quaternary: str | None
+    gpu: str | None
+    p2p_enabled: bool | None
+    enabled: bool | None
+    p2p_voter: bool | None
+    p2p_voter_lost: bool | None
+    selfplay_enabled: bool | None
+    training_enabled: bool | None
+    is_container: bool | None
+    is_ephemeral: bool | None
+    nat_blocked: bool | None
+    force_relay_mode: bool | None
+    relay_capable: bool | None
+    needs_userspace_tailscale: bool | None
+    ssh_port: int | None
+    p2p_port: int | None
+    p2p_public_port: int | None
+    gpu_vram_gb: float | None
+    p2p_maintenance: bool | str | None
+
+
 class Entry:
     """An entry with its values converted. `faults` has those that can't be read; they count as missing."""
 
     def __init__(self, name: str, line: int, node: Node, patterns: t.Iterable[tuple[re.Pattern[str], str]]) -> None:
         self.name, self.line, self.node = name, line, node
         self.faults: list[Fault] = []
-        self.values: dict[str, t.Any] = dict(node.data)
+        values = dict(node.data)
         for key, (_key, value) in node.members.items():
             if key in _values.KINDS:
                 try:
-                    self.values[key] = _values.read(_values.KINDS[key], value)
+                    values[key] = _values.read(_values.KINDS[key], value)
                 except ValueError as exc:
-                    self.values[key] = None
+                    values[key] = None
                     self._add_fault(key, str(exc))
-        self.provider, self.provider_evidence = _providers.decide(name, self.values, patterns)
+        self.values = t.cast(Values, values)
+        self.provider, self.provider_evidence = _providers.decide(name, values, patterns)
 
     def _add_fault(self, key: str, message: str, line_of: str | None = None, accepted: bool = False) -> None:
         """`line_of`: the key that has the faulty value, if it is another one."""
@@ -64,7 +100,14 @@ class Entry:
         public = self._public_address(ssh, behind_gateway)
         port, container = values.get("p2p_port") or DEFAULT_PORT, values.get("is_container")
         relays = [values.get(key) for key in _values.RELAY_KEYS]
-        excluded = self._excluded_reason(has_address=bool(ssh.host or tailscale or public))
+        excluded, lacks_address = self._excluded_reason(), False
+        if excluded is None and not (ssh.host or tailscale or public):
+            lacks_address = values.get("ssh_host") is None
+            excluded = (
+                "it has no address: ssh_host is missing"
+                if lacks_address
+                else f"its address is a placeholder: ssh_host is {values['ssh_host']!r}"
+            )
         return {
             "name": self.name,
             "line": self.line,
@@ -75,6 +118,7 @@ class Entry:
             "status": values.get("status"),
             "belongs": excluded is None,
             "excluded_reason": excluded,
+            "lacks_address": lacks_address,
             "port": port,
             "public_address": public,
             "public_port": values.get("p2p_public_port") or port,
@@ -89,7 +133,7 @@ class Entry:
             "nat_blocked": bool(values.get("nat_blocked")),
             "gateway_only": behind_gateway and public is None and tailscale is None,
             "force_relay": bool(values.get("force_relay_mode")),
-            "relays": list(dict.fromkeys(relay for relay in relays if relay)),
+            "relays": list(dict.fromkeys(relay for relay in relays if relay and isinstance(relay, str))),
             "relay_capable": values.get("relay_capable"),
             "ephemeral": bool(values.get("is_ephemeral")),
             "container": self.provider in _providers.CONTAINER_PROVIDERS if container is None else container,
@@ -158,8 +202,8 @@ class Entry:
             return address
         return ssh.host if ssh.kind == addresses.PUBLIC and not behind_gateway else None
 
-    def _excluded_reason(self, has_address: bool) -> str | None:
-        """Why the host is not part of the cluster. None if it is."""
+    def _excluded_reason(self) -> str | None:
+        """Return why a key of the entry excludes the host from the cluster, or None if none does."""
         values = self.values
         if values.get("p2p_enabled") is False:
             return "p2p_enabled is false"
@@ -174,10 +218,6 @@ class Entry:
             return "role proxy: no orchestrator runs there"
         if "ringrift_path" in values and values["ringrift_path"] is None:
             return "ringrift_path is null: the software is not on this machine"
-        if not has_address:
-            if values.get("ssh_host") is None:
-                return f"{NO_ADDRESS}: ssh_host is missing"
-            return f"its address is a placeholder: ssh_host is {values['ssh_host']!r}"
         return None
 
 

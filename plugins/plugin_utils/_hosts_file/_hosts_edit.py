@@ -9,6 +9,7 @@ differ from the original by exactly the wanted keys, or the edit is refused.
 
 from __future__ import annotations
 
+import functools
 import json
 import math
 import re
@@ -86,17 +87,22 @@ def edit(
 
 def possible(content: bytes, edits: Edits, source: str) -> tuple[Edits, dict[str, list[str]]]:
     """The edits that can be made, and for each other host why its edits can't."""
+    blocked = _blocked(content, list(edits.items()), source)
+    return {name: values for name, values in edits.items() if name not in blocked}, blocked
+
+
+def _blocked(content: bytes, edits: list[tuple[str, dict[str, Scalar]]], source: str) -> dict[str, list[str]]:
+    """Find the hosts that can't be edited by bisection, because each attempt parses the whole file."""
+    if not edits:
+        return {}
     try:
-        edit(content, edits, source)
-        return edits, {}
-    except HostsEditError:
-        blocked = {}
-        for name, values in edits.items():
-            try:
-                edit(content, {name: values}, source)
-            except HostsEditError as exc:
-                blocked[name] = exc.problems
-        return {name: values for name, values in edits.items() if name not in blocked}, blocked
+        edit(content, dict(edits), source)
+    except HostsEditError as exc:
+        if len(edits) == 1:
+            return {edits[0][0]: exc.problems}
+        half = len(edits) // 2
+        return {**_blocked(content, edits[:half], source), **_blocked(content, edits[half:], source)}
+    return {}
 
 
 def _argument_faults(edits: object) -> list[str]:
@@ -145,6 +151,11 @@ class _Editor:
             f"line {fault.line}: {fault.path}: {fault.message}" for fault in tree.duplicates if "." not in fault.path
         ]
 
+    @functools.cached_property
+    def _written_entries(self) -> dict[str, tuple[Node, Node]]:
+        """Return the name and the entry of each host that is written out, and does not come from an anchor."""
+        return {name.text: (name, entry) for name, entry in self.sections["hosts"].pairs if entry.style != "*"}
+
     def edit_host(self, name: str, values: t.Mapping[str, Scalar]) -> None:
         before = self.hosts.get(name)
         if not isinstance(before, dict):
@@ -165,11 +176,10 @@ class _Editor:
             return
         after = {**before, **values}
         self.hosts[name] = {key: value for key, value in after.items() if key not in values or value is not None}
-        found = [pair for pair in self.sections["hosts"].pairs if pair[0].text == name and pair[1].style != "*"]
-        if not found:
+        if name not in self._written_entries:
             self.problems.append(f"hosts.{name}: the entry comes from an anchor (&); write it out first")
             return
-        self._edit_entry(*found[-1], before, values)
+        self._edit_entry(*self._written_entries[name], before, values)
 
     def _edit_entry(
         self, name: Node, entry: Node, before: t.Mapping[str, object], values: t.Mapping[str, Scalar]

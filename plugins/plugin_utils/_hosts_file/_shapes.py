@@ -9,6 +9,7 @@ import typing as t
 
 from .._base._host import Host
 from .._findings._findings import Finding
+from ._hosts_edit import Edits
 
 
 class Cluster(t.TypedDict):
@@ -23,8 +24,8 @@ class Cluster(t.TypedDict):
     declared_coordinators: list[str]
     preferred_leader: str | None
     # The section `protocols` as it is written.
-    protocols: dict[str, t.Any]
+    protocols: dict[str, object]
     # {host: {key: value}}: corrections for GPU nodes that the file keeps from training by mistake.
-    gpu_edits: dict[str, dict[str, t.Any]]
+    gpu_edits: Edits
     # What is wrong in the file.
     findings: list[Finding]

@@ -10,6 +10,7 @@ misspelt stays as it is: it becomes a finding, or a fault where a run would othe
 from __future__ import annotations
 
 import contextlib
+import functools
 import re
 import typing as t
 
@@ -59,6 +60,15 @@ _DECISIVE_AT_TOP = ("hosts", "p2p_voters")
 _LISTS = ("p2p_voters", "coordinator_nodes", "raft_members")
 
 
+class ReportedCorrection(t.TypedDict):
+    """A `Correction` as plain data."""
+
+    path: str
+    line: int
+    before: str
+    after: _yaml_lines.Scalar | list[str]
+
+
 class Correction(t.NamedTuple):
     """A misspelt name, key or value."""
 
@@ -68,12 +78,18 @@ class Correction(t.NamedTuple):
     before: str
     after: _yaml_lines.Scalar | list[str]
 
-    def for_report(self) -> dict[str, object]:
+    def for_report(self) -> ReportedCorrection:
         return {"path": self.path, "line": self.line, "before": self.before, "after": self.after}
 
 
 def corrected(text: str) -> tuple[str, list[Correction], list[Fault]]:
     """The corrected text, its corrections, and faults for what can't be corrected. Raises YamlError."""
+    text, corrections, faults = _corrected(text)
+    return text, list(corrections), list(faults)
+
+
+@functools.lru_cache(maxsize=4)
+def _corrected(text: str) -> tuple[str, list[Correction], list[Fault]]:
     text, unreadable = _readable(text)
     check = _SpellingCheck(text, _yaml_lines.load(text).node)
     text, keys, faults = _with_keys(_hosts_edit.spliced(text, check.splices.values()), check.private_keys)

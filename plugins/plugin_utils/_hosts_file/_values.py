@@ -169,7 +169,7 @@ HOST = Kind("text", functools.partial(_address, host_only=True))
 SSH_TARGET = Kind("text", functools.partial(_address, host_only=False))
 PORT = Kind("a port, a number from 1 to 65535", _port)
 FLAG = Kind("true or false", _flag)
-RELAY_KEYS = ("relay_primary", "relay_secondary", "relay_tertiary", "relay_quaternary")
+RELAY_KEYS: t.Final = ("relay_primary", "relay_secondary", "relay_tertiary", "relay_quaternary")
 KINDS = {
     **dict.fromkeys(("tailscale_ip", "p2p_public_host"), HOST),
     "ssh_host": SSH_TARGET,

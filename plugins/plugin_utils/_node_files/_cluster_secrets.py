@@ -14,13 +14,18 @@ import yaml
 from ...module_utils._node import formats, signing
 from ...module_utils._node import secrets as masker
 from ...module_utils._observation import process
+from ...module_utils._observation.shapes import Observation
 from .._base import _names
-from .._observation._facts import Known, section
+from .._base._results import ConfigResult
+from .._base._settings import Rotation
+from .._observation._facts import Observations, has_file
 from . import _paths
+from ._shapes import Generation, NodeSettings
 
-NAMES = ("cluster_token", "election_password")
+NAMES: t.Final = ("cluster_token", "election_password")
 # The phases of a rotation: old and new secrets are accepted, then only new ones. `p2p_rotation` asks for one of them.
-BOTH, NEW = "both", "new"
+BOTH: Rotation = "both"
+NEW: Rotation = "new"
 FORMAT = 1
 HEAD = (
     "# Secrets of the cluster, made by ringrift.p2p: who has them can speak for each node. Every run reads them here.\n"
@@ -33,7 +38,7 @@ class Secrets(t.NamedTuple):
     # {name: the accepted secrets, one in each line}. The first one is used.
     values: dict[str, str]
     # The present phase of a rotation.
-    rotation: str | None = None
+    rotation: Rotation | None = None
 
 
 def generate() -> Secrets:
@@ -80,20 +85,19 @@ def finish_rotation(content: Secrets) -> Secrets:
     return Secrets({name: signing.tokens(value)[0] for name, value in content.values.items()}, NEW)
 
 
-def may_generate(scope: t.Collection[str], members: t.Iterable[str], observations: t.Mapping[str, Known]) -> bool:
+def may_generate(scope: t.Collection[str], members: t.Iterable[str], observations: Observations) -> bool:
     """Whether new secrets cut off no node, because the run is for all members, and none of them has any secrets yet."""
-    seen = [observation.get("files") or {} for observation in observations.values()]
-    return set(members) <= set(scope) and not any(
-        (files.get(path) or {}).get("exists") for files in seen for path in (masker.TOKEN_FILE, masker.PASSWORD_FILE)
-    )
+    paths = (masker.TOKEN_FILE, masker.PASSWORD_FILE)
+    has_secrets = any(has_file(observation, path) for observation in observations.values() for path in paths)
+    return set(members) <= set(scope) and not has_secrets
 
 
-def uses_generated(settings: Known) -> bool:
+def uses_generated(settings: NodeSettings) -> bool:
     """Whether a node with these settings uses generated secrets."""
     return any(settings.get(name) == value for name, value in settings["made_secrets"].items())
 
 
-def rotation_faults(nodes: t.Mapping[str, Known]) -> list[str]:
+def rotation_faults(nodes: t.Mapping[str, NodeSettings]) -> list[str]:
     """Why a rotation can't change the secrets of these nodes. `nodes`: their settings."""
     others = [name for name, settings in nodes.items() if settings["source"] != "embedded"]
     if others:
@@ -118,14 +122,13 @@ def rotation_faults(nodes: t.Mapping[str, Known]) -> list[str]:
 
 
 def outdated_nodes(
-    members: t.Iterable[str], generations: t.Mapping[str, Known], observations: t.Mapping[str, Known]
+    members: t.Iterable[str], generations: t.Mapping[str, Generation], observations: Observations
 ) -> list[str]:
     """The members that don't run with the wanted generation, or could not be observed. They may have other secrets."""
     return [
         name
         for name in members
-        if name not in generations
-        or (observations[name].get("running") or {}).get("generation") != generations[name]["generation"]
+        if name not in generations or observations[name]["running"]["generation"] != generations[name]["generation"]
     ]
 
 
@@ -133,16 +136,16 @@ def outdated_nodes(
 _STOP_ALL = "stop the orchestrator on all nodes (`systemctl stop ringrift-p2p`), and run this again, which starts them"
 
 
-def _signs(observation: Known) -> bool | None:
+def _signs(observation: Observation) -> bool | None:
     """Whether the embedded orchestrator that runs on a node signs with its token. None if it has none, or is silent."""
-    health, token = section(observation, "health"), section(observation, "token").get("fingerprint")
-    if not (health and token) or section(observation, "orchestrator").get("kind") != "embedded":
+    health, token = observation["health"], observation["token"]["fingerprint"]
+    if not (health and token) or observation["orchestrator"]["kind"] != "embedded":
         return None
-    return bool(health.get("signs", True))
+    return health["signs"]
 
 
 def held_by_first_release(
-    connected: t.Container[str], serving: bool, observations: t.Mapping[str, Known]
+    connected: t.Container[str], serving: bool, observations: Observations
 ) -> dict[str, list[str]]:
     """Why the nodes of a cluster of the first release are left as they are: nodes that sign can't join it.
 
@@ -153,12 +156,10 @@ def held_by_first_release(
         # Where the others have a majority without them, they restart with today's release.
         return {}
     why = f"the cluster runs release 1.0.0 of the embedded orchestrator, which newer nodes can't join: {_STOP_ALL}"
-    return {
-        name: [why] for name, item in observations.items() if section(item, "orchestrator").get("kind") == "embedded"
-    }
+    return {name: [why] for name, item in observations.items() if item["orchestrator"]["kind"] == "embedded"}
 
 
-def back_to_first_release(previews: t.Mapping[str, Known], observations: t.Mapping[str, Known]) -> dict[str, list[str]]:
+def back_to_first_release(previews: t.Mapping[str, ConfigResult], observations: Observations) -> dict[str, list[str]]:
     """Why nodes don't go back to the first release while others sign. `previews`: what a rollback does on each."""
     if not any(map(_signs, observations.values())):
         return {}
@@ -168,21 +169,21 @@ def back_to_first_release(previews: t.Mapping[str, Known], observations: t.Mappi
         for name, preview in previews.items()
         # Of several generations, the first release wrote those without this file.
         if preview.get("generation") and {"path": _paths.GUARD, "action": "removed"} in (preview.get("files") or ())
-        if section(section(observations, name), "token").get("fingerprint")
+        if name in observations and observations[name]["token"]["fingerprint"]
     }
 
 
 def would_lose_token(
-    nodes: t.Mapping[str, Known], connected: t.Iterable[str], observations: t.Mapping[str, Known]
+    nodes: t.Mapping[str, NodeSettings], connected: t.Iterable[str], observations: Observations
 ) -> dict[str, list[str]]:
     """Why nodes are left as they are: an earlier run gave them the cluster's token, and this run has none.
 
     `nodes`: their settings. Only a look at all connected nodes can prove that the cluster uses no token.
     """
-    if all(name in observations and not section(observations[name], "token").get("fingerprint") for name in connected):
+    if all(name in observations and not observations[name]["token"]["fingerprint"] for name in connected):
         return {}
     why = "it would lose the cluster's token, which an earlier run gave it: set orchestrator_cluster_token"
-    written = {name: section(section(observations[name], "written"), "environment") for name in nodes}
+    written = {name: observations[name]["written"]["environment"] for name in nodes}
     return {
         name: [why]
         for name, settings in nodes.items()
@@ -191,7 +192,7 @@ def would_lose_token(
 
 
 def would_cut_off(
-    nodes: t.Mapping[str, Known], connected: t.Container[str], observations: t.Mapping[str, Known]
+    nodes: t.Mapping[str, NodeSettings], connected: t.Container[str], observations: Observations
 ) -> dict[str, list[str]]:
     """Why nodes are left as they are, because their new token would cut them off from the others.
 
@@ -199,8 +200,8 @@ def would_cut_off(
     """
     with_other_token = []
     for name, settings in nodes.items():
-        running = (observations[name].get("token") or {}).get("fingerprint")
-        embedded = settings["source"] == (observations[name].get("orchestrator") or {}).get("kind") == "embedded"
+        running = observations[name]["token"]["fingerprint"]
+        embedded = settings["source"] == observations[name]["orchestrator"]["kind"] == "embedded"
         if name in connected and running and embedded:
             if running in [process.fingerprint(token) for token in signing.tokens(settings["cluster_token"] or "")]:
                 return {}

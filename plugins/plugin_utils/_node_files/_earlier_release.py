@@ -12,41 +12,63 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._generation import entries
+from ...module_utils._generation.entries import Entry
 from ...module_utils._node import firewall
+from ...module_utils._observation.shapes import Observation
 from ...module_utils._starts import invocation, our_options
 from ...module_utils._starts.environment import is_true
-from .._observation._facts import section
+from .._base._node_plan import NodePlan
+from .._observation._facts import file_digest, has_file, reported_voters
 from . import _adopted, _paths, _requested, _saved_command
-
-if t.TYPE_CHECKING:
-    from ._wanted import Node
+from ._shapes import NodeSettings
 
 # Options that always have to be right. The others only matter if the operator changed them, because earlier releases
 # had other defaults.
 ALWAYS = ("node_id", "port", "source")
 
 
-def differences(node: Node) -> list[str]:
+class Desired(t.NamedTuple):
+    """What the running process is compared with."""
+
+    name: str
+    settings: NodeSettings
+    plan: NodePlan
+    # The arguments that our start adds, and the files that hold secrets.
+    arguments: list[str]
+    secrets: list[Entry]
+    embedded: bool
+    has_firewall: bool
+    has_secret_variables: bool
+
+
+def differences(desired: Desired, observation: Observation) -> list[str]:
     """The options that the running process doesn't have as they should be."""
-    relevant = {*node.settings["asked"], *ALWAYS}
-    found = [name for name, differs in _differences_of_start(node).items() if differs and name in relevant]
-    return found + [name for name, differs in _differences_of_content(node).items() if differs]
+    relevant = {*desired.settings["asked"], *ALWAYS}
+    found = [
+        name for name, differs in _differences_of_start(desired, observation).items() if differs and name in relevant
+    ]
+    return found + [name for name, differs in _differences_of_content(desired, observation).items() if differs]
 
 
-def _differences_of_start(node: Node) -> dict[str, bool]:
+def _differences_of_start(desired: Desired, observation: Observation) -> dict[str, bool]:
     """How the process was started."""
-    settings, running, unit = node.settings, node.observation["running"], node.observation["written"]["unit"]
+    settings, running, unit = desired.settings, observation["running"], observation["written"]["unit"]
     options = invocation.options(running["argv"])
-    paths = (node.software.get("path"), node.software.get("folder"), running["directory"], running["ringrift_path"])
-    confined = bool(settings["sandbox"]) and (node.embedded or settings["user"] != "root")
+    paths = (
+        observation["orchestrator"]["path"],
+        observation["orchestrator"]["folder"],
+        running["directory"],
+        running["ringrift_path"],
+    )
+    confined = bool(settings["sandbox"]) and (desired.embedded or settings["user"] != "root")
 
     def unit_differs(setting: str, value: object) -> bool:
         return setting in unit and unit[setting] != str(value)
 
     return {
-        "node_id": options["node_id"] != node.name,
+        "node_id": options["node_id"] != desired.name,
         "port": options["port"] != int(settings["port"]),
-        "source": node.embedded != (node.software.get("kind") == "embedded"),
+        "source": desired.embedded != (observation["orchestrator"]["kind"] == "embedded"),
         "path": settings["path"] not in paths,
         "user": running["user"] != settings["user"],
         "python": running["argv"][:1] != [settings["python"]],
@@ -57,49 +79,50 @@ def _differences_of_start(node: Node) -> dict[str, bool]:
     }
 
 
-def _written_files(node: Node) -> list[str]:
-    return [path for path, digest in node.observation["written"]["files"].items() if digest]
+def _written_files(observation: Observation) -> list[str]:
+    return [path for path, digest in observation["written"]["files"].items() if digest]
 
 
-def _has_removed_arguments(node: Node) -> bool:
+def _has_removed_arguments(desired: Desired, observation: Observation) -> bool:
     """Return whether the process has an extra argument that the operator has removed since."""
-    parts = _saved_command.running_parts(node)
+    parts = _saved_command.running_parts(observation)
     planned = {*our_options.PLANNED, _adopted.ADVERTISE_PORT, "--no-zombie-check"}
-    return bool(parts and our_options.names(parts.added) - planned - our_options.names(node.settings["extra_args"]))
+    return bool(parts and our_options.names(parts.added) - planned - our_options.names(desired.settings["extra_args"]))
 
 
-def _advertised_port_differs(node: Node) -> bool:
+def _advertised_port_differs(desired: Desired, observation: Observation) -> bool:
     """Return whether the port that we advertise for the process has been changed, added or removed."""
-    running = node.observation["running"]
-    current, desired = (
+    running = observation["running"]
+    current, planned = (
         [word for word in map(str, words) if word.startswith(f"{_adopted.ADVERTISE_PORT}=")]
-        for words in (running["argv"], node.start()["arguments"])
+        for words in (running["argv"], desired.arguments)
     )
     # The first releases, whose generations have no kind, did not always pass the port. That alone is no change.
-    return current != desired and bool(current or "-" in running["generation"])
+    return current != planned and bool(current or "-" in (running["generation"] or ""))
 
 
-def _differences_of_content(node: Node) -> dict[str, bool]:
+def _differences_of_content(desired: Desired, observation: Observation) -> dict[str, bool]:
     """What the process was given, and the files that it reads."""
-    settings, observation = node.settings, node.observation
-    running, files = observation["running"], observation["files"]
+    settings = desired.settings
+    running = observation["running"]
     (variables, arguments), environment = _requested.given_start(settings), running["environment"]
-    address = node.plan.get("advertise_host")
-    voters = section(observation, "view").get("voter_node_ids") or []
+    address = desired.plan["advertise_host"]
+    voters = reported_voters(observation)
+    keeps_secrets_file = settings["service_manager"] == "systemd" or desired.has_secret_variables
     return {
-        "extra_args": not set(arguments) <= set(running["argv"]) or _has_removed_arguments(node),
-        "advertise_port": _advertised_port_differs(node),
-        "secret_environment": not (node.systemd or node.hidden_environment) and _paths.SECRETS in _written_files(node),
+        "extra_args": not set(arguments) <= set(running["argv"]) or _has_removed_arguments(desired, observation),
+        "advertise_port": _advertised_port_differs(desired, observation),
+        "secret_environment": not keeps_secrets_file and _paths.SECRETS in _written_files(observation),
         # Nodes only report variables with these prefixes.
         "environment": any(environment.get(name, value) != value for name, value in variables.items())
         or any(name.startswith(("RINGRIFT_", "P2P_")) and name not in environment for name in variables),
         "advertise_host": bool(address) and "--advertise-host" in running["argv"] and address not in running["argv"],
-        "voters": not node.embedded and bool(voters) and {*(node.plan.get("voters") or voters)} != {*voters},
-        "firewall": node.has_firewall != bool(section(files, firewall.RULES).get("exists")),
+        "voters": not desired.embedded and bool(voters) and {*(desired.plan["voters"] or voters)} != {*voters},
+        "firewall": desired.has_firewall != has_file(observation, firewall.RULES),
         "secrets": any(
-            section(files, item["path"]).get("sha256") != entries.digest(entries.content_of(item))
-            for item in node.secrets()
+            file_digest(observation, item["path"]) != entries.digest(entries.content_of(item))
+            for item in desired.secrets
             # The first release did not keep private variables in a file of their own.
-            if "secret" in item or (item["environment"] and section(files, item["path"]).get("exists"))
+            if "secret" in item or (item["environment"] and has_file(observation, item["path"]))
         ),
     }

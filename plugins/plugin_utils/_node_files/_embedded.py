@@ -6,12 +6,14 @@
 from __future__ import annotations
 
 import functools
-import typing as t
 
+from ...module_utils._observation.shapes import Observation
 from ...module_utils._release.installed import SCRIPT
-from .._observation._facts import Known, section
+from .._base._node_plan import NodePlan
+from .._observation._facts import file_digest
 from . import _adopted, _bundle, _paths, _rendering, _wanted
-from ._shapes import NodeSettings, ReleaseArguments
+from ._shapes import Dependencies, NodeSettings, ReleaseArguments, Start
+from ._source_tree import Packed
 
 # Most nodes have the same Python and machine.
 _planned = functools.lru_cache(maxsize=None)(_bundle.plan)
@@ -23,19 +25,27 @@ class EmbeddedNode(_wanted.Node):
     embedded = True
     variables_path = _paths.NODE_CONF
 
-    def __init__(self, name: str, settings: NodeSettings, plan: Known, observation: Known, *more: t.Any) -> None:
+    def __init__(
+        self,
+        name: str,
+        settings: NodeSettings,
+        plan: NodePlan,
+        observation: Observation,
+        hosts_content: str,
+        deployment: Packed | None = None,
+        rewrite: bool = False,
+    ) -> None:
         """See `_wanted.Node`."""
-        super().__init__(name, settings, plan, observation, *more)
+        super().__init__(name, settings, plan, observation, hosts_content, deployment, rewrite)
         self.bundled = _planned("embedded", observation["python"]["version"], observation["machine"])
         # systemd reads them as root.
         self.hidden_owner = "root" if self.systemd else settings["user"]
-        # Nothing of what ran there before.
-        self.adopted = _adopted.adopted_start({})
+        self.adopted = _adopted.nothing_adopted()
 
-    def start(self) -> dict[str, t.Any]:
+    def start(self) -> Start:
         """See `_wanted.Node`."""
         given, path = self.settings["extra_args"], self.settings["path"]
-        planned = _adopted.planned_arguments(given, self.plan.get("advertise_port"), zombie_check=True)
+        planned = _adopted.planned_arguments(given, self.plan["advertise_port"], zombie_check=True)
         return {"folder": path, "script": SCRIPT, "ringrift_path": path, "arguments": [*planned, *given]}
 
     def written_paths(self) -> list[str]:
@@ -47,7 +57,7 @@ class EmbeddedNode(_wanted.Node):
         ours = {
             "RINGRIFT_NODE_ID": self.name,
             "PYTHONPATH": f"{self.current}:{self.current}/lib",
-            "RINGRIFT_PREFER_PUBLIC_IP": "1" if self.plan.get("prefer_public") else None,
+            "RINGRIFT_PREFER_PUBLIC_IP": "1" if self.plan["prefer_public"] else None,
             "RINGRIFT_CLUSTER_AUTH_TOKEN_FILE": _paths.TOKEN if self.settings["cluster_token"] else None,
             "RINGRIFT_P2P_ELECTION_PASSWORD_FILE": _paths.PASSWORD,
             "PYTHONUNBUFFERED": "1",
@@ -57,14 +67,14 @@ class EmbeddedNode(_wanted.Node):
 
     def release(self, others_stay: bool) -> str:
         """It changes with the collection. If all other files stay, it stays, too, unless an update is asked for."""
-        stays = others_stay and not self.settings["update"] and self.software.get("kind") == "embedded"
-        return (self.software.get("release") if stays else None) or self.bundled.release
+        stays = others_stay and not self.settings["update"] and self.software["kind"] == "embedded"
+        return (self.software["release"] if stays else None) or self.bundled.release
 
     def releases_to_install(self) -> list[ReleaseArguments]:
         """See `_wanted.Node`."""
         root, release = self.settings["path"], self.bundled.release
-        installed = self._file(f"{root}/current/RELEASE.json").get("sha256")
-        is_there = release == self.software.get("release") or installed == _rendering.digest(self.bundled.manifest)
+        installed = file_digest(self.observation, f"{root}/current/RELEASE.json")
+        is_there = release == self.software["release"] or installed == _rendering.digest(self.bundled.manifest)
         if self.files_stay or is_there:
             return []
         # Root owns it, so that the orchestrator's user can't change it.
@@ -78,7 +88,7 @@ class EmbeddedNode(_wanted.Node):
         """See `_wanted.Node`."""
         return [*super().files_with_seeds(), f"{self.settings['path']}/{SCRIPT}"]
 
-    def depends_on(self, release: str | None) -> dict[str, t.Any]:
+    def depends_on(self, release: str | None) -> Dependencies:
         """See `_wanted.Node`. A changed hosts file is read without a restart, so its voters are no part."""
         values = super().depends_on(release)
         return {**values, "start": [self.settings["python"], *values["start"][1:]], "voters": []}
@@ -86,7 +96,7 @@ class EmbeddedNode(_wanted.Node):
     def refusals(self) -> list[str]:
         """See `_wanted.Node`."""
         found, settings = super().refusals(), self.settings
-        python = str(section(self.observation, "python").get("version") or "")
+        python = str(self.observation["python"]["version"] or "")
         if python.startswith("3.8."):
             found.append(f"the embedded orchestrator needs Python 3.9 or later, and the node has {python}: install one")
         if not settings["election_password"]:

@@ -12,54 +12,59 @@ import ipaddress
 import typing as t
 
 from ...module_utils._node import address, firewall
+from ...module_utils._observation.shapes import Observation
 from .._hosts_file._shapes import Cluster
-from .._observation._facts import Known, section
-from ._shapes import Allowed
+from .._observation._facts import Observations
+from ._shapes import Allowed, NodeSettings
 
-if t.TYPE_CHECKING:
-    from ._wanted import Node
+
+class Missing(t.NamedTuple):
+    """Why a firewall is not active, and the command on the node that activates it, if there is one."""
+
+    reason: str
+    command: str | None = None
+
 
 LOAD = f"nft -f {firewall.RULES}"
-TAKEN_OUT = (
+TAKEN_OUT = Missing(
     "its rules were taken out while the orchestrator runs, or their trial ended before a run had found that they shut "
-    f"nobody out: {LOAD}"
+    f"nobody out: {LOAD}",
+    LOAD,
 )
 
 
-def confirmed(nodes: t.Mapping[str, Node], connected: t.Collection[str]) -> dict[str, str]:
-    """`{node: generation}` of the nodes whose new firewall can stay.
+def confirmed(filtered: t.Mapping[str, str], observations: Observations, connected: t.Container[str]) -> dict[str, str]:
+    """Return `{node: generation}` of the nodes whose new firewall can stay.
 
-    Empty if any orchestrator runs and is not connected, because a new firewall may be the reason.
+    `filtered` has the desired generation of each node with a firewall. The result is empty if any orchestrator runs and
+    is not connected, because a new firewall may be the reason.
     """
-    running = {name: node.observation["running"] for name, node in nodes.items()}
+    running = {name: observation["running"] for name, observation in observations.items()}
     if any(seen["pid"] and name not in connected for name, seen in running.items()):
         return {}
-    filtered = {name: node.generation["generation"] for name, node in nodes.items() if node.has_firewall}
     return {name: made for name, made in filtered.items() if running[name]["generation"] == made}
 
 
-def has_nft(observation: Known) -> bool:
+def has_nft(observation: Observation) -> bool:
     """Whether the node has the program that firewalls need."""
-    return observation.get("firewall") is not None
+    return observation["firewall"] is not None
 
 
-def missing(node: Node) -> str | None:
-    """Why the firewall that the operator wants is not active. None if it is, or if nobody wants it."""
-    if not node.allowed:
+def missing(settings: NodeSettings, observation: Observation, generation: str) -> Missing | None:
+    """Return why the firewall is not active. None if it is, or if nobody wants it. `generation` is the desired one."""
+    members = settings["allowed"]
+    if not members:
         return None
-    if not node.systemd:
-        return "a container without systemd gets none from inside: close the ports at its provider"
-    if not has_nft(node.observation):
-        return "there is no nft on the node: install the package nftables"
-    if node.allowed.unknown:
-        return (
-            f"it would shut out {', '.join(node.allowed.unknown)}: the hosts file has no address that they dial from; "
+    if settings["service_manager"] != "systemd":
+        return Missing("a container without systemd gets none from inside: close the ports at its provider")
+    if not has_nft(observation):
+        return Missing("there is no nft on the node: install the package nftables")
+    if members.unknown:
+        return Missing(
+            f"it would shut out {', '.join(members.unknown)}: the hosts file has no address that they dial from; "
             "give theirs in orchestrator_firewall_sources"
         )
-    generation = section(node.observation, "running").get("generation")
-    if node.observation["firewall"] or generation != node.generation["generation"]:
-        return None
-    return TAKEN_OUT
+    return None if observation["firewall"] or observation["running"]["generation"] != generation else TAKEN_OUT
 
 
 def allowed(cluster: Cluster, given: t.Iterable[object] = ()) -> Allowed:
@@ -76,7 +81,7 @@ def allowed(cluster: Cluster, given: t.Iterable[object] = ()) -> Allowed:
     for name, host in cluster["hosts"].items():
         if not host["belongs"]:
             continue
-        outside, overlay = host.get("public_address"), host.get("tailscale_address")
+        outside, overlay = host["public_address"], host["tailscale_address"]
         numbers = [item for item in (outside, overlay) if item and address.is_number(item)]
         found.update(ipaddress.ip_network(item) for item in numbers)
         if outside not in numbers and not has_sources:

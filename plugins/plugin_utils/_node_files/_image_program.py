@@ -11,12 +11,13 @@ from __future__ import annotations
 
 import functools
 import shlex
-import typing as t
 
 from ...module_utils._generation.entries import Entry
-from .._observation._facts import Known
+from ...module_utils._observation.shapes import Observation, StartMechanism
+from .._base._node_plan import NodePlan
 from . import _paths, _wanted
 from ._shapes import Generation, NodeSettings, Service
+from ._source_tree import Packed
 
 _USED = """\
 [program:{name}]
@@ -32,11 +33,11 @@ killasgroup=false
 _NOT_USED = "[program:{name}]\nautostart=false\n"
 
 
-def programs(observation: Known) -> list[Known]:
+def programs(observation: Observation) -> list[StartMechanism]:
     """The programs of the image's supervisord that would start an orchestrator."""
     return [
         item
-        for item in observation.get("start_mechanisms") or []
+        for item in observation["start_mechanisms"]
         if item["kind"] == "supervisord" and item["active"] and item["location"] != _paths.SUPERVISORD
     ]
 
@@ -44,7 +45,16 @@ def programs(observation: Known) -> list[Known]:
 class ImageNode(_wanted.Node):
     """What a node with such a program should have."""
 
-    def __init__(self, name: str, settings: NodeSettings, plan: Known, observation: Known, *more: t.Any) -> None:
+    def __init__(
+        self,
+        name: str,
+        settings: NodeSettings,
+        plan: NodePlan,
+        observation: Observation,
+        hosts_content: str,
+        deployment: Packed | None = None,
+        rewrite: bool = False,
+    ) -> None:
         """See `_wanted.Node`."""
         # If an earlier release has replaced the program by a supervisord of ours, it stays replaced.
         has_ours = any(
@@ -54,7 +64,7 @@ class ImageNode(_wanted.Node):
         self.uses_program = not self.embedded and not has_ours
         if self.uses_program:
             settings = {**settings, "on_start_hooks": []}
-        super().__init__(name, settings, plan, observation, *more)
+        super().__init__(name, settings, plan, observation, hosts_content, deployment, rewrite)
 
     def service(self) -> Service:
         """See `_wanted.Node`."""
@@ -68,7 +78,7 @@ class ImageNode(_wanted.Node):
         """See `_wanted.Node`."""
         found = super().refusals()
         # After a failed probe, the missing command says nothing about the configuration.
-        probed = "service" not in (self.observation.get("errors") or {})
+        probed = "service" not in (self.observation["errors"])
         if self.uses_program and probed and not self.observation["service"]["control"]:
             found.append(
                 "its orchestrator is a program of a supervisord that can't be told to restart it: give that the "
@@ -96,7 +106,8 @@ class ImageNode(_wanted.Node):
                 user=self.settings["user"],
                 stop_seconds=self.settings["stop_seconds"],
             )
-            ends[item["location"]] = ends.get(item["location"], "") + end
+            path = str(item["location"])
+            ends[path] = ends.get(path, "") + end
         # Variables that are set in these files don't reach our start, so they need no other edit.
         files = [item for item in found["files"] if item["path"] not in ends]
         files += [{"path": path, "at_end": end} for path, end in sorted(ends.items())]

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from .._observation._facts import Known
+from ...module_utils._observation.shapes import Observation
 from . import _embedded, _image_program, _wanted
 from ._shapes import NodeSettings
 
@@ -14,7 +14,7 @@ class EmbeddedImageNode(_image_program.ImageNode, _embedded.EmbeddedNode):
     """A node with the embedded orchestrator in place of a program of its image's supervisord."""
 
 
-def kind_of(settings: NodeSettings, observation: Known) -> type[_wanted.Node]:
+def kind_of(settings: NodeSettings, observation: Observation) -> type[_wanted.Node]:
     """The class for a node with these settings."""
     if _image_program.programs(observation):
         return EmbeddedImageNode if settings["source"] == "embedded" else _image_program.ImageNode

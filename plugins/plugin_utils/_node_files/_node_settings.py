@@ -8,22 +8,23 @@ from __future__ import annotations
 import re
 import typing as t
 
+from ...module_utils._observation.shapes import Observation
 from .._base import _providers
-from .._observation._facts import Known, section
+from .._base._host import Host
 from . import _adopted
 from ._options import defaults, options
-from ._shapes import NodeSettings
+from ._shapes import Neighbours, NodeSettings
 
 DEFAULT_PYTHON = "/usr/bin/python3"
 _PREFIX = "orchestrator_"
 
 
-def keeps_unit(settings: Known) -> bool:
+def keeps_unit(settings: NodeSettings) -> bool:
     """Whether the node's own unit and command stay. They do if systemd starts RingRift's own software."""
     return bool(settings["service_manager"] == "systemd" and settings["source"] != "embedded")
 
 
-def changed_options(given: Known) -> set[str]:
+def changed_options(given: t.Mapping[str, object]) -> set[str]:
     """The options of the role `orchestrator` that the operator changed, without their prefix."""
     usual = defaults("orchestrator")
     return {
@@ -33,7 +34,9 @@ def changed_options(given: Known) -> set[str]:
     }
 
 
-def node_settings(given: Known, host: Known, observation: Known, field: bool = False) -> NodeSettings:
+def node_settings(
+    given: t.Mapping[str, object], host: Host, observation: Observation, field: bool = False
+) -> NodeSettings:
     """The settings of a node.
 
     An option that the operator doesn't set has the value of the node's own start, or else of the hosts file, of the
@@ -43,7 +46,9 @@ def node_settings(given: Known, host: Known, observation: Known, field: bool = F
     other nodes run RingRift's own software, which the embedded orchestrator can't join.
     """
     provider = host["provider"]
-    settings = {name[len(_PREFIX) :]: value for name, value in defaults("orchestrator").items()}
+    # The values come from YAML and from Ansible. This function completes them.
+    settings: dict[str, t.Any] = dict.fromkeys(name[len(_PREFIX) :] for name in options("orchestrator"))
+    settings.update((name[len(_PREFIX) :], value) for name, value in defaults("orchestrator").items())
     settings.update((name[len(_PREFIX) :], value) for name, value in given.items() if name.startswith(_PREFIX))
     settings["asked"] = {
         name.partition("_")[2] for name, value in given.items() if value != defaults("orchestrator").get(name)
@@ -51,9 +56,9 @@ def node_settings(given: Known, host: Known, observation: Known, field: bool = F
     of_provider = {**defaults(provider), **given} if provider in _providers.ROLES else {}
     # The provider's role of the first release passed its options this way.
     of_provider.update((f"{provider}_{key}", value) for key, value in (settings.pop("provider", None) or {}).items())
-    software = section(observation, "orchestrator")
-    own_python = section(observation, "python")
-    python = own_python.get("in_use") or own_python.get("executable") or DEFAULT_PYTHON
+    software = observation["orchestrator"]
+    own_python = observation["python"]
+    python = own_python["in_use"] or own_python["executable"] or DEFAULT_PYTHON
     adopted = _adopted.adopted_start(observation)
 
     def choose(name: str, *others: object) -> None:
@@ -61,20 +66,21 @@ def node_settings(given: Known, host: Known, observation: Known, field: bool = F
         if settings.get(name) in (None, ""):
             settings[name] = next((item for item in others if item not in (None, "")), None)
 
-    kind = software.get("kind") or ("field" if field else "embedded")
+    kind = software["kind"] or ("field" if field else "embedded")
     choose("source", "present" if kind == "field" else "embedded")
     embedded = settings["source"] == "embedded"
     # The user stays, because it owns what the orchestrator has written.
     kept_user = None if embedded else adopted["user"]
-    choose("user", kept_user, host.get("ssh_user"), of_provider.get(f"{provider}_user"), "root")
-    choose("path", software.get("path"), host.get("path"), of_provider.get(f"{provider}_path"), "~/ringrift/ai-service")
+    choose("user", kept_user, host["ssh_user"], of_provider.get(f"{provider}_user"), "root")
+    choose("path", software["path"], host["path"], of_provider.get(f"{provider}_path"), "~/ringrift/ai-service")
     home = "/root" if settings["user"] == "root" else f"/home/{settings['user']}"
     settings["path"] = re.sub(r"^~(?=/|$)", home, settings["path"]).rstrip("/")
-    choose("port", host.get("port"), 8770)
-    choose("python", None if embedded else software.get("interpreter"), python)
-    choose("service_manager", "systemd" if observation.get("init") == "systemd" else "supervisord")
+    choose("port", host["port"], 8770)
+    choose("python", None if embedded else software["interpreter"], python)
+    choose("service_manager", "systemd" if observation["init"] == "systemd" else "supervisord")
     choose("on_start_hooks", of_provider.get(f"{provider}_on_start_hooks"), ["/root/onstart.sh"])
-    if keeps_unit(settings):
+    settings.update(user_given=False, unmet=[], update_to=None, allowed=None, neighbours=Neighbours())
+    if keeps_unit(t.cast(NodeSettings, settings)):
         # The unit keeps its own values for options that nobody sets.
         settings["user_given"] = "user" in settings["asked"]
         settings["watchdog_seconds"] = None

@@ -6,28 +6,35 @@
 from __future__ import annotations
 
 import functools
+import typing as t
 from pathlib import Path
 
 from ansible.module_utils.common.yaml import yaml_load
 
 from .._base import _providers
-from .._observation._facts import Known
+from .._base._settings import Options, Settings
 
 ROLES = Path(__file__).resolve().parents[3] / "roles"
 
 
 # `yaml_load` uses libyaml if it is installed, which matters because many processes of a run read these files.
 @functools.lru_cache(maxsize=None)
-def defaults(role: str) -> Known:
+def defaults(role: str) -> t.Mapping[str, object]:
     found = yaml_load((ROLES / role / "defaults" / "main.yml").read_text(encoding="utf-8"))
     return dict(found or {})
 
 
 @functools.lru_cache(maxsize=None)
-def options(role: str) -> Known:
+def options(role: str) -> Options:
     """The options in the role's argument specification."""
     found = yaml_load((ROLES / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))
     return dict(found["argument_specs"]["main"]["options"])
+
+
+def default_settings() -> Settings:
+    """Return the settings of a run for which the operator has set nothing."""
+    shown = {name: option for name, option in options("p2p").items() if not option.get("no_log")}
+    return t.cast(Settings, {name: option.get("default") for name, option in shown.items()})
 
 
 @functools.lru_cache(maxsize=None)

@@ -9,50 +9,45 @@ runs with an option that nobody asks for any more.
 
 from __future__ import annotations
 
-import typing as t
-
+from ...module_utils._observation.shapes import Observation
 from ...module_utils._starts import our_options
 from ...module_utils._starts.actions import start_of
-from .._observation._facts import section
 from . import _adopted, _paths
-
-if t.TYPE_CHECKING:
-    from ._wanted import Node
 
 # This variable changes the identity of the generation, which causes one restart. It stays from then on.
 CORRECTED = "ORCHESTRATOR_COMMAND_CORRECTED"
 
 
-def needs_correction(node: Node) -> bool:
+def needs_correction(observation: Observation) -> bool:
     """Return whether the saved command contains our options."""
-    return not node.embedded and bool(section(node.observation, "written").get("command_has_our_options"))
+    return bool(observation["written"]["command_has_our_options"])
 
 
-def running_parts(node: Node) -> our_options.Parts | None:
+def running_parts(observation: Observation) -> our_options.Parts | None:
     """Return the parts of the running command line, or None if our start script has not made it."""
-    running = section(node.observation, "running")
-    start = start_of(running.get("argv") or []) if running.get("generation") else None
+    running = observation["running"]
+    start = start_of(running["argv"]) if running["generation"] else None
     return our_options.split(list(start.arguments)) if start else None
 
 
-def _saved_parts(node: Node) -> our_options.Parts | None:
+def _saved_parts(observation: Observation) -> our_options.Parts | None:
     """Return the parts of the saved command with which the orchestrator runs, if that is a managed command."""
-    running = running_parts(node)
+    running = running_parts(observation)
     saved = our_options.split(running.own) if running else None
-    was_managed = _paths.NODE_CONF in section(section(node.observation, "written"), "files")
+    was_managed = _paths.NODE_CONF in observation["written"]["files"]
     return saved if saved and saved.whole_command and was_managed else None
 
 
-def has_saved_port(node: Node) -> bool:
+def has_saved_port(observation: Observation) -> bool:
     """Return whether the running `--advertise-port` was added by an earlier release, not by the operator."""
-    saved = _saved_parts(node)
+    saved = _saved_parts(observation)
     return saved is not None and _adopted.ADVERTISE_PORT in (*saved.own, *saved.added)
 
 
-def needs_restart(node: Node) -> bool:
+def needs_restart(observation: Observation) -> bool:
     """Return whether the orchestrator runs with a saved option that no later option overrides."""
-    running, saved = running_parts(node), _saved_parts(node)
-    if not (running and saved and needs_correction(node)):
+    running, saved = running_parts(observation), _saved_parts(observation)
+    if not (running and saved and needs_correction(observation)):
         return False
     # Old seeds do no harm to a running orchestrator.
     return bool(our_options.names(saved.added) - our_options.names(running.added) - {"--peers"})

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._observation.shapes import Offered
-from .._observation._facts import Known, section
-from ._shapes import CodeUpdate
+from ...module_utils._observation.shapes import Observation, Offered
+from .._base._results import ObserveResult, observation_of
+from ._shapes import CodeUpdate, NodeSettings
 
 
-def agreed_revisions(observed: t.Mapping[str, Known]) -> dict[str, Offered]:
+def agreed_revisions(observed: t.Mapping[str, ObserveResult]) -> dict[str, Offered]:
     """`{branch, tag or commit: its revision}`, by the first node that could ask its remote.
 
     There is one answer for the whole run, so that all nodes get the same code even if a branch moves meanwhile.
@@ -20,25 +20,28 @@ def agreed_revisions(observed: t.Mapping[str, Known]) -> dict[str, Offered]:
     """
     found: dict[str, Offered] = {}
     for item in observed.values():
-        offered: Offered | None = (item.get("observation") or {}).get("offered")
+        observation = observation_of(item)
+        offered = observation["offered"] if observation else None
         if offered and offered["revision"]:
             found.setdefault(offered["name"], offered)
     return found
 
 
-def code_update(settings: Known, observation: Known, revisions: t.Mapping[str, Offered]) -> CodeUpdate:
-    """Where a node's checkout should go. `revisions`: as `agreed_revisions` returns them."""
+def code_update(
+    settings: NodeSettings, observation: Observation, revisions: t.Mapping[str, Offered]
+) -> CodeUpdate | None:
+    """Where a node's checkout should go, or None without an update. `revisions`: as `agreed_revisions` returns them."""
     if settings["source"] != "present" or not settings["update"]:
-        return {}
+        return None
     software, wanted = observation["orchestrator"], revisions.get(settings["revision"])
     revision, reference = (wanted["revision"], wanted["reference"]) if wanted else (None, None)
-    refusal = section(observation, "offered").get("error")
-    if software.get("release") and software.get("folder") != software.get("path"):
+    refusal = observation["offered"]["error"] if observation["offered"] else None
+    if software["release"] and software["folder"] != software["path"]:
         back = "`ansible-playbook ringrift.p2p.rollback` goes back"
         refusal = f"it runs the release {software['release']}, not its checkout; {back}"
-    due = revision != software.get("revision")
+    due = revision != software["revision"]
     # If no node could resolve the revision, nothing shows that this one is up to date.
-    unresolved = revision is None and software.get("kind") == "field"
+    unresolved = revision is None and software["kind"] == "field"
     return {
         "revision": revision,
         "reference": reference,

@@ -12,16 +12,19 @@ from __future__ import annotations
 import math
 import typing as t
 
+from ...module_utils._cluster.view import Peer, View
+from ...module_utils._observation.shapes import Observation
+from .._base._results import ObserveResult
 from . import _presence
-from ._facts import Known, answers, process_age, section
+from ._facts import answers, process_age
 
 # Voters, and nodes that were not observed themselves, may miss two heartbeats. RingRift gives voters 60 s.
 QUIET = 45.0
 
 
 def with_contacts(
-    observed: t.Mapping[str, Known], voters: t.Collection[str], connected: t.Collection[str] = ()
-) -> dict[str, t.Any]:
+    observed: t.Mapping[str, ObserveResult], voters: t.Collection[str], connected: t.Collection[str] = ()
+) -> dict[str, ObserveResult]:
     """The results of observing nodes. Who still counts on another one has heard it, if that is in touch with others.
 
     `connected`: the nodes that took part when the run began. Of these, it has not touched those that it didn't observe.
@@ -33,29 +36,31 @@ def with_contacts(
     limits.update({name: math.inf for name in connected if name not in observed})
     # A node that was asked, or is named as leader, may have died since its last heartbeat if it has not responded.
     responses = _presence.responding_views(seen)
-    asked = {name for item in seen.values() for name in item.get("others") or ()}
+    asked = {name for item in seen.values() for name in item["others"]}
     responded = {name for name, _view in responses}
     limits.update(dict.fromkeys({*asked, *_presence.named_leaders(responses)} - responded, 0.0))
 
     def limit(name: str) -> float:
         return limits.get(name, 0.0 if name in observed else QUIET)
 
-    def heard(view: t.Any) -> t.Any:
-        late = {
+    def heard(view: View | None) -> View | None:
+        if view is None:
+            return None
+        late: dict[str, Peer] = {
             name: {**peer, "moved": True, "silent": False}
-            for name, peer in ((view or {}).get("peers") or {}).items()
-            if not peer["moved"] and peer.get("quiet_for") is not None and peer["quiet_for"] < limit(name)
+            for name, peer in view["peers"].items()
+            if not peer["moved"] and peer["quiet_for"] is not None and peer["quiet_for"] < limit(name)
         }
         return {**view, "peers": {**view["peers"], **late}} if late else view
 
     found = dict(observed)
     for name, item in seen.items():
-        others = {other: heard(view) for other, view in (item.get("others") or {}).items()}
-        found[name] = {**observed[name], "observation": {**item, "view": heard(item.get("view")), "others": others}}
+        others = {other: heard(view) for other, view in item["others"].items()}
+        found[name] = {**observed[name], "observation": {**item, "view": heard(item["view"]), "others": others}}
     return found
 
 
-def _in_touch(name: str, observation: Known) -> bool:
+def _in_touch(name: str, observation: Observation) -> bool:
     """Whether a node answers on the node, and another one answered it."""
-    tried = section(observation, "candidates").values()
+    tried = observation["candidates"].values()
     return answers(observation) and any(item["health"] and item["node_id"] != name for item in tried)

@@ -7,11 +7,17 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._cluster.view import View
+from ...module_utils._observation.shapes import Observation
+from ...module_utils._service.processes import ShownProcess
 from ...module_utils._starts.environment import is_true
+from ...module_utils._starts.found import CoordinatorSetting
+from .._hosts_file._shapes import Cluster
 
-# An observation, or another part of what is known. Playbooks for the first release may pass it without newer keys.
-Known = t.Mapping[str, t.Any]
-
+# {node: what it reports}
+Observations = t.Mapping[str, Observation]
+# {node: its view}, None for a node that was asked and did not answer.
+Views = t.Mapping[str, t.Optional[View]]
 # How many voters RingRift's own software needs for an election. Its coordinator leads without any other.
 FIELD_VOTERS_NEEDED = 2
 DOTENV = (".env.local", ".env")
@@ -19,79 +25,95 @@ DOTENV = (".env.local", ".env")
 DOTENV_IGNORED_SINCE = 1769904000.0
 
 
-def section(observation: Known, key: str) -> dict[str, t.Any]:
-    """A part of the data. Empty if it is missing or was not observed."""
-    return observation.get(key) or {}
-
-
-def answers(observation: Known | None) -> bool:
+def answers(observation: Observation | None) -> bool:
     """Whether the node's own orchestrator answered on the node."""
-    return bool(observation and section(observation, "view").get("answers"))
+    return bool(observation and observation["view"] and observation["view"]["answers"])
 
 
-def answering_name(observation: Known) -> str | None:
+def has_heard(view: View | None, name: str) -> bool:
+    """Return whether the view shows a heartbeat of this peer within its window."""
+    return view is not None and name in view["peers"] and view["peers"][name]["moved"]
+
+
+def reported_voters(observation: Observation) -> list[str]:
+    """Return the voters that the node's orchestrator counts. The list is empty if it has not reported any."""
+    view = observation["view"]
+    return (view["voter_node_ids"] if view else None) or []
+
+
+def has_file(observation: Observation, path: str) -> bool:
+    """Return whether the node has reported that a file exists."""
+    return path in observation["files"] and observation["files"][path]["exists"]
+
+
+def file_digest(observation: Observation, path: str) -> str | None:
+    """Return the digest of a file, or None if the node has reported none."""
+    return observation["files"][path]["sha256"] if path in observation["files"] else None
+
+
+def file_mode(observation: Observation, path: str) -> str | None:
+    """Return the mode of a file in octal digits, or None if the node has reported none."""
+    return observation["files"][path]["mode"] if path in observation["files"] else None
+
+
+def answering_name(observation: Observation) -> str | None:
     """The name that the orchestrator gives itself. None if it does not answer."""
-    name = section(observation, "health").get("node_id")
-    if name:
-        return str(name)
-    # The view has it as an error, if the name is another node's.
-    error = str(section(observation, "view").get("error") or "")
-    return error.partition("answers under the name ")[2] or None
+    health, view = observation["health"], observation["view"]
+    return (health["node_id"] if health else None) or (view["other_name"] if view else None)
 
 
-def orchestrators(observation: Known) -> list[dict[str, t.Any]]:
+def orchestrators(observation: Observation) -> list[ShownProcess]:
     """The node's orchestrator processes, without their children."""
-    found = [item for item in observation.get("processes") or [] if item.get("kind") == "orchestrator"]
-    pids = {item.get("pid") for item in found}
-    return [item for item in found if item.get("ppid") not in pids]
+    found = [item for item in observation["processes"] if item["kind"] == "orchestrator"]
+    pids = {item["pid"] for item in found}
+    return [item for item in found if item["ppid"] not in pids]
 
 
-def process_age(observation: Known) -> float | None:
+def process_age(observation: Observation) -> float | None:
     """Seconds since the newest orchestrator process started. None if there is none."""
-    started = [item["started_at"] for item in orchestrators(observation) if item.get("started_at")]
-    return max(0.0, observation.get("time", 0.0) - max(started)) if started else None
+    started = [item["started_at"] for item in orchestrators(observation) if item["started_at"]]
+    return max(0.0, observation["time"] - max(started)) if started else None
 
 
-def is_field(observation: Known) -> bool:
+def is_field(observation: Observation) -> bool:
     """Whether the node has RingRift's own software, and not the embedded orchestrator."""
-    return section(observation, "orchestrator").get("kind") == "field"
+    return observation["orchestrator"]["kind"] == "field"
 
 
-def has_orchestrator(observation: Known) -> bool:
+def has_orchestrator(observation: Observation) -> bool:
     """Whether an orchestrator is installed or running on the node."""
-    return bool(section(observation, "orchestrator").get("kind") or orchestrators(observation))
+    return bool(observation["orchestrator"]["kind"] or orchestrators(observation))
 
 
-def runs_field(observations: t.Mapping[str, Known], views: t.Mapping[str, Known | None]) -> bool:
+def runs_field(observations: Observations, views: Views) -> bool:
     """Whether the cluster runs RingRift's own software, which the embedded orchestrator can't join.
 
     If none of the observed nodes has an orchestrator, the answers of the others show it: only the embedded one reports
     whether it votes.
     """
-    kinds = {section(item, "orchestrator").get("kind") for item in observations.values()} - {None}
+    kinds = {item["orchestrator"]["kind"] for item in observations.values()} - {None}
     if kinds:
         return "field" in kinds
-    return any(view and view.get("answers") and view.get("voting") is None for view in views.values())
+    return any(view and view["answers"] and view["voting"] is None for view in views.values())
 
 
-def unknown_leader(cluster: Known, observations: t.Mapping[str, Known]) -> str | None:
+def unknown_leader(cluster: Cluster, observations: Observations) -> str | None:
     """The preferred leader that no hosts file lists and no node hears of: misspelt, or a machine that is off."""
-    name = cluster.get("preferred_leader")
-    heard = any(
-        name in section(item, "unexpected") or section(section(section(item, "view"), "peers"), str(name)).get("moved")
-        for item in observations.values()
-    )
-    return None if not name or name in cluster["hosts"] or heard else str(name)
+    name = cluster["preferred_leader"]
+    if not name or name in cluster["hosts"]:
+        return None
+    heard = any(name in item["unexpected"] or has_heard(item["view"], name) for item in observations.values())
+    return None if heard else name
 
 
-def coordinates(observation: Known) -> list[Known]:
+def coordinates(observation: Observation) -> list[CoordinatorSetting]:
     """The settings that make the node a coordinator, now or after its next start."""
-    time = section(observation, "orchestrator").get("revision_time")
+    time = observation["orchestrator"]["revision_time"]
     ignored = is_field(observation) and time is not None and time >= DOTENV_IGNORED_SINCE
     return [
         item
-        for item in observation.get("coordinator_environment") or []
-        if is_true(item.get("value"))
-        and item.get("effective", True)
-        and not (ignored and str(item.get("location")).rpartition("/")[2] in DOTENV)
+        for item in observation["coordinator_environment"]
+        if is_true(item["value"])
+        and item["effective"]
+        and not (ignored and item["location"].rpartition("/")[2] in DOTENV)
     ]

@@ -10,6 +10,7 @@ import typing as t
 
 from ...module_utils._cluster.view import View
 from ...module_utils._observation.shapes import Observation
+from ._facts import has_heard
 
 
 class Presence(enum.Enum):
@@ -31,25 +32,28 @@ MAY_LEAD = (Presence.LEADS, Presence.HEARD)
 
 def responding_views(observations: t.Mapping[str, Observation]) -> list[tuple[str, View]]:
     """Return each response with the name of its node, including those that one node collected from others."""
-    views = [(name, item.get("view")) for name, item in observations.items()]
+    views = [(name, item["view"]) for name, item in observations.items()]
     for item in observations.values():
-        views += (item.get("others") or {}).items()
-    return [(name, view) for name, view in views if view and view.get("answers")]
+        views += item["others"].items()
+    return [(name, view) for name, view in views if view and view["answers"]]
+
+
+def has_led(view: View) -> bool:
+    """Return whether the view's observer acted as leader at some time during the check."""
+    return "leader" in (view["role"], *view["roles_seen"])
 
 
 def of(name: str, views: t.Sequence[tuple[str, View]]) -> Presence:
     """Return the presence of a node. `views` is the result of `responding_views`."""
     own = [view for observer, view in views if observer == name]
-    if any("leader" in (view.get("role"), *view.get("roles_seen", ())) for view in own):
+    if any(map(has_led, own)):
         return Presence.LEADS
     if own:
         return Presence.FOLLOWS
-    heard = any(name in view.get("peers", ()) and view["peers"][name]["moved"] for _observer, view in views)
+    heard = any(has_heard(view, name) for _observer, view in views)
     return Presence.HEARD if heard else Presence.SILENT
 
 
 def named_leaders(views: t.Sequence[tuple[str, View]]) -> set[str]:
     """Return the nodes that any node named as leader during the check."""
-    return {
-        name for _observer, view in views for name in (view.get("leader_id"), *view.get("leaders_seen", ())) if name
-    }
+    return {name for _observer, view in views for name in (view["leader_id"], *view["leaders_seen"]) if name}

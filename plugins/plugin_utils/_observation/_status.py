@@ -11,24 +11,30 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.view import State, Views, abstains
+from ...module_utils._cluster.view import State, abstains
 from ...module_utils._observation.shapes import Observation
 from . import _proof
-from ._facts import answers
+from ._facts import Observations, Views, answers
 
 # These are stored in reports, so they are plain strings.
 Status = t.Literal["ok", "failed", "unknown"]
 
 
-def of_node(name: str, state: State, observation: Observation | None, views: Views) -> Status:
-    """Return whether a node is connected, proven to be disconnected, or neither."""
-    if state["nodes"][name]["connected"]:
-        return "ok"
-    if _proof.is_out(name, state):
-        return "failed"
-    if observation and (_proof.is_down(observation) or _proof.is_hung(name, observation, views)):
-        return "failed"
-    return "unknown"
+def of_nodes(state: State, observations: Observations, views: Views) -> dict[str, Status]:
+    """Return for each node whether it is connected, proven to be disconnected, or neither."""
+    disconnected, listeners = _proof.disconnected(state), _proof.listeners(views)
+
+    def status(name: str) -> Status:
+        if state["nodes"][name]["connected"]:
+            return "ok"
+        if name in disconnected:
+            return "failed"
+        observation = observations.get(name)
+        if observation and (_proof.is_down(observation) or _proof.is_hung(name, observation, listeners)):
+            return "failed"
+        return "unknown"
+
+    return {name: status(name) for name in state["nodes"]}
 
 
 def spare_voters(state: State, voters: t.Iterable[str], statuses: t.Mapping[str, Status], views: Views) -> int:
@@ -46,7 +52,7 @@ def of_quorum(state: State, spare: int) -> Status:
 
 def failed_probes(observation: Observation) -> list[str]:
     """Return the names of the probes that gave no result. `view` is the probe of the orchestrator itself."""
-    failed = set(observation.get("errors") or ())
+    failed = set(observation["errors"])
     if not answers(observation):
         failed.add("view")
     return sorted(failed)

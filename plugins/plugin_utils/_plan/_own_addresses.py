@@ -11,8 +11,7 @@ import typing as t
 from ...module_utils._node import address as addresses
 from ...module_utils._observation.shapes import Observation
 from .._base._host import Host
-from .._observation import _facts
-from ._shapes import Edits
+from .._hosts_file._hosts_edit import Edits
 
 ADDRESS, USERSPACE = "tailscale_ip", "needs_userspace_tailscale"
 
@@ -28,17 +27,16 @@ def missing(hosts: t.Mapping[str, Host], observations: t.Mapping[str, Observatio
         free = addresses.kind(str(host["entry"].get(ADDRESS) or "-")) == addresses.PLACEHOLDER
         if own and free and not host["overlay"] and known[own] == 1:
             found[name] = {ADDRESS: own}
-            if _facts.section(observations[name], "overlay").get("userspace") and not host["userspace_tailscale"]:
+            if observations[name]["overlay"]["userspace"] and not host["userspace_tailscale"]:
                 found[name][USERSPACE] = True
     return found
 
 
 def _reported(observation: Observation) -> str | None:
     """The address at which the node is in the overlay now."""
-    overlay = _facts.section(observation, "overlay")
-    if not overlay.get("daemon") or overlay.get("state") != "Running" or overlay.get("expired"):
+    overlay = observation["overlay"]
+    if not overlay["daemon"] or overlay["state"] != "Running" or overlay["expired"]:
         return None
     return next(
-        (item for item in overlay.get("addresses") or () if addresses.is_number(item) and addresses.is_overlay(item)),
-        None,
+        (item for item in overlay["addresses"] if addresses.is_number(item) and addresses.is_overlay(item)), None
     )

@@ -8,6 +8,7 @@
 
 from __future__ import annotations
 
+import collections
 import hashlib
 import json
 import typing as t
@@ -17,12 +18,15 @@ from ...module_utils._node.command import SERVICE
 from ...module_utils._observation.shapes import Observation
 from .._base import _providers
 from .._base._host import Host
+from .._base._node_plan import Advertised, NodeClass, NodePlan, PeerLists
+from .._base._settings import PinnedSeed
+from .._hosts_file._hosts_edit import Edits
 from .._hosts_file._shapes import Cluster
 from .._hosts_file._values import RELAY_KEYS
 from .._observation import _facts, _presence
-from .._observation._facts import Known
 from . import _own_addresses, _reach, _relays, _seeds, _succession
-from ._shapes import Advertised, ClusterPlan, Edits, NodePlan, PeerLists, Pin
+from ._reach import Verdict
+from ._shapes import ClusterPlan, Pin
 
 DEFAULT_SEEDS_MINIMUM = 3
 # A node keeps its seeds if live ones of this many providers are among them.
@@ -42,26 +46,41 @@ class PlanError(ValueError):
         super().__init__("; ".join(self.faults))
 
 
+class Options(t.TypedDict, total=False):
+    """What a caller may set. `_Settings` describes the options, and `checked_settings` has the defaults."""
+
+    pinned_seeds: t.Sequence[PinnedSeed]
+    seeds_minimum: int
+    seeds_count: int
+    relay_capacity: int | None
+    add_relays: bool
+    touch: t.Collection[str]
+    away: t.Collection[str]
+    working: t.Collection[str]
+    limited: bool
+    unresponsive: t.Collection[str]
+
+
 class _Settings(t.NamedTuple):
     pins: list[Pin]
     seeds_minimum: int
-    seeds_count: int = _seeds.SEEDS_TRIED
+    seeds_count: int
     # How many clients a relay serves.
-    relay_capacity: int = _relays.DEFAULT_CAPACITY
-    add_relays: bool = False
+    relay_capacity: int
+    add_relays: bool
     # Nodes that the run may change. None: all.
-    touch: t.Collection[str] | None = None
+    touch: t.Collection[str] | None
     # Nodes that can't be reached, but were seen not long ago.
-    away: t.Collection[str] = ()
+    away: t.Collection[str]
     # Nodes that are in the cluster, as far as anybody can tell.
-    working: t.Collection[str] = ()
+    working: t.Collection[str]
     # Whether the run leaves out voters, whose settings it can't know.
-    limited: bool = False
+    limited: bool
     # Voters outside the limit that do not respond. The run will not repair them, so no node may depend on them.
-    unresponsive: t.Collection[str] = ()
+    unresponsive: t.Collection[str]
 
 
-def checked_settings(settings: Known) -> _Settings:
+def checked_settings(settings: Options) -> _Settings:
     """The settings with their defaults. Their types are right already. Raises PlanError."""
     faults: list[str] = []
     pins: list[Pin] = []
@@ -71,22 +90,37 @@ def checked_settings(settings: Known) -> _Settings:
             pins.append({"address": address, "node": item.get("node")})
         except ValueError as exc:
             faults.append(f"pinned_seeds[{index}].address: {exc}")
-    given = {key: settings[key] for key in _Settings._fields if settings.get(key) is not None}
-    count = given.get("seeds_count", _seeds.SEEDS_TRIED)
-    for key, most in {"seeds_count": _seeds.SEEDS_TRIED, "seeds_minimum": count, "relay_capacity": 1000000}.items():
-        if not 1 <= given.get(key, 1) <= most:
-            faults.append(f"{key}: a whole number from 1 to {most} is needed, not {given[key]!r}")
+    count, capacity = settings.get("seeds_count", _seeds.SEEDS_TRIED), settings.get("relay_capacity")
+    limits = (
+        ("seeds_count", count, _seeds.SEEDS_TRIED),
+        ("seeds_minimum", settings.get("seeds_minimum", 1), count),
+        ("relay_capacity", 1 if capacity is None else capacity, 1000000),
+    )
+    for name, value, most in limits:
+        if not 1 <= value <= most:
+            faults.append(f"{name}: a whole number from 1 to {most} is needed, not {value!r}")
     if faults:
         raise PlanError(faults)
-    return _Settings(**{"seeds_minimum": min(DEFAULT_SEEDS_MINIMUM, count), **given, "pins": pins})
+    return _Settings(
+        pins=pins,
+        seeds_minimum=settings.get("seeds_minimum", min(DEFAULT_SEEDS_MINIMUM, count)),
+        seeds_count=count,
+        relay_capacity=capacity or _relays.DEFAULT_CAPACITY,
+        add_relays=settings.get("add_relays", False),
+        touch=settings.get("touch"),
+        away=frozenset(settings.get("away", ())),
+        working=settings.get("working", ()),
+        limited=settings.get("limited", False),
+        unresponsive=settings.get("unresponsive", ()),
+    )
 
 
 def plan(
-    cluster: Cluster, observations: t.Mapping[str, Observation] | None = None, settings: Known | None = None
+    cluster: Cluster, observations: t.Mapping[str, Observation] | None = None, settings: Options | None = None
 ) -> ClusterPlan:
     """The plan for a cluster. The same input always gives the same plan.
 
-    `settings` are the fields of `_Settings`, all optional, with `pinned_seeds` for `pins`. Raises PlanError.
+    Raises PlanError.
     """
     return _Planner(cluster, observations or {}, checked_settings(settings or {})).result()
 
@@ -97,9 +131,9 @@ class _Planner:
     def __init__(self, cluster: Cluster, observations: t.Mapping[str, Observation], settings: _Settings) -> None:
         self.cluster, self.settings = cluster, settings
         self.members = {name: host for name, host in cluster["hosts"].items() if host["belongs"]}
-        self.declared = cluster.get("declared_coordinators", cluster["coordinators"])
+        self.declared = cluster["declared_coordinators"]
         self.unmanaged = [name for name, host in cluster["hosts"].items() if host["provider"] in _providers.UNMANAGED]
-        self.observations = {name: item for name, item in observations.items() if name in self.members and item}
+        self.observations = {name: item for name, item in observations.items() if name in self.members}
         self.is_field = _facts.runs_field(self.observations, {})
         # The nodes that are coordinators now.
         self.present = sorted(name for name, item in self.observations.items() if _facts.coordinates(item))
@@ -120,6 +154,8 @@ class _Planner:
         self.relays = _relays.RelayPlan(self.reach, settings.relay_capacity, settings.add_relays, may_change, self.kept)
         self.edits = self._edits()
         self.views = _presence.responding_views(self.observations)
+        views = (item["view"] for item in self.observations.values())
+        self.followers = collections.Counter(view["leader_id"] for view in views if view)
         self.coordinator = self._coordinator()
         self.leader = self._leader()
 
@@ -154,14 +190,15 @@ class _Planner:
     def _continues(self, name: str) -> bool:
         """Whether a node works with the relays that it has, and none of them is gone for long. Then it keeps them."""
         relays = set(self.members[name]["relays"])
-        stay = relays <= {*self.working, *self.settings.away} and not relays.isdisjoint(self.working)
+        present = all(relay in self.working or relay in self.settings.away for relay in relays)
+        stay = present and not relays.isdisjoint(self.working)
         return name in self.working and len(relays) > 1 and stay
 
-    def _are_good(self, lists: PeerLists, kind: str, minimum: int) -> bool:
+    def _are_good(self, lists: PeerLists, kind: NodeClass, minimum: int) -> bool:
         """Whether enough seeds of two providers answer or are only away, and a relay answers, if there are relays."""
         verdicts = {address: self.reach.verdict(address, kind) for address in lists["peers"]}
         live = {address for address, verdict in verdicts.items() if verdict in _reach.LIVE}
-        good = live | {address for address, verdict in verdicts.items() if verdict == _reach.AWAY}
+        good = live | {address for address, verdict in verdicts.items() if verdict == Verdict.AWAY}
         owners = {self.reach.owner(address) for address in good}
         providers = {self.members[owner]["provider"] for owner in owners if owner and owner in self.members}
         if not live or len(good) < minimum or len(providers) < min(SEED_PROVIDERS, minimum):
@@ -172,13 +209,14 @@ class _Planner:
         """The corrections of the hosts file, for nodes that the run may change."""
         hosts, blocked = self.cluster["hosts"], sorted(self.reach.blocked)
         edits: Edits = {}
-        for wanted in (
+        corrections: list[Edits] = [
             self.cluster["gpu_edits"],
             self.relays.edits(),
             {name: {"nat_blocked": True} for name in blocked if not hosts[name]["nat_blocked"]},
             {name: {"relay_capable": True} for name in self.relays.added if self.settings.add_relays},
             _own_addresses.missing(hosts, self.observations),
-        ):
+        ]
+        for wanted in corrections:
             for name, values in wanted.items():
                 changed = {key: value for key, value in values.items() if hosts[name]["entry"].get(key) != value}
                 if changed and name in self.touched:
@@ -206,7 +244,6 @@ class _Planner:
     def _drawbacks(self, name: str) -> tuple[int, ...]:
         """What speaks against a node as the coordinator, in the order in which it counts."""
         named, host = self.cluster["coordinators"], self.members[name]
-        followers = sum(_facts.section(item, "view").get("leader_id") == name for item in self.observations.values())
         return (
             self.is_field and not self._can_lead(name),
             # Other nodes can't connect to it.
@@ -215,9 +252,9 @@ class _Planner:
             named.index(name) if name in named else len(named),
             name not in self.present,
             # Fewer nodes follow it than another of the present coordinators.
-            -followers if self.is_field and name in self.present else 0,
+            -self.followers[name] if self.is_field and name in self.present else 0,
             # It waits for votes.
-            not (name in self.observations and self.observations[name].get("forced_leader")),
+            not (name in self.observations and self.observations[name]["forced_leader"]),
             # Its GPU has other work.
             host["discrete_gpu"],
             # Decides between equals, always in the same way.
@@ -251,9 +288,8 @@ class _Planner:
 
     def _unobserved_leader(self) -> str | None:
         """The leader that nodes name and whose heartbeat they see, if it could not be observed itself."""
-        views = [_facts.section(item, "view") for item in self.observations.values()]
-        named = [(view.get("leader_id"), view.get("peers") or {}) for view in views]
-        alive = {str(name) for name, peers in named if name and (peers.get(name) or {}).get("moved")}
+        views = [item["view"] for item in self.observations.values() if item["view"]]
+        alive = {view["leader_id"] for view in views if view["leader_id"] and _facts.has_heard(view, view["leader_id"])}
         return min(alive - set(self.observations), default=None)
 
     def _candidates(self) -> list[str]:
@@ -297,6 +333,8 @@ class _Planner:
             "hosts_digest": advertised["hosts_digest"],
             "before_overlay": self._before_overlay(host, entry, self._coordinators_for(name)),
             "before_failover": self._before_failover(host, entry),
+            "without_raft": False,
+            "steps_down": False,
         }
 
     def _coordinators_for(self, name: str) -> list[str]:
@@ -305,10 +343,10 @@ class _Planner:
             return self.cluster["coordinators"]
         return self.declared
 
-    def _before_failover(self, host: Host, entry: Known) -> list[Advertised]:
+    def _before_failover(self, host: Host, entry: t.Mapping[str, object]) -> list[Advertised]:
         """Return what earlier releases may have started a node with. They included the preferred leader."""
         name, preferred = host["name"], self.cluster["preferred_leader"]
-        has_our_files = _facts.section(self.observations.get(name) or {}, "written").get("generation")
+        has_our_files = name in self.observations and self.observations[name]["written"]["generation"]
         if not (self.is_field and has_our_files and preferred) or name == preferred:
             return []
         variants = []
@@ -321,11 +359,11 @@ class _Planner:
                 ]
         return variants
 
-    def _advertised(self, host: Host, entry: Known, coordinators: list[str]) -> Advertised:
+    def _advertised(self, host: Host, entry: t.Mapping[str, object], coordinators: list[str]) -> Advertised:
         name, public, overlay = host["name"], host["public_address"], host["tailscale_address"]
         prefer_public = overlay is None or (public is not None and name not in self.relays.assignments)
         # The port that others dial, by the hosts file or the provider's mapping.
-        mapped = _facts.section(self.observations.get(name) or {}, "mapped_port").get("port")
+        mapped = self.observations[name]["mapped_port"]["port"] if name in self.observations else None
         ports = [port for port in (host["public_port"], mapped) if port and port != host["port"]]
         return {
             "prefer_public": prefer_public,
@@ -334,7 +372,7 @@ class _Planner:
             "hosts_digest": self._hosts_digest(entry, coordinators),
         }
 
-    def _before_overlay(self, host: Host, entry: Known, coordinators: list[str]) -> list[Advertised]:
+    def _before_overlay(self, host: Host, entry: t.Mapping[str, object], coordinators: list[str]) -> list[Advertised]:
         """What a node that has run since before the hosts file had its overlay address was started with."""
         if _own_addresses.ADDRESS not in entry:
             return []
@@ -362,7 +400,7 @@ class _Planner:
         ]
         return (relay_peers + rest)[: self.settings.seeds_count]
 
-    def _hosts_digest(self, entry: Known, coordinators: list[str]) -> str:
+    def _hosts_digest(self, entry: t.Mapping[str, object], coordinators: list[str]) -> str:
         """The digest of the parts of the hosts file that matter to the node's process."""
         content = {
             "entry": {key: value for key, value in entry.items() if value is not None and key not in _NOT_IN_DIGEST},
@@ -378,11 +416,9 @@ def _lists_in_use(observation: Observation) -> PeerLists:
 
     New lists are written without a restart, so the process may have older ones.
     """
-    starts = [
-        item for item in observation.get("start_mechanisms") or () if item.get("active") and item.get("arguments")
-    ]
-    own = [item["arguments"] for item in starts if item.get("name") in (SERVICE, f"{SERVICE}.service")]
-    argv = [str(word) for word in (own or [_facts.section(observation, "running").get("argv")])[0] or ()]
+    starts = [item for item in observation["start_mechanisms"] if item["active"] and item["arguments"]]
+    own = [item["arguments"] for item in starts if item["name"] in (SERVICE, f"{SERVICE}.service")]
+    argv = [str(word) for word in (own or [observation["running"]["argv"]])[0] or ()]
     return {"peers": _addresses_of(argv, "--peers"), "relay_peers": _addresses_of(argv, "--relay-peers")}
 
 

@@ -23,9 +23,9 @@ def raft_voters(voters: t.Sequence[str], observations: t.Mapping[str, Observatio
 
 def runs_raft(observation: Observation) -> bool:
     """Return whether Raft's package is installed and not switched off. The consensus mode makes no difference."""
-    orchestrator = _facts.section(observation, "orchestrator")
-    installed = _facts.section(orchestrator, "engines").get("pysyncobj")
-    enabled = is_true(_facts.section(orchestrator, "modes").get("raft"))
+    orchestrator = observation["orchestrator"]
+    installed = orchestrator["engines"]["pysyncobj"]
+    enabled = is_true(orchestrator["modes"]["raft"])
     return _facts.is_field(observation) and bool(installed) and enabled
 
 
@@ -61,7 +61,7 @@ def to_switch_off(
 
     def cost(name: str) -> tuple[bool, ...]:
         free = name in restarting or _proof.is_down(observations[name])
-        has_jobs = any(_facts.section(observations[name], "jobs").values())
+        has_jobs = any(observations[name]["jobs"].values())
         return not free, name == leader, has_jobs, name not in elected
 
     ranked = sorted((name for name in running if name in observations and name in able), key=cost)
@@ -71,4 +71,4 @@ def to_switch_off(
 def _is_forced(name: str, observations: t.Mapping[str, Observation]) -> bool:
     """Return whether a node leads for another reason than Raft."""
     observation = observations.get(name)
-    return bool(observation and (observation.get("forced_leader") or _facts.coordinates(observation)))
+    return bool(observation and (observation["forced_leader"] or _facts.coordinates(observation)))

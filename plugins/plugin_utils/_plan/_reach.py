@@ -6,27 +6,39 @@
 from __future__ import annotations
 
 import collections
+import enum
 import hashlib
 import typing as t
 
 from ...module_utils._node.address import is_number, is_public, join_host_port
 from ...module_utils._observation.shapes import Candidate, Observation
-from .._base._host import Host
+from .._base._host import Host, HostSummary
+from .._base._node_plan import NodeClass
 from .._observation import _facts, _proof
 from ._shapes import Nat
 
 # The classes of nodes: those that can dial overlay addresses, and all others.
-OVERLAY = "overlay"
-OUTSIDE = "outside"
+OVERLAY: NodeClass = "overlay"
+OUTSIDE: NodeClass = "outside"
 CLASSES = (OVERLAY, OUTSIDE)
 
-# What is known about an address, as seen from a class of nodes.
-REACHED = "reached"  # a node got a healthy answer
-UNREACHED = "unreached"  # enough nodes tried, and none got an answer
-DOWN = "down"  # the node behind it reports that nothing runs there, so nothing is known about the address
-AWAY = "away"  # no answer, but the node behind it was seen not long ago
-UNKNOWN = "unknown"  # not enough nodes tried
-LIVE = (REACHED, UNKNOWN)
+
+class Verdict(enum.Enum):
+    """What is known about an address, as seen from a class of nodes."""
+
+    # A node got a healthy answer.
+    REACHED = enum.auto()
+    # Enough nodes tried, and none got an answer.
+    UNREACHED = enum.auto()
+    # The node behind it reports that nothing runs there, so nothing is known about the address.
+    DOWN = enum.auto()
+    # There was no answer, but the node behind it was seen not long ago.
+    AWAY = enum.auto()
+    # Not enough nodes tried.
+    UNKNOWN = enum.auto()
+
+
+LIVE = (Verdict.REACHED, Verdict.UNKNOWN)
 
 
 def has_outdated_address(host: Host, observation: Observation | None) -> bool:
@@ -34,32 +46,32 @@ def has_outdated_address(host: Host, observation: Observation | None) -> bool:
 
     If all of its addresses are private, nothing is known, because its provider may translate them.
     """
-    own = [str(item).partition("/")[0] for item in (observation.get("addresses") if observation else None) or []]
+    own = [str(item).partition("/")[0] for item in (observation["addresses"] if observation else None) or []]
     own = [item for item in own if is_public(item)]
     listed = host["public_address"]
     return bool(own and listed and is_number(listed) and listed not in own)
 
 
-def node_class(host: Host) -> str:
+def node_class(host: Host) -> NodeClass:
     """The class of a node. With userspace Tailscale, it can be dialled over the overlay, but can't dial there."""
     return OVERLAY if host["overlay"] and not host["userspace_tailscale"] else OUTSIDE
 
 
-def public_address(host: Host) -> str | None:
+def public_address(host: HostSummary) -> str | None:
     """The address at which every node can dial the host."""
     if not host["public_address"]:
         return None
     return join_host_port(host["public_address"], host["public_port"])
 
 
-def overlay_address(host: Host) -> str | None:
+def overlay_address(host: HostSummary) -> str | None:
     """The address at which nodes in the overlay can dial the host."""
     if not host["overlay"] or not host["tailscale_address"]:
         return None
     return join_host_port(host["tailscale_address"], host["port"])
 
 
-def addresses(host: Host) -> list[str]:
+def addresses(host: HostSummary) -> list[str]:
     """All addresses of the host, the public one first."""
     return [address for address in (public_address(host), overlay_address(host)) if address]
 
@@ -73,7 +85,7 @@ def weight(*parts: str) -> int:
 
 def is_up(observation: Observation | None) -> bool:
     """Whether the node's own orchestrator answered on the node."""
-    return bool(observation and (observation.get("health") or _facts.answers(observation)))
+    return bool(observation and (observation["health"] or _facts.answers(observation)))
 
 
 class Reach:
@@ -99,20 +111,20 @@ class Reach:
         for name in sorted(hosts, reverse=True):
             self._owners.update(dict.fromkeys(addresses(hosts[name]), name))
         # {class: {address: {node that tried it: the result}}}
-        self._results: dict[str, dict[str, dict[str, Candidate]]] = {kind: {} for kind in CLASSES}
+        self._results: dict[NodeClass, dict[str, dict[str, Candidate]]] = {kind: {} for kind in CLASSES}
         # Nodes that reached any other.
         self._able_to_dial: set[str] = set()
         answering: dict[str, set[str]] = {}
         for name, observation in self._observations.items():
             results, own = self._results[node_class(hosts[name])], addresses(hosts[name])
-            for address, result in (observation.get("candidates") or {}).items():
+            for address, result in observation["candidates"].items():
                 # What a node reaches at its own address proves nothing for others.
-                if not result or address in own or result.get("node_id") == name:
+                if address in own or result["node_id"] == name:
                     continue
                 results.setdefault(address, {})[name] = result
                 if _connects(result):
                     self._able_to_dial.add(name)
-                if result.get("health") and result.get("node_id") in hosts:
+                if result["health"] and result["node_id"] in hosts:
                     answering.setdefault(address, set()).add(str(result["node_id"]))
         self._owners.update({address: min(names) for address, names in answering.items() if len(names) == 1})
         self.nat = {name: self._nat(name) for name in hosts}
@@ -123,24 +135,24 @@ class Reach:
         """The node behind an address."""
         return self._owners.get(address)
 
-    def results(self, address: str, kind: str) -> dict[str, Candidate]:
+    def results(self, address: str, kind: NodeClass) -> dict[str, Candidate]:
         """`{node: its result}` of the nodes of a class that tried an address."""
         return self._results[kind].get(address, {})
 
-    def verdict(self, address: str, kind: str, owner: str | None = None) -> str:
+    def verdict(self, address: str, kind: NodeClass, owner: str | None = None) -> Verdict:
         """What is known about an address, as seen from a class."""
         results = list(self.results(address, kind).values())
-        if any(result.get("health") for result in results):
-            return REACHED
+        if any(result["health"] for result in results):
+            return Verdict.REACHED
         owner = owner or self.owner(address)
         if owner in self._observations and not is_up(self._observations[owner]):
-            return DOWN
+            return Verdict.DOWN
         if owner in self._away:
-            return AWAY
+            return Verdict.AWAY
         others = self._sizes[kind] - bool(owner and owner in self.hosts and node_class(self.hosts[owner]) == kind)
         if _proof.is_dead_address(results, others, self._works_at(owner, address)):
-            return UNREACHED
-        return AWAY if owner in self.unresponsive else UNKNOWN
+            return Verdict.UNREACHED
+        return Verdict.AWAY if owner in self.unresponsive else Verdict.UNKNOWN
 
     def _works_at(self, name: str | None, address: str) -> bool:
         """Whether a node works, and the address is still its own."""
@@ -164,7 +176,7 @@ class Reach:
         ]
         asked, moved = max(map(len, tried), default=0), has_outdated_address(host, observation)
         cut_off = is_up(observation) and name in self._able_to_dial and name not in self._working
-        closed_by = list(observation.get("closed_by") or ()) if observation else []
+        closed_by = list(observation["closed_by"]) if observation else []
         blocked = asked >= _proof.WITNESSES and not (moved or closed_by) and cut_off
         return {
             "declared": host["nat_blocked"],
@@ -177,4 +189,4 @@ class Reach:
 
 
 def _connects(result: Candidate) -> bool:
-    return bool(result.get("tcp") or result.get("health"))
+    return bool(result["tcp"] or result["health"])

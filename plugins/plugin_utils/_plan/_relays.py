@@ -13,8 +13,12 @@ import itertools
 import typing as t
 
 from .._base._host import Host
+from .._base._node_plan import NodeClass
+from .._hosts_file._hosts_edit import Edits
+from .._hosts_file._yaml_lines import Scalar
 from . import _reach, _seeds
-from ._shapes import Edits, Relays, Shortage
+from ._reach import Verdict
+from ._shapes import Relays, Shortage
 
 # How many clients a relay serves.
 DEFAULT_CAPACITY = 16
@@ -72,9 +76,9 @@ class RelayPlan:
 
     # --- the relays ---
 
-    def _serves(self, name: str, *kinds: str) -> bool:
+    def _serves(self, name: str, *kinds: NodeClass) -> bool:
         """Whether clients of one of these classes can use a relay now. If it is not known, they probably can."""
-        return any(self._verdicts[name][kind] not in (_reach.UNREACHED, _reach.AWAY) for kind in kinds)
+        return any(self._verdicts[name][kind] not in (Verdict.UNREACHED, Verdict.AWAY) for kind in kinds)
 
     def _serving(self) -> list[str]:
         return [name for name in self.pool if self._serves(name, *_reach.CLASSES)]
@@ -123,7 +127,7 @@ class RelayPlan:
         relays = [name for name in self._hosts[client]["relays"] if name in self._verdicts]
         if not any(self._serves(name, kind) for name in relays):
             return []
-        return [name for name in relays if self._verdicts[name][kind] != _reach.UNREACHED]
+        return [name for name in relays if self._verdicts[name][kind] != Verdict.UNREACHED]
 
     def _choose_pair(self, client: str, kept: t.Sequence[str]) -> list[str]:
         """Two relays, if possible of different providers: first those that are kept, then those with the least load."""
@@ -229,7 +233,7 @@ class RelayPlan:
             relays, entry = self.assignments[client], self._hosts[client]["entry"]
             if relays:
                 repeated = [key for key in ("relay_tertiary", "relay_quaternary") if entry.get(key) in relays]
-                chosen = dict(zip(("relay_primary", "relay_secondary"), relays))
+                chosen: dict[str, Scalar] = dict(zip(("relay_primary", "relay_secondary"), relays))
                 edits[client] = {**chosen, "force_relay_mode": True, **dict.fromkeys(repeated)}
         return edits
 
@@ -244,12 +248,12 @@ class RelayPlan:
         }
 
 
-def _verdicts(reach: _reach.Reach, host: Host) -> dict[str, str]:
+def _verdicts(reach: _reach.Reach, host: Host) -> dict[NodeClass, Verdict]:
     """`{class: what is known about a relay}`. If no node of that class tried, the other class counts."""
     address = _reach.public_address(host) or ""
     found = {kind: reach.verdict(address, kind, host["name"]) for kind in _reach.CLASSES}
     if host["name"] not in reach.unresponsive and not any(reach.results(address, kind) for kind in _reach.CLASSES):
         # A run with a limit looks for no other relay, so none is away.
-        found = {kind: _reach.UNKNOWN if verdict == _reach.AWAY else verdict for kind, verdict in found.items()}
-    known = next((verdict for verdict in found.values() if verdict != _reach.UNKNOWN), _reach.UNKNOWN)
-    return {kind: known if verdict == _reach.UNKNOWN else verdict for kind, verdict in found.items()}
+        found = {kind: Verdict.UNKNOWN if verdict == Verdict.AWAY else verdict for kind, verdict in found.items()}
+    known = next((verdict for verdict in found.values() if verdict != Verdict.UNKNOWN), Verdict.UNKNOWN)
+    return {kind: known if verdict == Verdict.UNKNOWN else verdict for kind, verdict in found.items()}

@@ -9,8 +9,10 @@ import typing as t
 
 from ...module_utils._node.address import is_overlay
 from .._base._host import Host
+from .._base._node_plan import NodeClass
 from . import _reach
-from ._shapes import LeftOut, Pin, Seeds
+from ._reach import Verdict
+from ._shapes import LeftOut, LeftOutCause, Pin, Seeds
 
 # The orchestrator tries at most this many addresses in a round.
 SEEDS_TRIED = 6
@@ -56,7 +58,7 @@ class SeedPlan:
 
     def __init__(
         self,
-        kind: str,
+        kind: NodeClass,
         reach: _reach.Reach,
         all_hosts: t.Mapping[str, Host],
         ranked: t.Sequence[Host],
@@ -87,20 +89,23 @@ class SeedPlan:
         self.seeds = self.seeds_for(None)
         for seed in self._pinned:
             if seed not in self.seeds:
-                self._leave_out(seed.address, f"pinned: enough seeds of {seed.node or seed.provider} come before it")
+                self._leave_out(
+                    seed.address, "surplus", f"pinned: enough seeds of {seed.node or seed.provider} come before it"
+                )
         self.refused = self._refusal(ranked, min(minimum, len(reach.hosts) - 1, MINIMUM_SEEDS))
 
     def _is_usable(self, address: str, node: str | None, what: str) -> bool:
         """Whether an address may be a seed. If not, it is added to those that are left out."""
-        if self._reach.verdict(address, self._kind, node) != _reach.UNREACHED:
+        if self._reach.verdict(address, self._kind, node) != Verdict.UNREACHED:
             return True
         results = self._reach.results(address, self._kind)
-        errors = ", ".join(sorted({str(item.get("error") or "no healthy answer") for item in results.values()}))
-        self._leave_out(address, f"{what}: no node of this class gets an answer there ({errors})", sorted(results))
+        errors = ", ".join(sorted({str(item["error"] or "no healthy answer") for item in results.values()}))
+        reason = f"{what}: no node of this class gets an answer there ({errors})"
+        self._leave_out(address, "unreached", reason, sorted(results))
         return False
 
-    def _leave_out(self, address: str, reason: str, tried_by: t.Sequence[str] = ()) -> None:
-        self.left_out.append({"address": address, "reason": reason, "tried_by": list(tried_by)})
+    def _leave_out(self, address: str, cause: LeftOutCause, reason: str, tried_by: t.Sequence[str] = ()) -> None:
+        self.left_out.append({"address": address, "cause": cause, "reason": reason, "tried_by": list(tried_by)})
 
     def _usable_pin(self, pin: Pin, all_hosts: t.Mapping[str, Host]) -> list[Seed]:
         """The pinned seed. Empty if it can't be used."""
@@ -109,9 +114,10 @@ class SeedPlan:
         host = all_hosts.get(node) if node else None
         why = unfit_reason(host, self._reach.blocked) if host else None
         if is_overlay(address) and self._kind == _reach.OUTSIDE:
-            self._leave_out(address, "pinned: an overlay address, which this class of node cannot dial")
-        elif why:
-            self._leave_out(address, f"pinned: {node} may not be a seed: {why}")
+            self._leave_out(address, "overlay_only", "pinned: an overlay address, which this class of node cannot dial")
+        elif host and why:
+            cause: LeftOutCause = "unfit" if host["belongs"] else "not_member"
+            self._leave_out(address, cause, f"pinned: {node} may not be a seed: {why}")
         elif self._is_usable(address, node, "pinned"):
             # The provider of an unknown machine is unknown, so it counts as one of its own.
             return [Seed(address, node, host["provider"] if host else f"address {address}", is_overlay(address))]
@@ -140,7 +146,7 @@ class SeedPlan:
                 of_provider = sum(other.provider == seed.provider for other in chosen)
                 if seed in chosen or seed.node in nodes or of_provider >= PER_PROVIDER:
                     continue
-                if only_present and self._reach.verdict(seed.address, self._kind, seed.node) == _reach.AWAY:
+                if only_present and self._reach.verdict(seed.address, self._kind, seed.node) == Verdict.AWAY:
                     continue
                 chosen.append(seed)
 

@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import typing as t
 
-# {host: {key: value}}: corrections of the hosts file. None removes the key.
-Edits = t.Dict[str, t.Dict[str, t.Any]]
+from .._base._node_plan import NodeClass, NodePlan
+from .._hosts_file._hosts_edit import Edits
+
+LeftOutCause = t.Literal["unreached", "not_member", "unfit", "overlay_only", "surplus"]
 
 
 class Pin(t.TypedDict):
@@ -23,6 +25,7 @@ class LeftOut(t.TypedDict):
     """An address that can't be a seed."""
 
     address: str
+    cause: LeftOutCause
     reason: str
     tried_by: list[str]
 
@@ -75,55 +78,8 @@ class Nat(t.TypedDict):
     closed_by: list[str]
 
 
-class PeerLists(t.TypedDict):
-    """The lists of addresses on an orchestrator's command line."""
-
-    peers: list[str]
-    relay_peers: list[str]
-
-
-# `class` is a keyword, so it needs this form.
-_Classified = t.TypedDict("_Classified", {"class": str})
-
-
-class _Optional(t.TypedDict, total=False):
-    # Raft is to be switched off.
-    without_raft: bool
-    # The node is still configured to lead, although the hosts file prefers another leader.
-    steps_down: bool
-
-
-class Advertised(t.TypedDict):
-    """What depends on a node's own entry in the hosts file."""
-
-    prefer_public: bool
-    advertise_host: str | None
-    # None: the orchestrator's own port.
-    advertise_port: int | None
-    # The digest of the parts of the hosts file that matter to the node's process.
-    hosts_digest: str
-
-
-class NodePlan(_Classified, PeerLists, Advertised, _Optional):
-    """What the plan has for one node."""
-
-    relays: list[str]
-    force_relay: bool
-    nat_blocked: bool
-    coordinator: bool
-    voters: list[str]
-    # The lists of a well connected node. They stay until its files are written for another reason.
-    kept: PeerLists | None
-    seeds_refused: str | None
-    # The same before the hosts file had its overlay address. A node that runs with that need not restart.
-    before_overlay: list[Advertised]
-    # The same as earlier releases computed it, for each node that may have been the preferred leader then.
-    before_failover: list[Advertised]
-
-
 class ClusterPlan(t.TypedDict):
-    # By class: `overlay` and `outside`.
-    seeds: dict[str, Seeds]
+    seeds: dict[NodeClass, Seeds]
     relays: Relays
     nat: dict[str, Nat]
     # The addresses that every node tries.

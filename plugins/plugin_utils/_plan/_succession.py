@@ -19,17 +19,17 @@ from . import _raft, _reach
 
 
 def _acts_as_leader(observation: Observation) -> bool:
-    return _facts.section(observation, "view").get("role") == "leader"
+    return observation["view"] is not None and observation["view"]["role"] == "leader"
 
 
 def has_taken_over(observation: Observation) -> bool:
     """Return whether a node leads because it was configured to, and not only for a term of Raft."""
-    return _acts_as_leader(observation) and bool(observation.get("forced_leader") or not _raft.runs_raft(observation))
+    return _acts_as_leader(observation) and bool(observation["forced_leader"] or not _raft.runs_raft(observation))
 
 
 def names_itself(name: str, observation: Observation) -> bool:
     """Return whether a node's own copy of the hosts file names it as the preferred leader."""
-    return _facts.section(observation, "hosts_file").get("preferred_leader") == name
+    return observation["hosts_file"]["preferred_leader"] == name
 
 
 def former_leaders(leader: str, observations: t.Mapping[str, Observation]) -> list[str]:
@@ -39,7 +39,7 @@ def former_leaders(leader: str, observations: t.Mapping[str, Observation]) -> li
         for name, item in observations.items()
         if name != leader
         and _facts.is_field(item)
-        and (names_itself(name, item) or (_acts_as_leader(item) and item.get("forced_leader")))
+        and (names_itself(name, item) or (_acts_as_leader(item) and item["forced_leader"]))
     ]
 
 
@@ -52,7 +52,7 @@ def standby(cluster: Cluster, candidates: t.Mapping[str, Observation], blocked: 
             not _facts.answers(candidates[name]),
             name not in cluster["voters"],
             # Its restart would end them.
-            any(_facts.section(candidates[name], "jobs").values()),
+            any(candidates[name]["jobs"].values()),
             declared.index(name) if name in declared else len(declared),
             # A coordinator takes no work.
             hosts[name]["discrete_gpu"],

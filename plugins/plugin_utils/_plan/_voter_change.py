@@ -13,15 +13,15 @@ import collections
 import typing as t
 
 from ...module_utils._cluster import view as _view
-from ...module_utils._cluster.view import View
-from ...module_utils._starts.environment import is_true
+from ...module_utils._cluster.view import State
+from ...module_utils._observation.shapes import Observation
 from .._base import _text
 from .._hosts_file import _file_findings
+from .._hosts_file._shapes import Cluster
 from .._node_files._adopted import VOTERS
-from .._observation._facts import Known, section
+from .._observation._facts import Observations, Views
 
 Names = t.Sequence[str]
-Views = t.Mapping[str, t.Optional[View]]
 
 
 class Change(t.NamedTuple):
@@ -36,9 +36,9 @@ class Change(t.NamedTuple):
         return [name for name in self.wanted if name not in self.former]
 
 
-def has_own_voters(observation: Known) -> bool:
+def has_own_voters(observation: Observation) -> bool:
     """Whether the node's own environment sets the voters, which overrides the hosts file."""
-    return bool(section(section(observation, "running"), "environment").get(VOTERS))
+    return bool(observation["running"]["environment"].get(VOTERS))
 
 
 def current_voters(views: Views, listed: Names) -> list[str]:
@@ -58,7 +58,7 @@ def _most_used(lists: t.Iterable[tuple[str, ...]], preferred: list[str]) -> list
     return list(most_used)
 
 
-def requested_change(cluster: Known, views: Views, observations: t.Mapping[str, Known]) -> Change | None:
+def requested_change(cluster: Cluster, views: Views, observations: Observations) -> Change | None:
     """The change of voters that the hosts file asks for. None if its list is in force, or no list is."""
     wanted, hosts = list(cluster["voters"]), cluster["hosts"]
     needed = [name for name in wanted if name in hosts and hosts[name]["belongs"]]
@@ -105,7 +105,7 @@ def refusals(
 
 
 def replacements(
-    cluster: Known, state: Known, observations: t.Mapping[str, Known], unfit: Names
+    cluster: Cluster, state: State, observations: Observations, unfit: Names
 ) -> dict[str, tuple[str, str]]:
     """`{voter: (member, reason)}`: the best replacement for each voter that is gone or `unfit`, and why it is fit.
 
@@ -115,7 +115,7 @@ def replacements(
     if not unfit:
         return {}
     hosts = cluster["hosts"]
-    providers = [hosts[name].get("provider") for name in cluster["voters"] if name in hosts and name not in unfit]
+    providers = [hosts[name]["provider"] for name in cluster["voters"] if name in hosts and name not in unfit]
     fit = [
         name
         for name, host in hosts.items()
@@ -126,20 +126,20 @@ def replacements(
         and state["nodes"][name]["connected"]
         # A voter that answers too late does not count.
         and state["nodes"][name]["answers"] is not False
-        and not is_true(section(observations[name], "view").get("nat_blocked"))
+        and not _reports_nat(observations[name])
     ]
 
     def order(name: str) -> tuple[int, bool, float, str]:
         host = hosts[name]
         days_up = _uptime(observations[name]) // 86400
-        return providers.count(host.get("provider")), bool(host.get("discrete_gpu")), -days_up, name
+        return providers.count(host["provider"]), host["discrete_gpu"], -days_up, name
 
     found = {}
     for voter in unfit:
         if not fit:
             break
         best = min(fit, key=order)
-        provider = hosts[best].get("provider")
+        provider = hosts[best]["provider"]
         others = providers.count(provider)
         seen_by = state["nodes"][best]["seen_by"]
         found[voter] = (
@@ -152,5 +152,9 @@ def replacements(
     return found
 
 
-def _uptime(observation: Known) -> float:
-    return float(section(observation, "view").get("uptime_seconds") or 0.0)
+def _reports_nat(observation: Observation) -> bool:
+    return bool(observation["view"] and observation["view"]["nat_blocked"])
+
+
+def _uptime(observation: Observation) -> float:
+    return (observation["view"]["uptime_seconds"] if observation["view"] else None) or 0.0

@@ -7,23 +7,40 @@ from __future__ import annotations
 
 import typing as t
 
-from .._observation._facts import Known, section
+from ...module_utils._cluster.view import State
+from .._hosts_file._shapes import Cluster
+from ._shapes import ClusterPlan
 
 DEFAULT_BATCH_PERCENT = 30
 
 
-def _relay_partners(plan: Known) -> dict[str, set[str]]:
+class Options(t.NamedTuple):
+    """What decides the order besides the cluster, its plan and its state."""
+
+    # The share of the workers that restart together.
+    batch_percent: int = DEFAULT_BATCH_PERCENT
+    # Nodes with jobs.
+    busy: t.Collection[str] = ()
+    # The former list of voters, while it changes.
+    former: t.Collection[str] = ()
+    # Nodes that did not respond, but may run an orchestrator.
+    unresponsive: t.Collection[str] = ()
+
+
+def _relay_partners(plan: ClusterPlan) -> dict[str, set[str]]:
     """{relay: the relays that must not restart with it}, because some node has only these two."""
     partners: dict[str, set[str]] = {}
-    relays = section(plan, "relays")
-    for assigned in (relays.get("previous") or {}, relays.get("assignments") or {}):
+    relays = plan["relays"]
+    for assigned in (relays["previous"], relays["assignments"]):
         for pair in assigned.values():
             for name in pair[:2]:
                 partners.setdefault(name, set()).update(pair[:2])
     return partners
 
 
-def waves(names: t.Iterable[str], cluster: Known, plan: Known, state: Known, options: Known) -> list[list[str]]:
+def waves(
+    names: t.Iterable[str], cluster: Cluster, plan: ClusterPlan, state: State, options: Options
+) -> list[list[str]]:
     """The nodes of `names` in waves. A wave starts when the one before it is back.
 
     1. Nodes that are down, all at once. Workers that don't respond and are disconnected count as down. Voters only do
@@ -34,30 +51,26 @@ def waves(names: t.Iterable[str], cluster: Known, plan: Known, state: Known, opt
        first, and former ones last.
     4. Workers with jobs, in batches. The run waits for the jobs, so other nodes should not wait with them.
     5. The present leader.
-
-    `options`: `batch_percent` (of the workers), `busy` (nodes with jobs), `former` (the former list of voters), and
-    `unresponsive` (nodes that did not respond, but may run an orchestrator).
     """
     hosts, leader = cluster["hosts"], state["leader"]
-    if not state.get("leader_agreed", True):
+    if not state["leader_agreed"]:
         # If there are several leaders, the coordinator stays.
-        leader = plan.get("coordinator") or leader
+        leader = plan["coordinator"] or leader
     wanted = sorted({name for name in names if name in hosts})
-    listed, former, busy = set(cluster["voters"]), set(options.get("former") or ()), set(options.get("busy") or ())
+    listed, former, busy = set(cluster["voters"]), set(options.former), set(options.busy)
     # Nodes that were asked and did not answer. If others see such a node, it is only slow.
-    silent = {name for name, node in state["nodes"].items() if node.get("answers") is False and name != leader}
-    connected = {name: node.get("connected") for name, node in state["nodes"].items()}
+    silent = {name for name, node in state["nodes"].items() if node["answers"] is False and name != leader}
+    connected = {name: node["connected"] for name, node in state["nodes"].items()}
     voters = listed | former
-    not_at_once = busy | (voters & set(options.get("unresponsive") or ()))
+    not_at_once = busy | (voters & set(options.unresponsive))
     down = [name for name in wanted if name in silent and not connected[name] and name not in not_at_once]
     up = sorted(set(wanted).difference(down))
     workers = [name for name in up if name not in voters and name != leader]
     workers.sort(key=lambda name: connected.get(name) is not False)
-    percent = options.get("batch_percent") or DEFAULT_BATCH_PERCENT
-    size = max(1, len(workers) * int(percent) // 100)
+    size = max(1, len(workers) * options.batch_percent // 100)
     partners = _relay_partners(plan)
     # A node that is down can't serve as a seed, even if this run starts it.
-    seeds = [{*item["owners"].values()} - {None, *silent} for item in (plan.get("seeds") or {}).values()]
+    seeds = [{owner for owner in item["owners"].values() if owner} - silent for item in plan["seeds"].values()]
     idle = _batches([name for name in workers if name not in busy], size, partners, seeds)
     waiting = _batches([name for name in workers if name in busy], size, partners, seeds)
     voting = [[name] for name in up if name in voters and name != leader]
@@ -67,25 +80,26 @@ def waves(names: t.Iterable[str], cluster: Known, plan: Known, state: Known, opt
 
 
 def _batches(
-    workers: t.Iterable[str], size: int, partners: t.Mapping[str, set[str]], seeds: t.Sequence[set[str]]
+    workers: t.Sequence[str], size: int, partners: t.Mapping[str, set[str]], seeds: t.Sequence[set[str]]
 ) -> list[list[str]]:
     """Workers in batches of at most `size`, each in the first batch that it may join."""
-    batches: list[list[str]] = []
+    batches: list[set[str]] = []
     first_open = 0
     for name in workers:
         batch = next((item for item in batches[first_open:] if _may_join(name, item, size, partners, seeds)), None)
         if batch is None:
-            batch = []
+            batch = set()
             batches.append(batch)
-        batch.append(name)
+        batch.add(name)
         # Full batches are skipped, so that large clusters take no longer.
         while first_open < len(batches) and len(batches[first_open]) >= size:
             first_open += 1
-    return batches
+    position = {name: number for number, name in enumerate(workers)}
+    return [sorted(batch, key=position.__getitem__) for batch in batches]
 
 
 def _may_join(
-    name: str, batch: t.Sequence[str], size: int, partners: t.Mapping[str, set[str]], seeds: t.Sequence[set[str]]
+    name: str, batch: set[str], size: int, partners: t.Mapping[str, set[str]], seeds: t.Sequence[set[str]]
 ) -> bool:
     if len(batch) >= size or not partners.get(name, set()).isdisjoint(batch):
         return False

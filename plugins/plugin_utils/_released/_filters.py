@@ -10,29 +10,37 @@ import typing as t
 
 from ansible.errors import AnsibleFilterError
 
+from ...module_utils._cluster.view import State
 from .._base import _changes, _settings
+from .._base._changes import RunInfo
 from .._base._data import as_data
+from .._base._settings import Options, Settings
 from .._diagnosis import _diagnosis
+from .._diagnosis._shapes import DiagnosisSummary
 from .._hosts_file import _cluster_file, _gpu_roles, _hosts_edit
 from .._hosts_file._shapes import Cluster
+from .._node_files import _options
 from .._plan import _plan, _reach, _relays, _wave_order
+from .._plan._shapes import ClusterPlan
 from .._report import _console, _page, _report
-from . import _managed_files
+from . import _completion, _managed_files
+from ._completion import complete
 
 Known = t.Mapping[str, t.Any]
 Data = t.Dict[str, t.Any]
 
-PLAN_SETTINGS = {
+PLAN_SETTINGS: Options = {
     "pinned_seeds": {"type": "list", "elements": "dict"},
-    **dict.fromkeys(("seeds_count", "seeds_minimum", "relay_capacity", "batch_percent"), {"type": "int"}),
+    **{name: {"type": "int"} for name in ("seeds_count", "seeds_minimum", "relay_capacity", "batch_percent")},
     "add_relays": {"type": "bool"},
     "touch": {"type": "list", "elements": "str"},
     "gpu_role": {"type": "raw"},
 }
+# The limits of the first release, with its defaults. All later settings have their present defaults.
 LIMITS = {"join_grace": 120.0, "lag_limit_ms": 1000.0, "clock_limit": 5.0, "disk_limit_percent": 5.0}
 
 
-def _checked(options: Known, settings: Known | None) -> Data:
+def _checked(options: Options, settings: Known | None) -> Data:
     """The settings in their types: a template makes text of numbers."""
     found, faults = _settings.checked(options, settings or {})
     if faults:
@@ -60,31 +68,37 @@ def hosts_file_edited(text: str, edits: dict[str, Data], source: str) -> str:
 def cluster_plan(cluster: Known, observations: Known | None = None, settings: Known | None = None) -> Data:
     """Seeds, relays, the edits of the hosts file that follow from them, and an order of restarts."""
     given = _checked(PLAN_SETTINGS, settings)
-    role, observed = given.pop("gpu_role", None), observations or {}
+    role, observed = given.pop("gpu_role", None), _completion.observations(observations)
+    whole = complete(Cluster, cluster)
     faults = [] if role is None else _gpu_roles.role_faults(role)
     if not 1 <= given.get("batch_percent", 1) <= 100:
         faults.append(f"batch_percent: a whole number from 1 to 100 is needed, not {given['batch_percent']}")
     if faults:
         raise AnsibleFilterError("; ".join(faults))
     if role is not None:
-        cluster = {**cluster, "gpu_edits": _gpu_roles.edits(cluster["hosts"], role)}
+        whole["gpu_edits"] = _gpu_roles.edits(whole["hosts"], role)
     try:
-        plan = t.cast(Data, _plan.plan(t.cast(Cluster, cluster), observed, given))
+        planned = _plan.plan(whole, observed, t.cast(_plan.Options, given))
     except _plan.PlanError as exc:
         raise AnsibleFilterError(str(exc)) from exc
+    plan = t.cast(Data, planned)
     _describe_seeds(plan, observed, given)
     plan["relays"]["capacity"] = given.get("relay_capacity", _relays.DEFAULT_CAPACITY)
     plan["relays"]["added"] = [name for name, edit in plan["edits"].items() if edit.get("relay_capable")]
-    leaders = [((item or {}).get("view") or {}).get("leader_id") for item in observed.values()]
+    leaders = [item["view"]["leader_id"] for item in observed.values() if item["view"]]
     state = {
         "leader": max(sorted(filter(None, leaders)), key=leaders.count, default=None),
-        "nodes": {name: {"answers": _reach.is_up(item)} for name, item in observed.items()},
+        "nodes": {name: {"answers": _reach.is_up(observed.get(name))} for name in observations or ()},
     }
-    waves = _wave_order.waves(plan["nodes"], cluster, plan, state, given)
+    waves = _wave_order.waves(plan["nodes"], whole, planned, complete(State, state), _wave_options(given))
     order = [name for wave in waves for name in wave]
     voters = [name for name in order if name in cluster["voters"]]
     plan["restarts"] = {"waves": waves, "order": order, "voters": voters}
     return plan
+
+
+def _wave_options(settings: Known) -> _wave_order.Options:
+    return _wave_order.Options(settings.get("batch_percent") or _wave_order.DEFAULT_BATCH_PERCENT)
 
 
 def _describe_seeds(plan: Data, observations: Known, settings: Known) -> None:
@@ -105,17 +119,27 @@ def _describe_seeds(plan: Data, observations: Known, settings: Known) -> None:
 
 def cluster_diagnosis(cluster: Known, plan: Known, observations: Known, settings: Known | None = None) -> Data:
     """Findings, state and work. `disk_limit_percent` is the least free share."""
-    limits = {**LIMITS, **_checked(dict.fromkeys(LIMITS, {"type": "float"}), settings)}
+    limits = {**LIMITS, **_checked({name: {"type": "float"} for name in LIMITS}, settings)}
     limits["disk_limit_percent"] = 100 - limits["disk_limit_percent"]
-    return dict(_diagnosis.diagnose(cluster, plan, observations, {**(settings or {}), **limits}))
+    run_settings = t.cast(Settings, {**_options.default_settings(), **{f"p2p_{name}": limits[name] for name in limits}})
+    whole, observed = complete(Cluster, cluster), _completion.observations(observations)
+    context = _completion.context(settings or {})
+    return dict(_diagnosis.diagnose(whole, _completion.plan(plan, whole), observed, run_settings, context))
+
+
+def cluster_diagnosis_lines(diagnosis: Known) -> list[str]:
+    """Return a diagnosis as lines for the terminal."""
+    return _console.judgement_lines(complete(DiagnosisSummary, diagnosis))
 
 
 def cluster_waves(
     names: t.Iterable[str], cluster: Known, plan: Known, state: Known, settings: Known | None = None
 ) -> list[list[str]]:
     """The order of restarts, as waves of nodes that may go together."""
-    state = {"leader": None, "nodes": {}, **(state or {})}
-    return _wave_order.waves(names, cluster, plan, state, _checked(PLAN_SETTINGS, settings))
+    options = _wave_options(_checked(PLAN_SETTINGS, settings))
+    return _wave_order.waves(
+        names, complete(Cluster, cluster), complete(ClusterPlan, plan), complete(State, state), options
+    )
 
 
 def cluster_next_wave(planned: list[list[str]], done: list[str], leader: str | None = None) -> list[str]:
@@ -127,7 +151,18 @@ def cluster_report(
     before: Known, after: Known | None, changes: dict[str, list[str]], run: _report.Run, problems: t.Sequence[str] = ()
 ) -> _report.Report:
     """The report of a run."""
-    return _report.build(before, after or None, changes, run, problems)
+    verified = complete(DiagnosisSummary, after) if after else None
+    return _report.build(complete(DiagnosisSummary, before), verified, changes, run, problems)
+
+
+def cluster_report_lines(report: Known, path: str | None = None) -> list[str]:
+    """Return a report as lines for the terminal."""
+    return _console.report_lines(_completion.report(report), path)
+
+
+def cluster_report_markdown(report: Known) -> str:
+    """Return a report as a Markdown page."""
+    return _page.as_markdown(_completion.report(report))
 
 
 def cluster_endpoints(names: t.Iterable[str], cluster: Known) -> dict[str, list[str]]:
@@ -162,7 +197,8 @@ def cluster_changes(hosts: t.Iterable[str], hostvars: Known) -> dict[str, list[s
 
 def cluster_events(hosts: t.Iterable[str], hostvars: Known, run: Known, summary: Known) -> list[Data]:
     """The events of a run for the audit log."""
-    return _changes.events(_acts(hosts, hostvars), run, summary)
+    described = {**dict.fromkeys(RunInfo.__annotations__), **run}
+    return _changes.events(_acts(hosts, hostvars), t.cast(RunInfo, described), summary)
 
 
 def cluster_stopped(wave: t.Iterable[str], hostvars: Known) -> str:
@@ -221,7 +257,7 @@ FILTERS: dict[str, t.Callable[..., t.Any]] = {
     "adopted_start": adopted_start,
     "cluster_changes": cluster_changes,
     "cluster_diagnosis": cluster_diagnosis,
-    "cluster_diagnosis_lines": _console.judgement_lines,
+    "cluster_diagnosis_lines": cluster_diagnosis_lines,
     "cluster_endpoints": cluster_endpoints,
     "cluster_events": cluster_events,
     "cluster_file": cluster_file,
@@ -229,8 +265,8 @@ FILTERS: dict[str, t.Callable[..., t.Any]] = {
     "cluster_next_wave": cluster_next_wave,
     "cluster_plan": cluster_plan,
     "cluster_report": cluster_report,
-    "cluster_report_lines": _console.report_lines,
-    "cluster_report_markdown": _page.as_markdown,
+    "cluster_report_lines": cluster_report_lines,
+    "cluster_report_markdown": cluster_report_markdown,
     "cluster_stopped": cluster_stopped,
     "cluster_unreachable": cluster_unreachable,
     "cluster_views": cluster_views,

@@ -10,7 +10,8 @@ import typing as t
 
 from ...module_utils._service.act import UNTOUCHED
 from .._base import _text
-from .._observation._facts import Known
+from .._base._results import RestartResult
+from .._diagnosis._shapes import DiagnosisSummary
 from . import _finding_lines, _gpus, _headline, _layout, _next_step, _picture, _protection, _report
 from ._shapes import Picture, Report
 
@@ -26,13 +27,17 @@ class Stage(t.NamedTuple):
 
     doing: str
     done: str
+    # Its last line counts the nodes that responded, not those that were changed.
+    observes: bool = False
+    # In check mode there is nothing to verify.
+    verifies: bool = False
 
 
 # By the names of the plays; "Prepare", "Roll back" and "Plan" are what the callback calls those of other playbooks.
 STAGES = {
     "Check the inventory": Stage("checking the inventory", ""),
-    "Observe and judge": Stage("observing", "observed"),
-    "Observe": Stage("observing", "observed"),
+    "Observe and judge": Stage("observing", "observed", observes=True),
+    "Observe": Stage("observing", "observed", observes=True),
     "Start while listening": Stage("starting", "started"),
     "Watch who leads": Stage("observing", ""),
     "Preview the rollback": Stage("previewing the rollback", ""),
@@ -43,7 +48,7 @@ STAGES = {
     "Prepare": Stage("preparing", ""),
     "Roll back": Stage("rolling back", "rolled back"),
     "Plan": Stage("planning", ""),
-    "Verify": Stage("verifying", "verified"),
+    "Verify": Stage("verifying", "verified", observes=True, verifies=True),
     "Report": Stage("reporting", ""),
     "Pause or resume the runs": Stage("querying the voters", ""),
     "Pack the files of a run for support": Stage("packing", ""),
@@ -111,7 +116,7 @@ class Progress:
         if changed and not failed:
             self.changed.add(node)
 
-    def restart_line(self, node: str, result: Known, now: float) -> str | None:
+    def restart_line(self, node: str, result: RestartResult, now: float) -> str | None:
         """How a node's restart ended: `restarting 7 of 22: hetzner-cpu2 back after 14 s, about 3 min left`.
 
         `result` is what `orchestrator_service` returned. None if there is nothing to say, or an error says it.
@@ -129,13 +134,14 @@ class Progress:
         elif result.get("failed_at"):
             # The report has the last words of the orchestrator.
             reason = _text.one_line(result.get("msg")).partition(" Its last words")[0]
-            if (result.get("fallback") or {}).get("succeeded"):
+            fallback = result.get("fallback")
+            if fallback and fallback.get("succeeded"):
                 reason = f"{reason.rstrip('.')}; the previous orchestrator is running again"
             return f"{self.stage.doing} {number}{self._of}: {reason}"
         elif result.get("failed") or result.get("started_after") is None:
             return None
         else:
-            said = f"back after {_text.duration(sum(result.get(part) or 0.0 for part in _report.SPENT))}"
+            said = f"back after {_text.duration(sum(_report.durations(result)))}"
         return f"{self.stage.doing} {number}{self._of}: {node} {said}{self._remaining(now)}"
 
     def line(self, now: float) -> str:
@@ -168,10 +174,10 @@ class Progress:
 
     def end(self, now: float, *, check_mode: bool = False) -> str | None:
         """What the stage did. None if there is nothing to say."""
-        if not self.stage.done or (check_mode and self.stage.done == "verified"):
+        if not self.stage.done or (check_mode and self.stage.verifies):
             return None
         took = f" in {_text.duration(now - self.since)}"
-        if self.stage.done in ("observed", "verified"):
+        if self.stage.observes:
             seen = self.answered - self.silent
             lost = f"; no response from {_text.names(sorted(self.silent))}" if self.silent else ""
             return f"{self.stage.done} {_text.count(len(seen), 'node')}{took}{lost}" if seen or lost else None
@@ -182,8 +188,13 @@ class Progress:
 
 def counts(picture: Picture) -> str:
     """Return the state of a cluster in one line."""
+    return " ".join(_count_parts(picture))
+
+
+def _count_parts(picture: Picture) -> list[str]:
+    """Return the counts of nodes and voters, followed by the leader if anything is known."""
     if _picture.checked_none(picture):
-        return f"unknown: none of the {picture['expected']} nodes could be checked"
+        return [f"unknown: none of the {picture['expected']} nodes could be checked"]
     quorum, status, unknown = picture["quorum"], _picture.quorum_status(picture), len(picture.get("unknown", ()))
     nodes = f"{picture['connected']} of {picture['expected']} nodes connected"
     nodes += f" ({unknown} unknown)" if unknown else ""
@@ -192,16 +203,15 @@ def counts(picture: Picture) -> str:
         leader = f"leader {_text.one_line(picture['leader'])}"
     else:
         leader = "leader unknown" if _picture.leader_is_unknown(picture) else "no agreed leader"
-    return f"{nodes}, {quorum['alive']} of {quorum['voters']} voters up ({margin}), {leader}"
+    return [f"{nodes}, {quorum['alive']} of {quorum['voters']} voters up ({margin}),", leader]
 
 
 def _state_lines(picture: Picture, width: int | None) -> list[str]:
     """Return the counts, with the leader on a line of its own if they don't fit on one."""
     text = counts(picture)
-    if width is None or len(text) <= _layout.columns(width) - _layout.INDENT or "), " not in text:
+    if width is None or len(text) <= _layout.columns(width) - _layout.INDENT:
         return [text]
-    before, _separator, leader = text.rpartition("), ")
-    return [f"{before}),", leader]
+    return _count_parts(picture)
 
 
 def _where(nodes: t.Sequence[str]) -> str:
@@ -216,12 +226,13 @@ def shortened(lines: list[str], what: str, most: int = MOST) -> list[str]:
 
 
 def judgement_lines(
-    diagnosis: Known, width: int | None = None, printed: t.Collection[_finding_lines.Identity] = ()
+    diagnosis: DiagnosisSummary, width: int | None = None, printed: t.Collection[_finding_lines.Identity] = ()
 ) -> list[str]:
     """Return what a check found and what a repair would do about it. Findings in `printed` are not repeated."""
     picture = _report.picture(diagnosis)
     work = diagnosis["work"]
-    restart = [name for name in work["restart"] if name not in work["down"]]
+    down = set(work["down"])
+    restart = [name for name in work["restart"] if name not in down]
     steps = {"configure": work["configure"], "start": work["down"], "restart": restart}
     to_do = [f"{step} {_text.one_line(_text.names(nodes))}" for step, nodes in steps.items() if nodes]
     return _blocks(
@@ -273,13 +284,11 @@ def reason_lines(reasons: t.Iterable[str]) -> list[str]:
 
 def _unexplained(report: Report) -> list[str]:
     """Return the problems that neither the headline nor the findings explain."""
-    codes = {finding["code"] for finding in report["after"]["findings"]}
-    explained = _picture.checked_none(report["after"])
-    return [
-        line
-        for line in report["problems"]
-        if line in report["stopped"] or not (explained or any(code in line for code in codes))
-    ]
+    after, stopped = report["after"], set(report["stopped"])
+    if _picture.checked_none(after):
+        return [line for line in report["problems"] if line in stopped]
+    explained = {finding.get("problem") for finding in after["findings"]}
+    return [line for line in report["problems"] if line in stopped or line not in explained]
 
 
 def report_lines(
@@ -299,15 +308,15 @@ def report_lines(
     run, verified, step = report["run"], report["verified"], _next_step.next_step(report)
     changes = change_lines(report)
     # A repair that had nothing to do stays short. `diagnose` lists the minor findings.
-    brief = report["reached"] and not report["changes"] and not run.get("diagnose_only")
+    brief = report["reached"] and not report["changes"] and not run["diagnose_only"]
     findings = _finding_lines.lines(report["after"], width, printed, 1 if brief else _finding_lines.MAX_GROUPS)
     outcome = {
         "before" if verified else "state": _state_lines(report["before"], width),
         "after": _state_lines(report["after"], width) if verified else [],
         "gpus": _gpus.lines(report["after"]),
         "keeper": _protection.lines(report["after"]),
-        "planned" if changes and run.get("check_mode") else "done": (
-            [] if run.get("diagnose_only") else changes or ["nothing"]
+        "planned" if changes and run["check_mode"] else "done": (
+            [] if run["diagnose_only"] else changes or ["nothing"]
         ),
         "why": reason_lines(_unexplained(report)),
         "error": [f"p2p_fail_on: {_text.names(failing, 3)}"] if failing else [],
@@ -330,9 +339,7 @@ def report_lines(
 
 def merged(diffs: t.Iterable[tuple[str, str]]) -> list[tuple[list[str], str]]:
     """`[([nodes], text)]`: each text once, with the nodes that have it."""
-    found: dict[str, list[str]] = {}
+    found: dict[str, dict[str, None]] = {}
     for node, text in diffs:
-        nodes = found.setdefault(text, [])
-        if node not in nodes:
-            nodes.append(node)
-    return [(nodes, text) for text, nodes in found.items()]
+        found.setdefault(text, {})[node] = None
+    return [(list(nodes), text) for text, nodes in found.items()]

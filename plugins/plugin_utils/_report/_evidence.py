@@ -11,8 +11,8 @@ import typing as t
 
 from ...module_utils._observation.evidence_limits import LIMIT, MISSING
 from .._base import _changes, _text
+from .._base._results import NodeResults
 from .._node_files import _bundle
-from .._observation._facts import Known
 from ._shapes import KeptEvidence
 
 # Below the folder of the run's report.
@@ -78,7 +78,7 @@ def archive(node: str, found: Checked, run: str, now: float) -> bytes:
     return _bundle.archive(members)
 
 
-def for_report(variables: t.Mapping[str, Known]) -> dict[str, KeptEvidence]:
+def for_report(variables: t.Mapping[str, NodeResults]) -> dict[str, KeptEvidence]:
     """The evidence of each node, for the report. `variables`: what the tasks of these nodes registered."""
     found: dict[str, KeptEvidence] = {}
     for name, own in variables.items():

@@ -6,15 +6,14 @@
 from __future__ import annotations
 
 import threading
-import typing as t
 
 from .._base import _changes
+from .._base._results import ObserveResult
 from .._diagnosis import _first_findings
 from .._findings import _findings
 from .._findings._findings import Finding
-from .._observation._facts import Known
 from . import _finding_lines, _layout, _mutes, _report
-from ._shapes import Picture
+from ._run_shapes import Setup
 
 # A check that finishes sooner than this after its last response prints all its findings together, under the headline.
 QUIET_SECONDS = 3.0
@@ -23,12 +22,12 @@ QUIET_SECONDS = 3.0
 class FirstLines:
     """Collects findings as nodes respond, and releases them in groups when responses pause."""
 
-    def __init__(self, setup: Known, given: str = "") -> None:
+    def __init__(self, setup: Setup, given: str = "") -> None:
         """`setup` is the result of the stage `begin`. `given` has the inventory options for commands."""
         settings = setup["settings"]
-        self._limits, self._given = _first_findings.limits_of(settings), given
-        self._ignored_nodes = {*setup["in_maintenance"], *(settings["p2p_gone"] or ())}
-        self._mutes = settings["p2p_muted_findings"] or ()
+        self._settings, self._given = settings, given
+        self._ignored_nodes = {*setup["in_maintenance"], *settings["p2p_gone"]}
+        self._mutes = settings["p2p_muted_findings"]
         # The thread that shows progress calls `due`.
         self._lock = threading.Lock()
         self._pending: list[Finding] = []
@@ -36,7 +35,7 @@ class FirstLines:
         self._closed = False
         self.printed: set[_finding_lines.Identity] = set()
 
-    def add(self, node: str, result: Known, now: float) -> None:
+    def add(self, node: str, result: ObserveResult, now: float) -> None:
         """Record the result of the task that observed a node."""
         if self._closed or node in self._ignored_nodes or result.get("outside_run"):
             return
@@ -55,7 +54,7 @@ class FirstLines:
             findings, self._pending = self._pending, []
             self.printed.update(map(_finding_lines.identity, findings))
         lines = []
-        for group in _report.grouped(t.cast(Picture, {"findings": findings, "nodes": {}})):
+        for group in _report.in_groups(map(_report.without_history, findings), {}):
             options = self._given if group["first"].startswith("ansible") else ""
             lines += [*_finding_lines.group_lines(group, width), _layout.command(f"{group['first']} {options}".strip())]
         return lines
@@ -65,9 +64,10 @@ class FirstLines:
         with self._lock:
             self._closed = True
 
-    def _findings(self, node: str, result: Known) -> list[Finding]:
+    def _findings(self, node: str, result: ObserveResult) -> list[Finding]:
         if result.get("observation"):
-            return _first_findings.find(node, result["observation"], self._limits)
+            return _first_findings.find(node, result["observation"], self._settings)
         if result.get("observation_invalid"):
             return [_findings.make("OBSERVATION_INVALID", node, [result["observation_invalid"]])]
-        return [_findings.make("UNREACHABLE", node, [_changes.reason(result)], first=_changes.way_out(result))]
+        failure = _changes.connection_failure(result)
+        return [_findings.make("UNREACHABLE", node, [failure.message], first=failure.command)]

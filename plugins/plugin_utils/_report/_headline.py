@@ -11,7 +11,7 @@ from __future__ import annotations
 import enum
 import typing as t
 
-from .._base import _causes, _text
+from .._base import _text
 from . import _picture, _report
 from ._shapes import Picture, Report
 
@@ -75,8 +75,8 @@ def _facts_of_cluster(picture: Picture) -> list[Fact]:
 def _nothing_reached(picture: Picture) -> str:
     """Return the sentence for a check that reached no node, with the cause if the nodes have the same one."""
     findings = [item for item in picture["findings"] if item["code"] in ("UNREACHABLE", "CONTROLLER_OFFLINE")]
-    causes = [_causes.of(line) for item in findings for line in item["evidence"][:1]]
-    meanings = {cause.meaning if cause else None for cause in causes}
+    causes = [item.get("cause") for item in findings]
+    meanings = {cause["meaning"] if cause else None for cause in causes}
     meaning = meanings.pop() if len(meanings) == 1 else None
     tried = sum(1 for item in findings if item["node"]) or picture["expected"]
     nodes = "the node" if tried == 1 else f"any of the {tried} nodes"
@@ -107,7 +107,7 @@ def _node_facts(picture: Picture) -> t.Iterator[Fact]:
     total = _text.count(picture["expected"], "node")
     disconnected, unknown = _picture.disconnected(picture), len(picture.get("unknown", ()))
     if disconnected:
-        not_started = _text.names(_report.not_started(picture), 3)
+        not_started = _text.names(_report.not_started(picture["findings"]), 3)
         reason = f"; {not_started} could not be started" if not_started else ""
         verb = "is" if disconnected == 1 else "are"
         yield Fact(Rank.DISCONNECTED, f"{disconnected} of {total} {verb} disconnected{reason}.")
@@ -133,12 +133,12 @@ def _finding_facts(picture: Picture) -> t.Iterator[Fact]:
 def _facts_of_run(report: Report) -> t.Iterator[Fact]:
     run = report["run"]
     if report["stopped"] and report["after"].get("evaluated", True):
-        if run.get("diagnose_only") or run.get("check_mode"):
+        if run["diagnose_only"] or run["check_mode"]:
             yield Fact(Rank.STOPPED, "A repair could not complete, for the reasons below.")
         else:
             yield Fact(Rank.STOPPED, "The run did not complete, for the reasons below.")
-    elif run.get("rollback") and report["reached"]:
-        verb = "would be" if run.get("check_mode") else "were"
+    elif run["rollback"] and report["reached"]:
+        verb = "would be" if run["check_mode"] else "were"
         done = f"The nodes {verb} rolled back." if report["changes"] else "There was nothing to roll back."
         yield Fact(Rank.ROLLBACK, done)
 

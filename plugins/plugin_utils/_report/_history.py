@@ -10,8 +10,9 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._settings import MuteSetting
 from .._findings import _findings
-from ._mutes import MuteSetting, covers, end_date
+from ._mutes import covers, end_date
 from ._shapes import History, MutedAt, Picture, Record, ReportedFinding
 
 # The longest trend, and the most findings that are remembered. Findings that are gone are forgotten first.

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._base import _causes, _text
+from .._base import _text
 from .._findings import _catalogue
 from . import _console, _headline, _history, _next_step, _picture, _resolution
 from ._resolution import NO_LOOK, NO_MAJORITY, NO_NODE
@@ -149,9 +149,8 @@ def _problems(report: Report) -> dict[str, str]:
     severe = [item for item in after["findings"] if item["severity"] in SEVERE and not item.get("muted")]
     if _picture.checked_none(after):
         # It is far more likely that this machine has a problem than that all nodes have.
-        causes = (_causes.of(line) for item in severe for line in item["evidence"])
-        cause = next(filter(None, causes), None)
-        return {NO_NODE: cause.remedy if cause else "Check this machine's network and SSH key."}
+        cause = next((item["cause"] for item in severe if "cause" in item), None)
+        return {NO_NODE: cause["remedy"] if cause else "Check this machine's network and SSH key."}
     problems = {_history.key(item): item["summary"] for item in severe}
     if "QUORUM_AT_RISK" in problems and _picture.quorum_status(after) == "failed":
         del problems["QUORUM_AT_RISK"]

@@ -12,6 +12,7 @@ import re
 import typing as t
 
 from .._base._names import MACHINES, Names
+from .._base._settings import MuteSetting
 from .._findings import _findings
 
 KEYS = ("code", "node", "until", "reason")
@@ -19,14 +20,11 @@ KEYS = ("code", "node", "until", "reason")
 _DATES = ("%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d m%m %Y", "m%m %d, %Y")
 _MONTHS = "january february march april may june july august september october november december".split()
 
-# An entry of the setting.
-MuteSetting = t.Mapping[str, object]
-
 
 class Expanded(t.NamedTuple):
     """Mutes with one code and at most one node each, and a warning for each name that selects no node."""
 
-    mutes: list[dict[str, object]]
+    mutes: list[MuteSetting]
     warnings: list[str]
 
 
@@ -38,7 +36,7 @@ def faults(mutes: object) -> list[str]:
     for number, mute in enumerate(mutes):
         where = f"p2p_muted_findings[{number}]"
         if isinstance(mute, t.Mapping):
-            errors += [f"{where}{error}" for error in _entry_errors(mute)]
+            errors += [f"{where}{error}" for error in _entry_errors(t.cast(MuteSetting, mute))]
         else:
             errors.append(f"{where}: expected a mapping of {{code, node, until, reason}}")
     return errors

@@ -12,7 +12,7 @@ from .._base import _text
 from .._findings import _catalogue
 from ._picture import checked_none, quorum_status
 from ._report import CLUSTER, Group, grouped
-from ._shapes import Report
+from ._shapes import Report, Run
 
 # With one of these, a node stays out of the cluster however often it is restarted.
 KEEP_OUT = (
@@ -53,7 +53,7 @@ def _step(report: Report) -> Step:
     if outage:
         return _by_hand(outage)
     if report["reached"]:
-        if not after["leader_agreed"] and not run.get("rollback"):
+        if not after["leader_agreed"] and not run["rollback"]:
             return Step("Repair the other workers, then the voters (see docs/operating.md)", _catalogue.STABILIZE)
         if now.has("NOT_STARTED"):
             return now.step_of("NOT_STARTED")
@@ -62,7 +62,7 @@ def _step(report: Report) -> Step:
         if now.for_people:
             return _by_hand(now.for_people[0])
         # After a repair or a rollback, the operator has just chosen what to change.
-        if now.has("UNPROTECTED") and run.get("diagnose_only"):
+        if now.has("UNPROTECTED") and run["diagnose_only"]:
             return Step("Let the nodes recover from crashes and hangs by themselves", _catalogue.PROTECT)
         return Step("nothing")
     # Something keeps every run from its aim.
@@ -74,14 +74,14 @@ def _step(report: Report) -> Step:
         return now.step_of("QUORUM_AT_RISK")
     if checked_none(after) and (now.has("UNREACHABLE") or now.has("CONTROLLER_OFFLINE")):
         return now.step_of("UNREACHABLE" if now.has("UNREACHABLE") else "CONTROLLER_OFFLINE")
-    if run.get("check_mode"):
+    if run["check_mode"]:
         if run.get("refused") or (report["stopped"] and not report["changes"]):
             return Step("Fix the problems above, then check again", f"{again({**run, 'plan': ''})} --check --diff")
         if run.get("recovers"):
             return Step("If you accept what may be lost, run", again(run))
     if run.get("refused"):
         return Step("Fix the problems above, then run this again", again(run))
-    if (run.get("diagnose_only") or run.get("check_mode")) and now.has_work and now.repaired:
+    if (run["diagnose_only"] or run["check_mode"]) and now.has_work and now.repaired:
         first = now.before_a_repair()
         return (
             _by_hand(now.cause_of(first))
@@ -166,12 +166,23 @@ def _by_hand(group: Group) -> Step:
     return Step(f"{group['code']}{where}: {_text.one_line(group['remedy'])}", group["first"])
 
 
-def again(run: t.Mapping[str, t.Any]) -> str:
+def again(run: Run) -> str:
     """The command of a run, without check mode."""
-    kinds = {"diagnose_only": "diagnose", "rollback": "rollback", "recovers": "recover", "protects": "protect"}
-    playbook = next((playbook for kind, playbook in kinds.items() if run.get(kind)), "stabilize")
+    kinds = {
+        "diagnose": run["diagnose_only"],
+        "rollback": run["rollback"],
+        "recover": run.get("recovers"),
+        "protect": run.get("protects"),
+    }
+    playbook = next((playbook for playbook, applies in kinds.items() if applies), "stabilize")
     words = ["ansible-playbook", f"ringrift.p2p.{playbook}"]
-    words += ["-l", run["limit"]] if run.get("limit") else []
-    for name in ("plan", "survivors", "gone", "leader"):
-        words += ["-e", f"p2p_{name}={run[name]}"] if run.get(name) else []
+    words += ["-l", run["limit"]] if run["limit"] else []
+    options = {
+        "p2p_plan": run.get("plan"),
+        "p2p_survivors": run.get("survivors"),
+        "p2p_gone": run.get("gone"),
+        "p2p_leader": run.get("leader"),
+    }
+    for name, value in options.items():
+        words += ["-e", f"{name}={value}"] if value else []
     return shlex.join(words)

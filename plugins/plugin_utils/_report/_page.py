@@ -27,7 +27,7 @@ MATRIX = 40
 NOWHERE: NodeSummary = {"connected": False, "findings": []}
 
 # Variables of a template.
-Data = t.Dict[str, t.Any]
+Data = t.Dict[str, object]
 
 
 class _Verbatim(str):
@@ -128,7 +128,12 @@ def _groups(picture: Picture) -> list[Data]:
 def _nodes(report: Report) -> list[Data]:
     """Each node with its place in the cluster and its state before and after. Those without any news come last."""
     before, after, mapped = report["before"]["nodes"], report["after"]["nodes"], report["cluster"]["nodes"]
-    rows = [
+
+    def is_dull(name: str) -> bool:
+        states = (before.get(name, NOWHERE), after.get(name, NOWHERE))
+        return all(state["connected"] and not state["findings"] for state in states) and name not in report["changes"]
+
+    return [
         {
             **(mapped.get(name) or dict.fromkeys(("voter", "relay", "relays", "nat"))),
             "name": name,
@@ -138,14 +143,8 @@ def _nodes(report: Report) -> list[Data]:
             "after": after.get(name, NOWHERE),
             "gpus": _gpus.words(after.get(name, NOWHERE).get("gpus")),
         }
-        for name in sorted({*before, *after, *mapped})
+        for name in sorted(sorted({*before, *after, *mapped}), key=is_dull)
     ]
-
-    def dull(row: Data) -> bool:
-        fine = all(row[side]["connected"] and not row[side]["findings"] for side in ("before", "after"))
-        return fine and row["name"] not in report["changes"]
-
-    return sorted(rows, key=dull)
 
 
 def _time_line(restarts: t.Sequence[Restart]) -> Data:

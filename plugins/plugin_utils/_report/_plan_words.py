@@ -9,9 +9,11 @@ import itertools
 import typing as t
 
 from .._base import _text
+from .._base._results import ObserveResult
 from .._diagnosis import _files
-from .._observation._facts import Known, is_field
+from .._observation._facts import is_field
 from . import _console, _plan_file
+from ._run_shapes import Judgement, Setup
 from ._shapes import Plan
 
 
@@ -53,7 +55,7 @@ def jobs_in_words(plan: Plan) -> list[str]:
     return [f"{name} runs {node['jobs']}: {what}" for name, node in plan["nodes"].items() if node["jobs"]]
 
 
-def gossip_warning(judgement: Known, observed: t.Mapping[str, Known], setup: Known) -> list[str]:
+def gossip_warning(judgement: Judgement, observed: t.Mapping[str, ObserveResult], setup: Setup) -> list[str]:
     """A warning for runs with --limit: RingRift's software spreads a hosts file from node to node."""
     if set(setup["expected"]) <= {*setup["scope"], *setup["heard"]}:
         return []
@@ -70,7 +72,7 @@ def gossip_warning(judgement: Known, observed: t.Mapping[str, Known], setup: Kno
     )
 
 
-def dropped_settings(judgement: Known) -> list[str]:
+def dropped_settings(judgement: Judgement) -> list[str]:
     """Settings of the nodes' own starts that ours drops. Equal ones of several nodes share one line."""
     dropped = [(name, words) for name, work in judgement["nodes"].items() for words in work.get("dropped") or ()]
     found = [f"dropped  {_text.names(nodes, 4)}: {_text.one_line(words)}" for nodes, words in _console.merged(dropped)]

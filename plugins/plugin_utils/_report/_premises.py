@@ -14,47 +14,19 @@ import json
 import re
 import typing as t
 
+from ...module_utils._observation.shapes import Observation
 from .._base import _text
+from .._base._results import ObserveResult
+from .._base._settings import NOT_PREMISES
 from .._node_files import _paths
-from .._observation._facts import Known, answering_name, answers, orchestrators, section
+from .._observation._facts import answering_name, answers, orchestrators
+from ._run_shapes import Judgement, Setup
 from ._shapes import Facts, Premises
 
-# Settings that don't affect what a run does to the cluster.
-NOT_PREMISES = ("p2p_plan", "p2p_fail_on", "p2p_muted_findings", "p2p_reports_directory", "p2p_evidence", "p2p_run")
 # Of these only that they are there: a digest of a secret can be guessed at.
 SECRETS = (_paths.TOKEN, _paths.PASSWORD, _paths.SECRETS)
 # How many digits of a digest are shown.
 SHOWN = 12
-# {what a reader calls it: its place in an observation}, for what a plan compares as it is.
-_COMPARED = {
-    "voting": "view.voting",
-    "voters it counts": "view.voter_node_ids",
-    "identity": "identity.effective",
-    "running generation": "running.generation",
-    "running user": "running.user",
-    "running folder": "running.directory",
-    "service manager": "service.manager",
-    "service installed": "service.installed",
-    "service enabled": "service.enabled",
-    "service active": "service.active",
-    "unit": "service.unit_path",
-    "drop-ins": "service.drop_ins",
-    "token": "token.fingerprint",
-    "software": "orchestrator.kind",
-    "path": "orchestrator.path",
-    "release": "orchestrator.release",
-    "revision": "orchestrator.revision",
-    "running revision": "orchestrator.running_revision",
-    "revision that its remote has": "offered.revision",
-    "interpreter": "orchestrator.interpreter",
-    "seeds": "seeds.effective",
-    "overlay": "overlay.state",
-    "overlay's daemon runs": "overlay.daemon",
-    "addresses in the overlay": "overlay.addresses",
-    "mapped port": "mapped_port.port",
-    "lsof": "tools.lsof",
-    "Python": "python.version",
-}
 
 
 def digest(data: object) -> str:
@@ -71,86 +43,113 @@ def _short(data: object) -> str:
     return digest(data)[:SHOWN]
 
 
-def facts(result: Known, connected: bool) -> Facts:
+def facts(result: ObserveResult, connected: bool) -> Facts:
     """What is known about a node. `result` is what the task that observed it registered."""
     seen = result.get("observation")
     if not seen:
         return {"reached": "its answer is no observation" if result.get("observation_invalid") else "no"}
-    running, software, hosts_file = (section(seen, part) for part in ("running", "orchestrator", "hosts_file"))
+    running, software, hosts_file = seen["running"], seen["orchestrator"], seen["hosts_file"]
     return {
         "reached": "yes",
         "connected": connected,
         "answering": answers(seen),
         "name it answers under": answering_name(seen),
-        **{name: _value_at(seen, place) for name, place in _COMPARED.items()},
+        **_compared(seen),
         **_starts(seen),
-        "forced leader": seen.get("forced_leader"),
-        "running command": _short(running.get("argv")),
-        "running environment": _short(running.get("environment")),
-        "jobs": sorted(kind for kind, count in section(seen, "jobs").items() if count),
-        "stale locks": sorted(item["path"] for item in seen.get("locks") or [] if item.get("verdict") == "stale"),
-        "hosts file it reads": f"{hosts_file.get('path')} ({str(hosts_file.get('sha256'))[:SHOWN]})",
+        "forced leader": seen["forced_leader"],
+        "running command": _short(running["argv"]),
+        "running environment": _short(running["environment"]),
+        "jobs": sorted(kind for kind, count in seen["jobs"].items() if count),
+        "stale locks": sorted(item["path"] for item in seen["locks"] if item["verdict"] == "stale"),
+        "hosts file it reads": f"{hosts_file['path']} ({str(hosts_file['sha256'])[:SHOWN]})",
         "files": sorted(
-            f"{path} ({'secret' if path in SECRETS else str(item.get('sha256'))[:SHOWN]},"
-            f" {item.get('mode')} {item.get('owner')}:{item.get('group')})"
-            for path, item in section(seen, "files").items()
-            if item.get("exists")
+            f"{path} ({'secret' if path in SECRETS else str(item['sha256'])[:SHOWN]},"
+            f" {item['mode']} {item['owner']}:{item['group']})"
+            for path, item in seen["files"].items()
+            if item["exists"]
         ),
-        "changed source files": sorted(software.get("changes") or []) or software.get("dirty"),
-        "imports": section(software, "imports").get("missing") or section(software, "imports").get("ok"),
-        "engines": _short(software.get("engines")),
-        "modes": _short(software.get("modes")),
+        "changed source files": sorted(software["changes"]) or software["dirty"],
+        "imports": software["imports"]["missing"] or software["imports"]["ok"],
+        "engines": _short(software["engines"]),
+        "modes": _short(software["modes"]),
         "seeds in its source": sorted(
-            f"{item['file']} {item['variable']} ({_short([item.get('entries'), item.get('refusal')])})"
-            for item in section(seen, "seeds").get("literals") or []
+            f"{item['file']} {item['variable']} ({_short([item['entries'], item['refusal']])})"
+            for item in seen["seeds"]["literals"]
         ),
-        "service of the system": seen.get("init"),
-        "machine": seen.get("machine"),
-        "not told": sorted(section(seen, "errors")),
+        "service of the system": seen["init"],
+        "machine": seen["machine"],
+        "not told": sorted(seen["errors"]),
     }
 
 
-def _value_at(seen: Known, place: str) -> object:
-    part, key = place.split(".")
-    value = section(seen, part).get(key)
+def _compared(seen: Observation) -> Facts:
+    """Return the facts that a plan compares as they are, under the names that a reader sees."""
+    view, offered = seen["view"], seen["offered"]
+    values = {
+        "voting": view["voting"] if view else None,
+        "voters it counts": view["voter_node_ids"] if view else None,
+        "identity": seen["identity"]["effective"],
+        "running generation": seen["running"]["generation"],
+        "running user": seen["running"]["user"],
+        "running folder": seen["running"]["directory"],
+        "service manager": seen["service"]["manager"],
+        "service installed": seen["service"]["installed"],
+        "service enabled": seen["service"]["enabled"],
+        "service active": seen["service"]["active"],
+        "unit": seen["service"]["unit_path"],
+        "drop-ins": seen["service"]["drop_ins"],
+        "token": seen["token"]["fingerprint"],
+        "software": seen["orchestrator"]["kind"],
+        "path": seen["orchestrator"]["path"],
+        "release": seen["orchestrator"]["release"],
+        "revision": seen["orchestrator"]["revision"],
+        "running revision": seen["orchestrator"]["running_revision"],
+        "revision that its remote has": offered["revision"] if offered else None,
+        "interpreter": seen["orchestrator"]["interpreter"],
+        "seeds": seen["seeds"]["effective"],
+        "overlay": seen["overlay"]["state"],
+        "overlay's daemon runs": seen["overlay"]["daemon"],
+        "addresses in the overlay": seen["overlay"]["addresses"],
+        "mapped port": seen["mapped_port"]["port"],
+        "lsof": seen["tools"]["lsof"],
+        "Python": seen["python"]["version"],
+    }
     # The order of a list says nothing, and an empty one is as good as none.
-    return (sorted(value) or None) if isinstance(value, list) else value
+    return {name: (sorted(value) or None) if isinstance(value, list) else value for name, value in values.items()}
 
 
-def _starts(seen: Known) -> Facts:
+def _starts(seen: Observation) -> Facts:
     """What runs on a node, and what starts, stops or changes it there."""
     processes = orchestrators(seen)
-    coordinates = [item for item in seen.get("coordinator_environment") or [] if item.get("effective")]
-    updating = section(seen, "orchestrator").get("self_updating") or []
+    coordinates = [item for item in seen["coordinator_environment"] if item["effective"]]
+    updating = seen["orchestrator"]["self_updating"]
     return {
         "orchestrators": len(processes),
-        "orchestrators of the service": sum(bool(item.get("service")) for item in processes),
+        "orchestrators of the service": sum(item["service"] for item in processes),
         "starts": sorted(
-            f"{item['kind']} {_without_pid(item.get('location'))} ({_short({**item, 'location': None, 'line': None})})"
-            for item in seen.get("start_mechanisms") or []
-            if item.get("active")
+            f"{item['kind']} {_without_pid(item['location'])} ({_short({**item, 'location': None, 'line': None})})"
+            for item in seen["start_mechanisms"]
+            if item["active"]
         ),
-        "next start": _without_pid(section(seen, "next_start").get("location") or "none"),
+        "next start": _without_pid(seen["next_start"]["location"] or "none"),
         "competing managers": sorted(
-            f"{item['kind']} {item.get('name')} ({_without_pid(item.get('location'))}"
+            f"{item['kind']} {item['name']} ({_without_pid(item['location'])}"
             f"{', paused' if item['held'] else '' if item['active'] else ', at rest'})"
-            for item in seen.get("rivals") or []
+            for item in seen["rivals"]
         ),
-        "updates itself": sorted(_without_pid(item.get("location")) for item in updating),
-        "coordinator set in": sorted(
-            f"{_without_pid(item.get('location'))}: {item.get('value')}" for item in coordinates
-        ),
+        "updates itself": sorted(_without_pid(item["location"]) for item in updating),
+        "coordinator set in": sorted(f"{_without_pid(item['location'])}: {item['value']}" for item in coordinates),
     }
 
 
-def premises(judgement: Known, observed: t.Mapping[str, Known], setup: Known, collection: str) -> Premises:
+def premises(judgement: Judgement, observed: t.Mapping[str, ObserveResult], setup: Setup, collection: str) -> Premises:
     """What a plan depends on.
 
     `judgement` and `setup` are the results of the actions `judge` and `begin`, `observed` {node: what the task that
     observed it registered}, `collection` the digest of the collection's files.
     """
     state = judgement["before"]["state"]
-    nodes = judgement["before"]["nodes"]
+    nodes, work = judgement["before"]["nodes"], judgement["nodes"]
     premises: Premises = _text.cleaned(
         {
             "hosts_file": judgement["digest"],
@@ -165,9 +164,9 @@ def premises(judgement: Known, observed: t.Mapping[str, Known], setup: Known, co
             },
             "nodes": {
                 name: {
-                    **facts(observed.get(name) or {}, bool((nodes.get(name) or {}).get("connected"))),
+                    **facts(observed.get(name) or {}, name in nodes and nodes[name]["connected"]),
                     # It depends on all settings of the node.
-                    "wanted generation": (judgement["nodes"].get(name) or {}).get("generation"),
+                    "wanted generation": work[name]["generation"] if name in work else None,
                 }
                 for name in sorted(setup["scope"])
             },
@@ -175,7 +174,7 @@ def premises(judgement: Known, observed: t.Mapping[str, Known], setup: Known, co
                 "edits of the hosts file": judgement["edits"],
                 "waves": judgement["waves"],
                 "left as they are": judgement["refused"],
-                "nodes": {name: digest(_text.cleaned(work)) for name, work in judgement["nodes"].items()},
+                "nodes": {name: digest(_text.cleaned(item)) for name, item in work.items()},
             },
         }
     )

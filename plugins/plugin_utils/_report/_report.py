@@ -12,89 +12,99 @@ import functools
 import typing as t
 
 from .._base import _text
+from .._base._host import HostSummary
+from .._base._results import RestartResult
+from .._base._settings import MuteSetting
+from .._diagnosis._shapes import DiagnosisSummary
 from .._findings import _catalogue, _findings
-from .._observation._facts import Known
+from .._findings._findings import Finding
+from .._observation._facts import Observations
 from .._plan import _reach
 from . import _gpus, _history, _picture, _protection, _resolution
+from ._run_shapes import ClusterSummary, PlanSummary, Restarted
 from ._shapes import (
     REPORT_SCHEMA,
     KeptEvidence,
     Map,
     MappedNode,
     Mute,
+    NodeSummary,
     Picture,
     Point,
     Report,
     ReportedFinding,
     Restart,
     Run,
-    Votes,
-    Work,
 )
-
-# What a playbook of its own may leave out.
-UNKNOWN = {
-    **dict.fromkeys(("id", "started", "finished", "user", "controller", "revision", "limit"), ""),
-    **dict.fromkeys(("check_mode", "rollback", "diagnose_only"), False),
-}
 
 # Stands for the node of a finding about the whole cluster.
 CLUSTER = "the cluster"
 
-# What a restart consists of, in seconds each.
-SPENT = ("stopped_after", "started_after", "joined_after")
+
+def complete_run(run: t.Mapping[str, object]) -> Run:
+    """Return the description of a run with the keys that an operator's own playbook may leave out."""
+    texts = dict.fromkeys(("id", "started", "finished", "user", "controller", "revision", "limit"), "")
+    return t.cast(Run, {**texts, "check_mode": False, "rollback": False, "diagnose_only": False, **run})
 
 
-def picture(diagnosis: Known) -> Picture:
+def without_history(finding: Finding) -> ReportedFinding:
+    """Return a finding for a report. `with_history` fills in its history."""
+    return t.cast(ReportedFinding, {**finding, "first_seen": "", "count": 0, "new": False})
+
+
+def picture(diagnosis: DiagnosisSummary) -> Picture:
     """The state of a cluster, from a diagnosis."""
-    state, votes = diagnosis["state"], diagnosis["state"]["quorum"]
-    quorum = t.cast(Votes, {part: votes[part] for part in ("voters", "alive", "majority", "ok")})
-    if "quorum_status" in diagnosis:
-        quorum["status"] = diagnosis["quorum_status"]
-    nodes = diagnosis["nodes"]
+    state, votes, nodes = diagnosis["state"], diagnosis["state"]["quorum"], diagnosis["nodes"]
     return {
         "expected": state["expected"],
         "connected": state["connected"],
-        "unknown": [name for name in state.get("missing", ()) if nodes[name].get("status") == "unknown"],
+        "unknown": [name for name in state["missing"] if nodes[name]["status"] == "unknown"],
         "evaluated": diagnosis.get("evaluated", True),
         "leader": state["leader"],
         "leader_agreed": state["leader_agreed"],
-        "quorum": quorum,
+        "quorum": {
+            "voters": votes["voters"],
+            "alive": votes["alive"],
+            "majority": votes["majority"],
+            "ok": votes["ok"],
+            "status": diagnosis["quorum_status"],
+        },
         "tolerance": max(0, votes["alive"] - votes["majority"]),
-        "nodes": nodes,
-        "findings": diagnosis["findings"],
+        # The types differ only in that reports of earlier releases have no status.
+        "nodes": t.cast("dict[str, NodeSummary]", nodes),
+        "findings": [without_history(finding) for finding in diagnosis["findings"]],
     }
 
 
-def _cluster(cluster: Known | None, plan: Known | None, observations: Known | None) -> Map:
-    hosts = {name: host for name, host in ((cluster or {}).get("hosts") or {}).items() if host.get("belongs")}
-    assigned = ((plan or {}).get("relays") or {}).get("assignments") or {}
+def _cluster(cluster: ClusterSummary | None, plan: PlanSummary | None, observations: Observations | None) -> Map:
+    hosts = {name: host for name, host in (cluster["hosts"] if cluster else {}).items() if host["belongs"]}
+    assigned = plan["relays"]["assignments"] if plan else {}
     serving = {name for pair in assigned.values() for name in pair}
-    voters = (cluster or {}).get("voters") or ()
+    voters = cluster["voters"] if cluster else []
     nodes: dict[str, MappedNode] = {
         name: {
-            "provider": host.get("provider"),
+            "provider": host["provider"],
             "voter": name in voters,
             "relay": name in serving,
             "relays": list(assigned.get(name) or ()),
-            "nat": bool(host.get("nat_blocked") or host.get("gateway_only")),
-            "overlay": bool(host.get("overlay")),
+            "nat": bool(host["nat_blocked"] or host["gateway_only"]),
+            "overlay": host["overlay"],
         }
         for name, host in sorted(hosts.items())
     }
     return {"nodes": nodes, "reach": _answer_times(hosts, observations or {})}
 
 
-def _answer_times(hosts: Known, observations: Known) -> dict[str, dict[str, float | None]]:
+def _answer_times(hosts: t.Mapping[str, HostSummary], observations: Observations) -> dict[str, dict[str, float | None]]:
     """`{observer: {node: milliseconds}}`: the fastest answer at any of its addresses, None if there was none."""
     owners = {address: name for name, host in hosts.items() for address in _reach.addresses(host)}
     found: dict[str, dict[str, float | None]] = {}
     for observer, observation in sorted(observations.items()):
         times: dict[str, list[float | None]] = {}
-        for address, answer in sorted((observation.get("candidates") or {}).items()):
-            target = str(answer.get("node_id") or owners.get(address))
+        for address, answer in sorted(observation["candidates"].items()):
+            target = str(answer["node_id"] or owners.get(address))
             if target in hosts and target != observer:
-                times.setdefault(target, []).append(answer.get("milliseconds") if answer.get("health") else None)
+                times.setdefault(target, []).append(answer["milliseconds"] if answer["health"] else None)
         if times:
             found[observer] = {
                 target: min((round(time, 1) for time in tried if time is not None), default=None)
@@ -103,38 +113,45 @@ def _answer_times(hosts: Known, observations: Known) -> dict[str, dict[str, floa
     return found
 
 
-def _restart(item: Known) -> Restart:
+def durations(result: RestartResult) -> list[float]:
+    """Return the seconds of each part of a restart that has happened."""
+    parts = (result.get("stopped_after"), result.get("started_after"), result.get("joined_after"))
+    return [seconds for seconds in parts if seconds is not None]
+
+
+def _restart(item: Restarted) -> Restart:
     """One restart, from what `orchestrator_service` returned."""
-    result, rolled_back = item.get("result") or {}, item.get("rolled_back")
-    guard = result.get("guard") or {}
-    spent = [result[part] for part in SPENT if result.get(part) is not None]
+    result, rolled_back = item["result"], item["rolled_back"]
+    # These parts come from the node as they are, and an incomplete one must not prevent the report.
+    guard, before = result.get("guard"), result.get("before")
+    spent = durations(result)
     failed = bool(result.get("failed") or result.get("unreachable"))
     return {
         "node": item["node"],
         "wave": item["wave"],
-        "act": "restarted" if (result.get("before") or {}).get("pid") else "started",
+        "act": "restarted" if before and before.get("pid") else "started",
         "outcome": "rolled back" if rolled_back else "failed" if failed else "left" if result.get("left") else "done",
         "reason": str(result.get("msg") or "") if failed else "",
-        "began": item.get("began"),
+        "began": item["began"],
         "seconds": round(sum(spent), 1) if spent else None,
         "joined_after": result.get("joined_after"),
         "leader": result.get("leader"),
-        "alive": guard.get("alive"),
-        "majority": guard.get("majority"),
+        "alive": guard.get("alive") if guard else None,
+        "majority": guard.get("majority") if guard else None,
     }
 
 
 def build(
-    before: Known,
-    after: Known | None,
+    before: DiagnosisSummary,
+    after: DiagnosisSummary | None,
     changes: t.Mapping[str, t.Sequence[str]],
     run: Run,
     problems: t.Sequence[str] = (),
     *,
-    cluster: Known | None = None,
-    plan: Known | None = None,
-    observations: Known | None = None,
-    restarts: t.Sequence[Known] = (),
+    cluster: ClusterSummary | None = None,
+    plan: PlanSummary | None = None,
+    observations: Observations | None = None,
+    restarts: t.Sequence[Restarted] = (),
     evidence: t.Mapping[str, KeptEvidence] | None = None,
 ) -> Report:
     """The report of one run. `with_history` adds the history.
@@ -144,25 +161,26 @@ def build(
     wave, result (of `orchestrator_service`), began (epoch seconds), rolled_back}] in order. `cluster`, `plan` and
     `observations` are what the last diagnosis was based on.
     """
-    last = after or before
+    last, run = after or before, complete_run(run)
     left = last["problems"]
-    if run.get("rollback"):
+    if run["rollback"]:
         # A rollback restores old problems, too. Its aim is only that all nodes came back and the majority stands.
         left = [] if last["state"]["quorum"]["ok"] else ["quorum is not confirmed"]
     reasons = list(dict.fromkeys([*problems, *left]))
-    # There is none if judging failed.
-    work = {part: list(before["work"].get(part) or ()) for part in ("configure", "restart", "down")}
-    unreachable = {finding["node"] for finding in last["findings"] if finding["code"] == "UNREACHABLE"}
+    work = before["work"]
+    unreachable = {
+        finding["node"] for finding in last["findings"] if finding["code"] == "UNREACHABLE" and finding["node"]
+    }
     observed = set(last["nodes"]) if observations is None else set(observations) | unreachable
     return with_history(
         {
             "schema": REPORT_SCHEMA,
-            "run": t.cast(Run, {**UNKNOWN, **run}),
+            "run": run,
             "before": picture(before),
             "after": picture(last),
             "verified": after is not None,
             "observed": sorted(observed),
-            "work": t.cast(Work, work),
+            "work": {"configure": work["configure"], "restart": work["restart"], "down": work["down"]},
             "changes": {node: list(items) for node, items in sorted(changes.items()) if items},
             "restarts": [_restart(item) for item in restarts],
             "evidence": dict(sorted((evidence or {}).items())),
@@ -175,14 +193,14 @@ def build(
     )
 
 
-def with_history(report: Report, earlier: object = None, mutes: t.Sequence[Known] = ()) -> Report:
+def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteSetting] = ()) -> Report:
     """The report with its history.
 
     `earlier` is the content of the newest earlier `report.json`, `mutes` the setting `p2p_muted_findings`.
     """
-    report = _text.cleaned(report)
+    report = _text.cleaned({**report, "run": complete_run(report["run"])})
     past = _history.readable(earlier)
-    started = str(report["run"].get("started") or "")
+    started = str(report["run"]["started"] or "")
     pictures = [report["before"], report["after"]]
     is_resolved = functools.partial(_resolution.is_resolved, report=report)
     records = _history.update_records(pictures, past, started, is_resolved=is_resolved, mutes=mutes)
@@ -190,7 +208,7 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[Known
         # It is this machine that was away. Otherwise, all others would be gone after a day.
         records = past["findings"]
     point: Point = {
-        "id": str(report["run"].get("id")),
+        "id": report["run"]["id"],
         "started": started,
         "connected": report["after"]["connected"],
         "expected": report["after"]["expected"],
@@ -236,14 +254,19 @@ class Group(t.TypedDict):
 
 def grouped(picture: Picture) -> list[Group]:
     """The findings of a cluster in groups, in the order in which every form of the report shows them."""
+    return in_groups(picture["findings"], picture["nodes"])
+
+
+def in_groups(findings: t.Iterable[ReportedFinding], nodes: t.Mapping[str, NodeSummary]) -> list[Group]:
+    """Return equal findings as one group each. `nodes` is the state of the nodes, as far as it is known."""
     equal: dict[object, list[ReportedFinding]] = {}
-    for item in picture["findings"]:
+    for item in findings:
         key = (item["code"], item["severity"], item["summary"], item["remedy"], str(item.get("muted")))
         equal.setdefault(key, []).append(item)
-    return sorted((_group(items, picture) for items in equal.values()), key=_weight)
+    return sorted((_group(items, nodes) for items in equal.values()), key=_weight)
 
 
-def _group(items: t.Sequence[ReportedFinding], picture: Picture) -> Group:
+def _group(items: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSummary]) -> Group:
     one, evidence = items[0], dict[str, list[str]]()
     nodes = list(dict.fromkeys(item["node"] or CLUSTER for item in items))
     for item in items:
@@ -258,14 +281,10 @@ def _group(items: t.Sequence[ReportedFinding], picture: Picture) -> Group:
         "repair": one["repair"],
         "first": _findings.first_command(items),
         "nodes": nodes,
-        "out": [
-            name
-            for name in nodes
-            if name in picture["nodes"] and _picture.node_status(picture["nodes"][name]) == "failed"
-        ],
+        "out": [name for name in nodes if name in states and _picture.node_status(states[name]) == "failed"],
         "evidence": list(evidence.items()),
-        "new": len({item["node"] for item in items if item.get("new")}),
-        "first_seen": min((item["first_seen"] for item in items if item.get("first_seen")), default=None),
+        "new": len({item["node"] for item in items if item["new"]}),
+        "first_seen": min((item["first_seen"] for item in items if item["first_seen"]), default=None),
         "muted": one.get("muted"),
         "mute_ended": next((item["mute_ended"] for item in items if item.get("mute_ended")), None),
     }
@@ -305,15 +324,15 @@ def kind_of_change(item: str) -> str:
     return " ".join(words) or item
 
 
-def changed_places(report: Known) -> list[str]:
+def changed_places(changes: t.Iterable[str], findings: t.Iterable[ReportedFinding]) -> list[str]:
     """The nodes, and the controller, that a run has changed. If a node could not be started, its old files are back."""
-    restored = not_started(report.get("after") or {})
-    return [place for place in report.get("changes") or () if place not in restored]
+    restored = set(not_started(findings))
+    return [place for place in changes if place not in restored]
 
 
-def not_started(picture: Known) -> list[str]:
+def not_started(findings: t.Iterable[ReportedFinding]) -> list[str]:
     """Return the nodes that the run could not start."""
-    return [str(finding["node"]) for finding in picture.get("findings") or () if finding["code"] == "NOT_STARTED"]
+    return [str(finding["node"]) for finding in findings if finding["code"] == "NOT_STARTED"]
 
 
 def machine_line(report: Report, path: str | None = None) -> str:
@@ -321,7 +340,7 @@ def machine_line(report: Report, path: str | None = None) -> str:
     after = report["after"]
     quorum = after["quorum"]
     leader = after["leader"] if after["leader"] and after["leader_agreed"] else "none"
-    changed = 0 if report["run"].get("check_mode") else len(changed_places(report))
+    changed = 0 if report["run"]["check_mode"] else len(changed_places(report["changes"], after["findings"]))
     gpus = _gpus.count(after)
     protected, known = _protection.count(after)
     return (

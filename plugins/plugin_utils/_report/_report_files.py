@@ -13,8 +13,9 @@ import typing as t
 
 from ...module_utils._node import files, formats
 from .._base import _changes
+from .._base._settings import ReportSettings
 from . import _console, _headline, _history, _next_step, _page, _report
-from ._shapes import Plan, Report
+from ._shapes import EarlierReport, HostsFileBackup, Plan, Report
 
 # How many folders to try: the newest ones may be of unfinished runs.
 TRIED = 10
@@ -34,7 +35,7 @@ def newest_run(directory: str) -> str | None:
     return next(iter(_runs(directory)), None)
 
 
-def _earlier(directory: str, before: str, tried: int) -> t.Iterator[dict[str, t.Any]]:
+def _earlier(directory: str, before: str, tried: int) -> t.Iterator[EarlierReport]:
     """The readable reports of runs before the run ``before``, the newest first.
 
     Looks are not counted in ``tried``, as there may be dozens a day.
@@ -51,10 +52,10 @@ def _earlier(directory: str, before: str, tried: int) -> t.Iterator[dict[str, t.
         if isinstance(report, dict):
             run = report.get("run")
             tried += bool(isinstance(run, dict) and run.get("diagnose_only"))
-            yield report
+            yield t.cast(EarlierReport, report)
 
 
-def newest(directory: str, before: str) -> dict[str, t.Any] | None:
+def newest(directory: str, before: str) -> EarlierReport | None:
     """The newest readable report of a run before the run ``before``."""
     return next(_earlier(directory, before, TRIED), None)
 
@@ -79,7 +80,7 @@ class ActedRun(t.TypedDict):
     # Where a rollback of this run has something to take back. With a rollback, where it did that.
     nodes: list[str]
     # What a rollback needs to restore the hosts file: its backup and its digest.
-    hosts_file: dict[str, str] | None
+    hosts_file: HostsFileBackup | None
 
 
 def acted_runs(directory: str, before: str, run: str = "") -> list[ActedRun]:
@@ -89,7 +90,8 @@ def acted_runs(directory: str, before: str, run: str = "") -> list[ActedRun]:
         told = report.get("run")
         if not isinstance(told, dict) or told.get("check_mode") or told["id"] < run:
             continue
-        changed = [name for name in _report.changed_places(report) if name != _changes.CONTROLLER]
+        places = _report.changed_places(report.get("changes") or (), (report.get("after") or {}).get("findings") or ())
+        changed = [name for name in places if name != _changes.CONTROLLER]
         # Earlier releases didn't tell restarts from what lasts.
         nodes = [name for name in changed if name in told.get("lasting", changed)]
         if nodes or told.get("hosts_file"):
@@ -98,13 +100,23 @@ def acted_runs(directory: str, before: str, run: str = "") -> list[ActedRun]:
     return found
 
 
-def directory_of(settings: t.Mapping[str, t.Any]) -> str:
+class Published(t.TypedDict):
+    """What a run publishes as statistics, for callbacks and for AWX."""
+
+    p2p_report: Report
+    p2p_report_path: str
+    p2p_failing: list[str]
+    p2p_summary: dict[str, object]
+    p2p_notification: t.NotRequired[str]
+
+
+def directory_of(settings: ReportSettings) -> str:
     """The absolute path of the folder of all reports."""
     return os.path.abspath(os.path.expanduser(str(settings["p2p_reports_directory"])))
 
 
 def write(
-    report: Report, audit: t.Sequence[object], settings: t.Mapping[str, t.Any], plan: Plan | None = None
+    report: Report, audit: t.Sequence[object], settings: ReportSettings, plan: Plan | None = None
 ) -> dict[str, t.Any]:
     """Writes `report.json`, `report.md`, `report.html`, the link `latest` and the audit log. Raises OSError.
 
@@ -127,14 +139,14 @@ def write(
     _append(os.path.join(directory, "audit.jsonl"), audit)
     failing = _history.failing(report["after"]["findings"], settings["p2p_fail_on"])
     step = _next_step.next_step(report)
-    summary = {
+    summary: dict[str, object] = {
         "headline": _headline.lines(report),
         "summary_line": _report.machine_line(report, target),
         "next_step": step.why,
         "next_command": step.command,
         "report": os.path.join(target, "report.html"),
     }
-    said = {"p2p_report": report, "p2p_report_path": target, "p2p_failing": failing, "p2p_summary": summary}
+    said: Published = {"p2p_report": report, "p2p_report_path": target, "p2p_failing": failing, "p2p_summary": summary}
     return {
         "changed": False,
         "path": target,

@@ -122,7 +122,7 @@ def _was_checked(code: str, name: str, report: Report) -> bool:
 
 
 def _is_resolved_on_node(code: str, name: str, report: Report) -> bool:
-    if not _was_checked(code, name, report) or (code in NEEDS_ALL_NODES and report["run"].get("limit")):
+    if not _was_checked(code, name, report) or (code in NEEDS_ALL_NODES and report["run"]["limit"]):
         return False
     node = report["after"]["nodes"][name]
     if code in NEEDS_CONNECTION and not node["connected"]:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._changes import RunInfo
 from .._diagnosis._shapes import GpuCount
 from .._findings._findings import BasicFinding, Severity
 from .._observation._status import Status
@@ -30,7 +31,6 @@ class ReportedFinding(BasicFinding):
     new: t.Annotated[bool, "it was not there when last looked at"]
     muted: t.NotRequired[Mute]
     mute_ended: t.NotRequired[t.Annotated[str, "why a mute no longer holds"]]
-    headline: t.NotRequired[t.Annotated[str, "the first line of a run, if this is its most severe finding"]]
 
 
 class Votes(t.TypedDict):
@@ -67,15 +67,7 @@ class Picture(t.TypedDict):
     findings: list[ReportedFinding]
 
 
-class Run(t.TypedDict):
-    id: str
-    started: str
-    finished: str
-    user: str
-    controller: str
-    revision: t.Annotated[str, "digest of the hosts file"]
-    limit: str
-    check_mode: bool
+class Run(RunInfo):
     rollback: bool
     diagnose_only: bool
     plan: t.NotRequired[t.Annotated[str, "path of plan.json"]]
@@ -261,3 +253,45 @@ class Plan(t.TypedDict):
     premises: t.Annotated[
         Premises, "what the plan depends on; if any of it has changed, a run with this plan does nothing"
     ]
+
+
+class HostsFileBackup(t.TypedDict):
+    """The copy of the hosts file from before a run, and the digest of the file after it."""
+
+    backup: str
+    digest: str
+
+
+class EarlierRecord(t.TypedDict, total=False):
+    since: str
+    first_seen: str
+    present: bool
+
+
+class EarlierHistory(t.TypedDict, total=False):
+    findings: dict[str, EarlierRecord]
+
+
+class EarlierPicture(t.TypedDict, total=False):
+    nodes: dict[str, NodeSummary]
+    findings: list[ReportedFinding]
+
+
+class EarlierRun(t.TypedDict, total=False):
+    id: str
+    finished: str
+    check_mode: bool
+    rollback: bool
+    diagnose_only: bool
+    hosts_file: HostsFileBackup | None
+    lasting: list[str]
+
+
+class EarlierReport(t.TypedDict, total=False):
+    """What runs read of an earlier `report.json`. Any release may have written it, so any key may be missing."""
+
+    run: EarlierRun
+    after: EarlierPicture
+    changes: dict[str, list[str]]
+    restarts: object
+    history: EarlierHistory

@@ -11,17 +11,20 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._results import ObserveResult
+from .._diagnosis._shapes import Work
 from .._plan._shapes import ClusterPlan
+from .._report._run_shapes import Judgement, Setup
 from . import _listening
-from ._shapes import ClusterWatch, Judgement, Result, Setup
-
-# A run with one of these settings has to know all before its first act.
-_ALL_FIRST = ("p2p_plan", "p2p_gone", "p2p_leader", "p2p_rotation")
+from ._shapes import ClusterWatch
 
 
-def is_worthwhile(setup: Setup, observed: t.Mapping[str, Result], watch: ClusterWatch | None) -> bool:
+def is_worthwhile(setup: Setup, observed: t.Mapping[str, ObserveResult], watch: ClusterWatch | None) -> bool:
     """Whether workers are down, and the listening may take long."""
-    if not watch or watch["patience"] <= _listening.SHORT_LOOK or any(map(setup["settings"].get, _ALL_FIRST)):
+    settings = setup["settings"]
+    # A run with one of these settings has to know all before its first act.
+    all_first = settings["p2p_plan"] or settings["p2p_gone"] or settings["p2p_leader"] or settings["p2p_rotation"]
+    if not watch or watch["patience"] <= _listening.SHORT_LOOK or all_first:
         return False
     return not set(_listening.down(observed)) <= set(setup["voters"])
 
@@ -43,13 +46,14 @@ def workers_to_start(judgement: Judgement, plan: ClusterPlan) -> list[str]:
 
 def only_early(judgement: Judgement) -> Judgement:
     """The judgement of the first look, with no other work than that on its `early` nodes."""
-    names = judgement["early"]
+    names = set(judgement["early"])
     return {**_with_work_on(judgement, lambda name: name in names), "act": bool(names), "misspelt": [], "edits": {}}
 
 
 def without_early(judgement: Judgement, early: Judgement) -> Judgement:
     """The work that is left after that of the `early` judgement."""
-    return _with_work_on(judgement, lambda name: name not in early["early"])
+    started = set(early["early"])
+    return _with_work_on(judgement, lambda name: name not in started)
 
 
 def merged(early: Judgement, rest: Judgement) -> Judgement:
@@ -73,10 +77,16 @@ def _with_work_on(judgement: Judgement, kept: t.Callable[[str], bool]) -> Judgem
     def of(names: t.Iterable[str]) -> list[str]:
         return list(filter(kept, names))
 
-    diagnosis = judgement["before"]
+    diagnosis, planned = judgement["before"], judgement["before"]["work"]
+    work: Work = {
+        "configure": of(planned["configure"]),
+        "restart": of(planned["restart"]),
+        "down": of(planned["down"]),
+        "forced": of(planned["forced"]),
+    }
     return {
         **judgement,
-        "before": {**diagnosis, "work": {act: of(names) for act, names in diagnosis["work"].items()}},
+        "before": {**diagnosis, "work": work},
         "touched": of(judgement["touched"]),
         "nodes": {name: work for name, work in judgement["nodes"].items() if kept(name)},
         "configure": of(judgement["configure"]),

@@ -7,13 +7,15 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._cluster.view import StateSummary
 from .._base import _changes
-from .._observation._facts import Known
+from .._base._results import HealthResult
+from .._report._run_shapes import Judgement
 from . import _waves
-from ._shapes import Judgement, Result, Variables
+from ._shapes import Registered
 
 
-def waits_for_cluster(judgement: Judgement, variables: t.Mapping[str, Variables]) -> bool:
+def waits_for_cluster(judgement: Judgement, variables: t.Mapping[str, Registered]) -> bool:
     """Return whether the run waits at its end until the cluster is healthy.
 
     It only waits for what its own work can bring about. So it does not wait if:
@@ -23,22 +25,22 @@ def waits_for_cluster(judgement: Judgement, variables: t.Mapping[str, Variables]
     - voters outside its limit may be the cause;
     - it restored a state without a leader.
     """
-    first: Variables = next(iter(variables.values()), {})
+    first = _waves.of_run(variables)
     last = first.get("p2p_wave")
     stays_weak = judgement["weak"] and not judgement["waves"] and not judgement.get("recovering")
-    beyond_limit = judgement.get("leader_beyond") and not judgement.get("moves_leader")
+    beyond_limit = judgement["leader_beyond"] and not judgement["moves_leader"]
     if first.get("p2p_stopped") or beyond_limit or stays_weak or leader_unsolved(judgement, variables):
         return False
-    expects_leader = judgement["expects_leader"] or judgement.get("moves_leader")
+    expects_leader = judgement["expects_leader"] or judgement["moves_leader"]
     return not (last and _waves.stop_reason(judgement, last, variables)) and bool(expects_leader)
 
 
-def leader_unsolved(judgement: Judgement, variables: t.Mapping[str, Variables]) -> bool:
+def leader_unsolved(judgement: Judgement, variables: t.Mapping[str, Registered]) -> bool:
     """Return whether the run has not done what quorum and a single leader need. A recovery brings quorum back."""
     if judgement.get("recovering"):
         return False
     missed = {*_waves.skipped_for_jobs(judgement, variables), *_waves.failures(_waves.last_wave(variables), variables)}
-    return bool(judgement.get("unsolved")) or not missed.isdisjoint(judgement.get("leader_needs") or ())
+    return bool(judgement["unsolved"]) or not missed.isdisjoint(judgement["leader_needs"])
 
 
 def restarted(judgement: Judgement) -> set[str]:
@@ -47,7 +49,7 @@ def restarted(judgement: Judgement) -> set[str]:
 
 
 def awaited(
-    judgement: Judgement, variables: t.Mapping[str, Variables], expected: list[str], rolls_back: bool
+    judgement: Judgement, variables: t.Mapping[str, Registered], expected: list[str], rolls_back: bool
 ) -> list[str]:
     """Those of the `expected` nodes that the run waits for: voters, and what it has restarted and not seen join yet.
 
@@ -60,14 +62,14 @@ def awaited(
     return expected if rolls_back else [name for name in expected if name in found]
 
 
-def needs_another_look(state: Known, waited: Result) -> bool:
+def needs_another_look(state: StateSummary, waited: HealthResult) -> bool:
     """Whether the last observation lacks something that the wait for a whole cluster, `waited`, saw just before."""
     whole = state["quorum"]["ok"] and state["leader_agreed"]
     return waited.get("reached") is True and not (whole and {*waited["connected_ids"]} <= {*state["connected_ids"]})
 
 
 def rivals_to_restore(
-    judgement: Judgement, variables: t.Mapping[str, Variables], lease_held: bool
+    judgement: Judgement, variables: t.Mapping[str, Registered], lease_held: bool
 ) -> dict[str, t.Literal["restored", "resumed"]]:
     """`{node: state}` for `rival_managers` at the end: paused managers are resumed.
 
@@ -75,7 +77,7 @@ def rivals_to_restore(
     nothing is resumed, because another run may have paused it.
     """
     found: dict[str, t.Literal["restored", "resumed"]] = {}
-    first: Variables = next(iter(variables.values()), {})
+    first = _waves.of_run(variables)
     # This run only pauses managers after it has the lease.
     if not lease_held and (judgement["lease"] or first.get("p2p_stopped")):
         return found
@@ -90,7 +92,7 @@ def rivals_to_restore(
     return found
 
 
-def _may_have_paused_watchdogs(own: Variables) -> bool:
+def _may_have_paused_watchdogs(own: Registered) -> bool:
     """Return whether this run has paused a watchdog on the node, or may have because a step there failed."""
     paused, restarted = own.get("p2p_rivals_paused") or {}, own.get("p2p_restarted") or {}
     if paused.get("rivals") or restarted.get("watchdogs"):
@@ -98,7 +100,7 @@ def _may_have_paused_watchdogs(own: Variables) -> bool:
     return bool(paused and own.get("p2p_failed"))
 
 
-def files_to_roll_back(judgement: Judgement, variables: t.Mapping[str, Variables]) -> list[str]:
+def files_to_roll_back(judgement: Judgement, variables: t.Mapping[str, Registered]) -> list[str]:
     """The nodes that got new files and were not started with them. These files are rolled back at the end.
 
     If a node was skipped because of its jobs, its files stay where that is safe, and take effect at its next start.
@@ -119,16 +121,9 @@ def files_to_roll_back(judgement: Judgement, variables: t.Mapping[str, Variables
     return found
 
 
-def judging_error(judgement: Known) -> list[str]:
+def judging_error(judgement: Judgement) -> list[str]:
     """Why judging failed, in one sentence. Empty if it did not."""
     return [f"the run was stopped: {' '.join(str(judgement.get('msg')).split())}"] if judgement.get("failed") else []
-
-
-# {result of a task at the end of a run: what it means if the task failed}
-_ENDINGS = {
-    "p2p_withdrawn": "what was written and not started could not be taken back",
-    "p2p_rivals_put_back": "what was paused could not be put back",
-}
 
 
 def left_as_they_are(judgement: Judgement) -> list[str]:
@@ -136,12 +131,12 @@ def left_as_they_are(judgement: Judgement) -> list[str]:
     return [f"{name} is left as it is: {sentence}" for name, why in judgement["refused"].items() for sentence in why]
 
 
-def problems(judgement: Judgement, variables: t.Mapping[str, Variables]) -> list[str]:
+def problems(judgement: Judgement, variables: t.Mapping[str, Registered]) -> list[str]:
     """What went wrong besides the findings, one sentence each."""
     found = judging_error(judgement) + list(judgement.get("moved") or ())
     found += judgement.get("held") or ()
     found += left_as_they_are(judgement)
-    first: Variables = next(iter(variables.values()), {})
+    first = _waves.of_run(variables)
     if first.get("p2p_stopped"):
         found.append(f"the run was stopped: {_changes.reason(first['p2p_stopped'])}")
     last = _waves.last_wave(variables)
@@ -161,7 +156,7 @@ def problems(judgement: Judgement, variables: t.Mapping[str, Variables]) -> list
     return list(dict.fromkeys(found))
 
 
-def _problems_of_node(judgement: Judgement, name: str, own: Variables, out: bool) -> list[str]:
+def _problems_of_node(judgement: Judgement, name: str, own: Registered, out: bool) -> list[str]:
     """`out`: the node was out of the cluster before, and could not be started. This is a finding of its own."""
     found = []
     # Without a rollback, this is a finding.
@@ -172,8 +167,11 @@ def _problems_of_node(judgement: Judgement, name: str, own: Variables, out: bool
     if _waves.rolls_back(own) and not own.get("p2p_restarted"):
         back = f"`ansible-playbook ringrift.p2p.rollback -l {name}`"
         found.append(f"{name}: an earlier run has changed how it starts. To start it as before: {back}")
-    for register, what in _ENDINGS.items():
-        ended = own.get(register) or {}
-        if ended.get("failed") or ended.get("unreachable"):
+    endings = {
+        "what was written and not started could not be taken back": own.get("p2p_withdrawn"),
+        "what was paused could not be put back": own.get("p2p_rivals_put_back"),
+    }
+    for what, ended in endings.items():
+        if ended and (ended.get("failed") or ended.get("unreachable")):
             found.append(f"{name}: {what}: {_changes.reason(ended)}")
     return found

@@ -9,18 +9,18 @@ import fnmatch
 import re
 import typing as t
 
-from ...module_utils._cluster.view import epoch_seconds
+from ...module_utils._cluster.view import View, epoch_seconds
 from ...module_utils._observation.shapes import Observation
 from .._base._names import MACHINES, Names
+from .._base._results import ObserveResult, observation_of
+from .._base._settings import Settings
 from .._diagnosis import _gone
 from .._hosts_file import _cluster_file, _hosts_edit
 from .._hosts_file._shapes import Cluster
-from .._observation._facts import Known
+from .._observation._facts import Observations
 from .._plan import _plan, _reach
 from .._plan._shapes import ClusterPlan
-from ._shapes import Result, Settings
-
-PLAN_SETTINGS = ("pinned_seeds", "seeds_count", "seeds_minimum", "add_relays", "relay_capacity")
+from .._report._shapes import EarlierReport
 
 
 class RunError(ValueError):
@@ -33,7 +33,7 @@ class RunError(ValueError):
 def read_cluster(text: bytes, source: str, settings: Settings) -> Cluster:
     """The content of the hosts file. Raises RunError."""
     try:
-        return _cluster_file.parse(text, source, settings.get("p2p_providers"), gpu_role=settings["p2p_gpu_role"])
+        return _cluster_file.parse(text, source, settings["p2p_providers"], gpu_role=settings["p2p_gpu_role"])
     except _cluster_file.ClusterFileError as exc:
         raise RunError(str(exc)) from exc
 
@@ -41,7 +41,7 @@ def read_cluster(text: bytes, source: str, settings: Settings) -> Cluster:
 def without_gone_hosts(text: bytes, source: str, settings: Settings) -> _gone.WithoutGone:
     """The hosts file without the machines in `p2p_gone`. Raises RunError."""
     try:
-        return _gone.without_gone(text, source, settings.get("p2p_gone") or ())
+        return _gone.without_gone(text, source, settings["p2p_gone"])
     except _hosts_edit.HostsEditError as exc:
         raise RunError(f"p2p_gone: {exc}") from exc
 
@@ -69,17 +69,34 @@ def endpoints(names: t.Iterable[str], cluster: Cluster) -> dict[str, list[str]]:
 # --- the nodes ---
 
 
-def observations(observed: t.Mapping[str, Result]) -> dict[str, Observation]:
+def observations(observed: t.Mapping[str, ObserveResult]) -> dict[str, Observation]:
     """The valid observations among what the tasks that observed the nodes registered."""
     return {name: item["observation"] for name, item in observed.items() if item.get("observation")}
+
+
+def views(observed: t.Mapping[str, ObserveResult]) -> dict[str, View | None]:
+    """Return the view of each node. It is None for a node that was not observed or has none."""
+    return {name: view_of(result) for name, result in observed.items()}
+
+
+def view_of(result: ObserveResult) -> View | None:
+    """Return the view in the result of observing a node."""
+    observation = observation_of(result)
+    return observation["view"] if observation else None
 
 
 # --- the settings ---
 
 
-def plan_settings(settings: Settings) -> dict[str, t.Any]:
+def plan_settings(settings: Settings) -> _plan.Options:
     """The settings that the plan needs, without their prefix."""
-    return {name: settings.get(f"p2p_{name}") for name in PLAN_SETTINGS}
+    return {
+        "pinned_seeds": settings["p2p_pinned_seeds"],
+        "seeds_count": settings["p2p_seeds_count"],
+        "seeds_minimum": settings["p2p_seeds_minimum"],
+        "add_relays": settings["p2p_add_relays"],
+        "relay_capacity": settings["p2p_relay_capacity"],
+    }
 
 
 def plan_setting_faults(settings: Settings) -> list[str]:
@@ -91,7 +108,7 @@ def plan_setting_faults(settings: Settings) -> list[str]:
     return []
 
 
-def make_plan(cluster: Cluster, observations: Known, settings: Settings) -> ClusterPlan:
+def make_plan(cluster: Cluster, observations: Observations, settings: _plan.Options) -> ClusterPlan:
     """The plan for the cluster. Raises RunError."""
     try:
         return _plan.plan(cluster, observations, settings)
@@ -99,15 +116,15 @@ def make_plan(cluster: Cluster, observations: Known, settings: Settings) -> Clus
         raise RunError("\n".join(exc.faults)) from exc
 
 
-def resolve_names(settings: Settings, text: bytes, source: str) -> dict[str, t.Any]:
+def resolve_names(settings: Settings, text: bytes, source: str) -> Settings:
     """The settings with the names of hosts in place of patterns (`vast-3*`) and other spellings. Raises RunError."""
     hosts = list(read_cluster(text, source, settings)["hosts"])
     known = Names(hosts, kind=MACHINES)
     found: dict[str, list[str]] = {}
     faults = []
-    for setting in ("p2p_gone", "p2p_survivors"):
+    for setting, names in {"p2p_gone": settings["p2p_gone"], "p2p_survivors": settings["p2p_survivors"]}.items():
         found[setting] = []
-        for name in settings.get(setting) or ():
+        for name in names:
             meant = known.meant(name)
             if re.search(r"[*?\[]", name):
                 matching = fnmatch.filter(hosts, name)
@@ -117,7 +134,7 @@ def resolve_names(settings: Settings, text: bytes, source: str) -> dict[str, t.A
                 faults.append(f"{setting}: {name} is no host of {source}; {' or '.join(meant.close)} is probably meant")
             else:
                 found[setting].append(meant.name or name)
-    leader = (settings.get("p2p_leader") or "").strip()
+    leader = (settings["p2p_leader"] or "").strip()
     meant = known.meant(leader)
     if leader and meant.close:
         faults.append(f"p2p_leader: {leader} is not a host in {source}. Did you mean {' or '.join(meant.close)}?")
@@ -125,26 +142,39 @@ def resolve_names(settings: Settings, text: bytes, source: str) -> dict[str, t.A
         faults.append(f"p2p_leader: expected the name of one node, found {leader!r}")
     if faults:
         raise RunError("\n".join(faults))
-    return {**settings, **found, "p2p_leader": leader and (meant.name or leader)}
+    gone, survivors = found.values()
+    return {**settings, "p2p_gone": gone, "p2p_survivors": survivors, "p2p_leader": leader and (meant.name or leader)}
 
 
 # --- the newest report ---
 
 
-def lost_long(report: Known | None, now: float, lost_after: float) -> dict[str, str]:
+def _unreached(report: EarlierReport | None) -> dict[str, str]:
+    """Return the nodes that could not be reached when the report was written, and since when."""
+    history = report.get("history") if report else None
+    records = (history.get("findings") if history else None) or {}
+    return {
+        name.partition(" ")[2]: str(record.get("since") or record.get("first_seen"))
+        for name, record in records.items()
+        if name.startswith("UNREACHABLE ") and record.get("present", True)
+    }
+
+
+def lost_long(report: EarlierReport | None, now: float, lost_after: float) -> dict[str, str]:
     """`{node: since when}` of the nodes that could not be reached for `lost_after` seconds."""
     return {
         name: moment
-        for name, moment in _gone.unreached(report).items()
+        for name, moment in _unreached(report).items()
         if now - (epoch_seconds(moment) or now) >= lost_after
     }
 
 
-def seen_lately(report: Known | None, now: float, lost_after: float) -> list[str]:
+def seen_lately(report: EarlierReport | None, now: float, lost_after: float) -> list[str]:
     """The nodes that the report saw less than `lost_after` seconds ago."""
-    unreached = _gone.unreached(report)
+    unreached = _unreached(report)
     found = []
-    for name, node in (((report or {}).get("after") or {}).get("nodes") or {}).items():
+    after = report.get("after") if report else None
+    for name, node in ((after.get("nodes") if after else None) or {}).items():
         lost_since = unreached.get(name) if "UNREACHABLE" in node["findings"] else None
         last_seen = epoch_seconds(lost_since)
         if last_seen is None and node["connected"] and report:

@@ -11,42 +11,47 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._cluster import view as _cluster_view
-from ...module_utils._cluster.view import View
+from ...module_utils._cluster.view import ReachedState, View
 from ...module_utils._observation.shapes import Offered
 from .._base import _changes, _providers
-from .._diagnosis import _diagnosis, _files, _first_findings, _gone, _left_alone, _state, _voters
-from .._diagnosis._shapes import Diagnosis
+from .._base._changes import Failure
+from .._base._host import Host, HostSummary
+from .._base._results import ConfigResult, ObserveResult
+from .._base._settings import Settings
+from .._diagnosis import _diagnosis, _files, _gone, _left_alone, _state, _voters
+from .._diagnosis._shapes import Context, Diagnosis, Target, no_work, summarize
 from .._hosts_file import _file_findings, _gpu_roles, _hosts_edit, _spelling
-from .._node_files import _cluster_secrets, _firewall, _requested
+from .._hosts_file._hosts_edit import Edits
+from .._node_files import _cluster_secrets, _firewall
 from .._observation import _facts, _proof, _status
-from .._plan import _raft, _succession, _voter_change, _wave_order
-from .._plan._shapes import ClusterPlan, Edits
+from .._plan import _plan, _raft, _succession, _voter_change, _wave_order
+from .._plan._shapes import ClusterPlan
+from .._report._run_shapes import (
+    ClusterPart,
+    FilePart,
+    Judgement,
+    LeaderPart,
+    NodeWork,
+    OptionalPart,
+    VotersPart,
+    WorkPart,
+)
+from .._report._shapes import Plan
 from . import _early_start, _failover, _inputs, _node_work, _outlook, _pause, _protect, _tags
 from ._inputs import RunError
-from ._shapes import ClusterPart, FilePart, Judgement, LeaderPart, Result, Settings, VotersPart, WorkPart
 from ._wanted_nodes import FindRelease, SettingsOf, WantedNodes, wanted_nodes
 
-# What later stages need to know about each host.
-REPORTED_HOST_KEYS = (
-    "belongs",
-    "provider",
-    "nat_blocked",
-    "gateway_only",
-    "overlay",
-    "port",
-    "public_address",
-    "public_port",
-    "tailscale_address",
-)
 # With one of these, a node that has just been started joins late or never, and no run waits for it.
 KEPT_OUT = {"CLOCK_SKEW", "IMPORTS_BROKEN", "RESTART_LOOP"}
+# mypy only accepts a TypedDict that is made of parts if one of the parts has its optional keys.
+_NOTHING_OPTIONAL: OptionalPart = {}
 
 
 class Inputs(t.NamedTuple):
     """What a judgement depends on, besides the hosts file and the settings."""
 
     # {node: what the task that observed it registered}
-    observed: t.Mapping[str, Result]
+    observed: t.Mapping[str, ObserveResult]
     # The views of voters that the run may not touch.
     outside: t.Mapping[str, View | None] = {}
     # See `_shapes.Setup`.
@@ -57,11 +62,11 @@ class Inputs(t.NamedTuple):
     # The revisions for checkouts, as `_update.agreed_revisions` returns them.
     updates: t.Mapping[str, Offered] = {}
     # With a rollback: what `node_config` would do on each node.
-    previews: t.Mapping[str, Result] | None = None
+    previews: t.Mapping[str, ConfigResult] | None = None
     # The hosts file has a new list of voters around survivors (`_recovery`).
     recovering: bool = False
     # What `cluster_health` returned, if the cluster was watched again to find out who leads.
-    leaders: Result | None = None
+    leaders: ReachedState | None = None
     # The digest of the hosts file as its operator saved it, and when. A recovery is judged by another text.
     saved: tuple[str, float] | None = None
     check_mode: bool = False
@@ -88,9 +93,9 @@ def judge(
     find_release: FindRelease,
 ) -> Judgement:
     """The judgement. `text` and `source`: the hosts file and its path. Raises RunError."""
-    choice, selected = _tags.Choice(settings.get(_tags.SETTING)), inputs.selected
+    choice, selected = _tags.Choice(settings.get("p2p_tags")), inputs.selected
     if choice.is_partial and selected is None:
-        whole = _Judgement(text, source, {**settings, _tags.SETTING: None}, scope, inputs)
+        whole = _Judgement(text, source, {**settings, "p2p_tags": None}, scope, inputs)
         diagnosis = whole.judge(settings_of, find_release)["before"]
         if _protect.is_only_goal(settings):
             selected = _protect.healthy_nodes(scope, diagnosis)
@@ -100,7 +105,7 @@ def judge(
     judgement = _Judgement(text, source, settings, scope, inputs).judge(settings_of, find_release)
     if selected is not None:
         judgement["selected"] = list(selected)
-    if not (judgement.get("held") and settings.get("p2p_gone")):
+    if not (judgement.get("held") and settings["p2p_gone"]):
         return judgement
     # The removal was refused, so the report must show the cluster as it is, with those nodes.
     actual = _Judgement(text, source, {**settings, "p2p_gone": []}, scope, inputs).judge(settings_of, find_release)
@@ -110,30 +115,60 @@ def judge(
 
 
 def without_judgement(
-    expected: t.Sequence[str], voters: t.Sequence[str], observed: t.Mapping[str, Result]
-) -> dict[str, t.Any]:
+    expected: t.Sequence[str], voters: t.Sequence[str], observed: t.Mapping[str, ObserveResult]
+) -> Judgement:
     """The result if judging failed: no work, and the state of the nodes for the report."""
-    views = {name: (item.get("observation") or {}).get("view") for name, item in observed.items()}
+    views = _inputs.views(observed)
     _views, state = _state.views_and_state(views, None, expected, voters)
     # If only one voter was checked, no other node can confirm it. No work depends on this count.
     responding = [name for name in voters if state["nodes"][name]["connected"] and state["nodes"][name]["answers"]]
     alive = {*state["quorum"]["alive_ids"], *(name for name in responding if not _cluster_view.abstains(views[name]))}
     state["quorum"].update({"alive": len(alive), "ok": len(alive) >= state["quorum"]["majority"]})
-    statuses = {name: _status.of_node(name, state, None, views) for name in state["nodes"]}
-    nodes = {name: {"connected": statuses[name] == "ok", "status": statuses[name], "findings": ()} for name in expected}
-    quorum_status = _status.of_quorum(state, _status.spare_voters(state, voters, statuses, views))
-    diagnosis = {"findings": [], "state": state, "quorum_status": quorum_status, "nodes": nodes, "evaluated": False}
+    statuses = _status.of_nodes(state, {}, views)
+    diagnosis: Diagnosis = {
+        "evaluated": False,
+        "findings": [],
+        "state": state,
+        "quorum_status": _status.of_quorum(state, _status.spare_voters(state, voters, statuses, views)),
+        "work": no_work(),
+        "problems": [],
+        "healthy": False,
+        "nodes": {
+            name: {"connected": statuses[name] == "ok", "status": statuses[name], "findings": []} for name in expected
+        },
+    }
     return {
-        "before": {**diagnosis, "work": {}, "problems": []},
-        **dict.fromkeys(("touched", "configure", "waves"), ()),
-        **dict.fromkeys(("refused", "cluster", "plan"), {}),
-        **{"act": False, "digest": ""},
+        "before": summarize(diagnosis),
+        "digest": "",
+        "cluster": {"hosts": {}, "voters": []},
+        "plan": {"relays": {"assignments": {}}},
+        "weak": False,
+        "voters": [],
+        "voters_needed": None,
+        "leased": [],
+        "former_voters": [],
+        "newly_listed": [],
+        "listed_voters": [],
+        "endpoints": {},
+        "asked": None,
+        "leader_beyond": False,
+        "reachable": [],
+        "serving": False,
+        "filtered": {},
+        "behind": [],
+        "makes_secrets": False,
+        "expects_leader": False,
+        **_NOTHING_OPTIONAL,
+        **_no_leader_part(),
+        **_no_work(),
     }
 
 
-def unreachable_reason(result: Result) -> str:
-    """Why a node was not observed."""
-    return _changes.reason(result) if result else "it could not be reached any more while the run was at work"
+def why_unobserved(result: ObserveResult) -> Failure:
+    """Return why a node was not observed."""
+    if not result:
+        return Failure("it could not be reached any more while the run was at work")
+    return _changes.connection_failure(result)
 
 
 class _Judgement:
@@ -154,42 +189,43 @@ class _Judgement:
             del self.observations[name]
         self.left_alone = {**shared, **_left_alone.started_elsewhere(self.observations)}
         self.views: dict[str, View | None] = {**inputs.outside}
-        self.views.update((name, item.get("view")) for name, item in self.observations.items())
+        self.views.update((name, item["view"]) for name, item in self.observations.items())
         text, self.misspelt = _spelling.corrected_file(text)
         self.gone = _inputs.without_gone_hosts(text, source, settings)
-        still_alive = _gone.still_alive(settings.get("p2p_gone") or (), self.observations, self.views)
+        still_alive = _gone.still_alive(settings["p2p_gone"], self.observations, self.views)
         if still_alive:
             raise RunError("\n".join(still_alive))
         self.cluster = _inputs.read_cluster(self.gone.text, source, settings)
         self.cluster["findings"] += _file_findings.misspelt(self.misspelt, source)
-        self.choice = _tags.Choice(settings.get(_tags.SETTING))
+        self.choice = _tags.Choice(settings.get("p2p_tags"))
         self.cluster["findings"] = self.choice.file_findings(self.cluster["findings"])
         if _tags.Repair.OTHER not in self.choice.repairs:
             self.misspelt = []
         self.members = _inputs.members(self.cluster)
+        members = set(self.members)
         self.older_file = (
             _files.older_hosts_file(self.observations, self.cluster, *inputs.saved) if inputs.saved else []
         )
         # If no node could be observed, or if the voters have a newer file, the hosts file stays as it is.
         self.may_edit = bool(self.observations) and not self.older_file and not inputs.early
         # After a recovery, some nodes of the scope are no members any more.
-        self.scope = [name for name in scope if name in self.members]
-        self.voters = [name for name in self.cluster["voters"] if name in self.members]
+        self.scope = [name for name in scope if name in members]
+        self.in_scope = frozenset(self.scope)
+        self.voters = [name for name in self.cluster["voters"] if name in members]
         # A majority that SSH doesn't reach can still be alive, by what other nodes report.
         reported = _cluster_view.judge(self.views, self.members, self.voters, self.invalid)
         self.working, self.serving = _proof.working(reported, self.observations), reported["quorum"]["ok"]
+        self.all_voters_work = set(self.voters) <= set(self.working)
+        responded = {*self.observations, *self.invalid, *shared}
         # {node: why it could not be observed}
         self.unreachable = {
-            name: unreachable_reason(item)
-            for name, item in observed.items()
-            if name in self.members and name not in {*self.observations, *self.invalid, *shared}
+            name: why_unobserved(item) for name, item in observed.items() if name in members and name not in responded
         }
         self.in_maintenance, self.faults = _pause.in_maintenance(self.cluster, inputs.maintenance)
+        self.skipped = {*self.in_maintenance, *self.left_alone}
         # Nodes in `p2p_gone` may answer again, but are no members.
         self.touchable = {
-            name: item
-            for name, item in self.observations.items()
-            if name in self.members and name not in {*self.in_maintenance, *self.left_alone}
+            name: item for name, item in self.observations.items() if name in members and name not in self.skipped
         }
 
     def judge(self, settings_of: SettingsOf, find_release: FindRelease) -> Judgement:
@@ -205,7 +241,7 @@ class _Judgement:
         held += refused_failover
         self.diagnosis = self._diagnose(wanted.bare, held)
 
-        previews: dict[str, Result] = {}
+        previews: dict[str, ConfigResult] = {}
         if self.inputs.previews is None:
             work, refused = self._with_protection(*self._repairs(wanted.refused))
         else:
@@ -213,14 +249,14 @@ class _Judgement:
 
         file_part = self._file_part()
         generations = {name: node.generation for name, node in self.nodes.items()}
-        node_work = {
-            name: _node_work.node_work(name, self.nodes[name], self.diagnosis, work, previews.get(name))
-            for name in work.touched
-            if name in self.nodes
-        }
+        node_work = _node_work.of_nodes(self.nodes, self.diagnosis, work, previews)
+        connected = set(self.diagnosis["state"]["connected_ids"])
+        filtered = {name: node.generation["generation"] for name, node in self.nodes.items() if node.has_firewall}
+        observations = {name: node.observation for name, node in self.nodes.items()}
         leader_part = self._leader_part(work)
         rolls_back_to_leader = all(item["back"] is None or item["back"]["leader_agreed"] for item in node_work.values())
-        found = {
+        judgement: Judgement = {
+            **_NOTHING_OPTIONAL,
             **leader_part,
             **self._cluster_part(),
             **self._voters_part(),
@@ -228,7 +264,7 @@ class _Judgement:
             **file_part,
             "act": bool(work.touched or any(file_part.values())),
             "serving": self.serving,
-            "filtered": _firewall.confirmed(self.nodes, self.diagnosis["state"]["connected_ids"]),
+            "filtered": _firewall.confirmed(filtered, observations, connected),
             "refused": refused,
             "behind": _cluster_secrets.outdated_nodes(self.members, generations, self.observations),
             "makes_secrets": any(_cluster_secrets.uses_generated(self.nodes[name].settings) for name in work.configure),
@@ -236,8 +272,7 @@ class _Judgement:
             "expects_leader": rolls_back_to_leader and not leader_part["moves_leader"],
         }
         if self.inputs.all_files:
-            found["wanted"] = {name: _node_work.wanted(node) for name, node in self.nodes.items()}
-        judgement = t.cast(Judgement, found)
+            judgement["wanted"] = {name: _node_work.wanted(node) for name, node in self.nodes.items()}
         judgement = {**without_work(judgement), "held": held} if held else judgement
         return (
             {**judgement, "early": _early_start.workers_to_start(judgement, self.plan)}
@@ -249,7 +284,7 @@ class _Judgement:
 
     def _change_leader(self) -> list[str]:
         """Apply `p2p_leader` to the hosts file, or return why that is refused. Raises RunError."""
-        leader = self.settings.get("p2p_leader")
+        leader = self.settings["p2p_leader"]
         if not leader or self.inputs.last:
             return []
         if self.inputs.previews is not None or self.inputs.recovering:
@@ -270,7 +305,7 @@ class _Judgement:
         reasons = {name: f"{name} could not be checked over SSH" for name in self.members if name not in self.touchable}
         reasons.update((name, f"runs skip {name} ({item['code']})") for name, item in self.left_alone.items())
         reasons.update((name, f"{name} is in maintenance") for name in self.in_maintenance)
-        reasons.update((name, f"--limit leaves out {name}") for name in self.members if name not in self.scope)
+        reasons.update((name, f"--limit leaves out {name}") for name in self.members if name not in self.in_scope)
         return reasons
 
     def _make_plan(self) -> ClusterPlan:
@@ -282,14 +317,15 @@ class _Judgement:
         answering = {name for name, view in views.items() if view["answers"]}
         away = {*seen_by_others, *self.inputs.seen_lately, *self.in_maintenance} - {*self.observations, *answering}
         chosen = {*self.scope, *self.in_maintenance}
-        settings = dict(
-            _inputs.plan_settings(self.settings),
-            touch=[name for name in self.scope if name not in {*self.in_maintenance, *self.left_alone}],
-            working=self.working,
-            away=sorted(away),
-            unresponsive=[name for name in self.inputs.outside if name not in {*answering, *seen_by_others}],
-            limited=any(_providers.managed(self.cluster["hosts"][name]) for name in self.voters if name not in chosen),
-        )
+        outside_limit = [name for name in self.voters if name not in chosen]
+        settings: _plan.Options = {
+            **_inputs.plan_settings(self.settings),
+            "touch": [name for name in self.scope if name not in self.skipped],
+            "working": self.working,
+            "away": sorted(away),
+            "unresponsive": self.inputs.outside.keys() - answering - seen_by_others,
+            "limited": any(_providers.managed(self.cluster["hosts"][name]) for name in outside_limit),
+        }
         plan = _inputs.make_plan(self.cluster, self.observations, settings)
         for name in self._without_raft(plan):
             plan["nodes"][name]["without_raft"] = True
@@ -306,7 +342,7 @@ class _Judgement:
         has_quorum = len({*state["quorum"]["alive_ids"], *starting}) >= state["quorum"]["majority"]
         if not has_quorum or self.inputs.previews is not None:
             return []
-        restarting = {name for name, planned in plan["nodes"].items() if planned.get("steps_down")}
+        restarting = {name for name, planned in plan["nodes"].items() if planned["steps_down"]}
         restarting.update(filter(None, [self._successor(plan)]))
         voters, agreed = self.cluster["voters"], state["leader_agreed"]
         return _raft.to_switch_off(voters, plan["leader"], self.observations, able, agreed, restarting)
@@ -341,7 +377,7 @@ class _Judgement:
             field,
         )
         faults = [*self.faults, *found.faults]
-        if self.settings.get("p2p_rotation"):
+        if self.settings["p2p_rotation"]:
             faults += _cluster_secrets.rotation_faults({name: node.settings for name, node in found.nodes.items()})
         if faults:
             raise RunError("\n".join(faults))
@@ -356,41 +392,36 @@ class _Judgement:
     def _diagnose(self, bare: t.Mapping[str, str], held: t.Sequence[str]) -> Diagnosis:
         pauses = {name: item["pause"] for name, item in self.observations.items() if name in self.cluster["voters"]}
         inputs, nodes = self.inputs, self.nodes
-        return _diagnosis.diagnose(
-            self.cluster,
-            self.plan,
-            self.observations,
-            {
-                **_first_findings.limits_of(self.settings),
-                "disable_rivals": any(node.settings["disable_rivals"] for node in nodes.values()),
-                "reset_leader": any(node.settings["reset_leader"] for node in nodes.values()),
-                "token_given": any(node.settings["cluster_token"] for node in nodes.values()),
-                "scope": self.scope,
-                "unreachable": self.unreachable,
-                "ways_out": {name: _changes.way_out(inputs.observed[name]) for name in self.unreachable},
-                "invalid": self.invalid,
-                "views": inputs.outside,
-                "leaders": inputs.leaders,
-                "lost_long": inputs.lost_long,
-                "targets": {
-                    name: {
-                        **node.generation["target"],
-                        "asked": _requested.requested_changes(node) + self._requested_by_file(name),
-                        "keeps_files": _requested.may_wait(node),
-                    }
-                    for name, node in nodes.items()
-                },
-                "unfiltered": {name: _firewall.missing(node) for name, node in nodes.items()},
-                "maintenance": self.in_maintenance,
-                "bare": bare,
-                "left_alone": self.left_alone,
-                "older_hosts_file": self.older_file,
-                "not_started": inputs.not_started,
-                "busy": inputs.busy,
-                "refused": held,
-                "paused": _pause.pause_reasons(self.settings["p2p_paused"], pauses),
-            },
+        targets: dict[str, Target] = {
+            name: {
+                **node.generation["target"],
+                "asked": node.requested_changes() + self._requested_by_file(name),
+                "keeps_files": node.files_may_wait(),
+            }
+            for name, node in nodes.items()
+        }
+        context = Context(
+            scope=self.scope,
+            targets=targets,
+            unreachable=self.unreachable,
+            invalid=self.invalid,
+            lost_long=inputs.lost_long,
+            views=inputs.outside,
+            leaders=inputs.leaders,
+            disable_rivals=any(node.settings["disable_rivals"] for node in nodes.values()),
+            reset_leader=any(node.settings["reset_leader"] for node in nodes.values()),
+            token_given=any(node.settings["cluster_token"] for node in nodes.values()),
+            unfiltered={name: node.missing_firewall() for name, node in nodes.items()},
+            maintenance=self.in_maintenance,
+            bare=bare,
+            older_hosts_file=self.older_file,
+            left_alone=self.left_alone,
+            not_started=inputs.not_started,
+            busy=inputs.busy,
+            paused=_pause.pause_reasons(self.settings["p2p_paused"], pauses),
+            refused=held,
         )
+        return _diagnosis.diagnose(self.cluster, self.plan, self.observations, self.settings, context)
 
     def _requested_by_file(self, name: str) -> list[str]:
         """What the hosts file asks of a node that works."""
@@ -403,17 +434,18 @@ class _Judgement:
             # A node with a list of its own gets that of the hosts file, too.
             new_voters = bool(_voters.other_list(name, observation, self.cluster)) or self._may_miss_a_voter(name)
         # A node that takes no work reads at its next start that it should. Until then, its GPU costs money for nothing.
-        idle_gpu = _gpu_roles.should_work(host) and _facts.section(observation, "view").get("capabilities") == []
+        view = observation["view"]
+        idle_gpu = _gpu_roles.should_work(host) and view is not None and view["capabilities"] == []
         # It would take the lead again after a reset, until it has restarted with the new file.
-        led = bool(self.plan["nodes"][name].get("steps_down")) and _succession.names_itself(name, observation)
+        led = self.plan["nodes"][name]["steps_down"] and _succession.names_itself(name, observation)
         return ["voters"] * new_voters + ["role"] * idle_gpu + ["leader"] * led
 
     def _may_miss_a_voter(self, name: str) -> bool:
         """Whether an embedded voter may dial the former address of one that is out. It reads them while it runs."""
-        node, copy = self.nodes[name], _facts.section(self.observations[name], "hosts_file")
-        differs = node.generation["target"]["files"].get(copy.get("path", "")) not in (None, copy.get("sha256"))
-        one_is_out = name in self.voters and not set(self.voters) <= set(self.working)
-        return one_is_out and differs and node.embedded and _requested.may_wait(node) and not self.older_file
+        node, copy = self.nodes[name], self.observations[name]["hosts_file"]
+        differs = node.generation["target"]["files"].get(copy["path"] or "") not in (None, copy["sha256"])
+        one_is_out = name in self.voters and not self.all_voters_work
+        return one_is_out and differs and node.embedded and node.files_may_wait() and not self.older_file
 
     def _to_change(self) -> set[str]:
         """The nodes that need new files or a restart."""
@@ -424,12 +456,12 @@ class _Judgement:
         if _protect.is_only_goal(self.settings):
             return _node_work.Work([], [], [], {}, [], []), {}
         refused = {**self._refused_repairs(refused), **self._voters_left_alone(self._to_change())}
-        nodes = {name: node for name, node in self.nodes.items() if name in self.scope or not self.choice.is_partial}
+        nodes = {name: node for name, node in self.nodes.items() if name in self.in_scope or not self.choice.is_partial}
         work, successor = _node_work.repairs(nodes, self.diagnosis, refused), self._successor(self.plan)
         if successor in self.diagnosis["work"]["restart"] and successor not in work.restart:
             # Otherwise no node would lead.
             why = [f"it keeps leading, because this run does not restart the new leader {successor}"]
-            refused.update((name, why) for name in work.restart if self.plan["nodes"][name].get("steps_down"))
+            refused.update((name, why) for name in work.restart if self.plan["nodes"][name]["steps_down"])
             work = _node_work.repairs(nodes, self.diagnosis, refused)
         return self._with_new_files(work), refused
 
@@ -437,12 +469,13 @@ class _Judgement:
         self, work: _node_work.Work, refused: dict[str, list[str]]
     ) -> tuple[_node_work.Work, dict[str, list[str]]]:
         """Add the healthy nodes that get the keeper without a restart, and the reasons why others can't."""
-        requested = bool(self.settings.get("p2p_protect"))
+        requested = self.settings["p2p_protect"]
+        excluded = {*refused, *work.touched}
         candidates = {
             name: self.nodes[name].rewritten(self.plan["nodes"][name])
-            for name in _protect.healthy_nodes(self.scope, self.diagnosis)
+            for name in _protect.healthy_nodes(self.scope, summarize(self.diagnosis))
             if name in self.nodes
-            and name not in {*refused, *work.touched}
+            and name not in excluded
             and _protect.needs_protection(self.nodes[name], self.diagnosis["nodes"][name]["findings"], requested)
         }
         unleased = self._voters_left_alone(candidates)
@@ -451,8 +484,8 @@ class _Judgement:
         return work, {**refused, **unleased, **skipped}
 
     def _rollback(
-        self, previews: t.Mapping[str, Result]
-    ) -> tuple[_node_work.Work, dict[str, list[str]], dict[str, Result]]:
+        self, previews: t.Mapping[str, ConfigResult]
+    ) -> tuple[_node_work.Work, dict[str, list[str]], dict[str, ConfigResult]]:
         """What is rolled back, why nodes are left as they are, and the previews of the others."""
         previews = {name: item for name, item in previews.items() if name not in self.in_maintenance}
         left_alone = {
@@ -469,21 +502,21 @@ class _Judgement:
 
     def _refused_repairs(self, refused: dict[str, list[str]]) -> dict[str, list[str]]:
         """Why nodes are left as they are. Connected nodes that need no change are not mentioned."""
-        connected = self.diagnosis["state"]["connected_ids"]
+        connected, to_change = set(self.diagnosis["state"]["connected_ids"]), self._to_change()
         settings = {name: node.settings for name, node in self.nodes.items()}
         cut_off = {
             **_cluster_secrets.would_lose_token(settings, connected, self.observations),
             **_cluster_secrets.would_cut_off(settings, connected, self.observations),
         }
-        refused = {**refused, **{name: why for name, why in cut_off.items() if name in self._to_change()}}
+        refused = {**refused, **{name: why for name, why in cut_off.items() if name in to_change}}
         work_well = {name for name in connected if name in self.nodes and not self.nodes[name].embedded}
         # The operator asked for an update, so its refusal must be reported even if the node needs nothing else.
-        work_well -= {name for name, node in self.nodes.items() if node.code_update.get("refusal")}
-        refused = {name: why for name, why in refused.items() if name in self._to_change() or name not in work_well}
+        work_well -= {name for name, node in self.nodes.items() if node.update_refusal}
+        refused = {name: why for name, why in refused.items() if name in to_change or name not in work_well}
         held = _cluster_secrets.held_by_first_release(
             connected, self.diagnosis["state"]["quorum"]["ok"], self.touchable
         )
-        held = {name: why for name, why in held.items() if name in self._to_change() or name not in connected}
+        held = {name: why for name, why in held.items() if name in to_change or name not in connected}
         return {**refused, **held}
 
     def _voters_left_alone(self, names: t.Container[str]) -> dict[str, list[str]]:
@@ -522,7 +555,7 @@ class _Judgement:
     def _leader_part(self, work: _node_work.Work) -> LeaderPart:
         leader, successor = self.plan["leader"], self._successor(self.plan)
         if self.inputs.previews is not None:
-            return {"leader": None, "successor": None, "moves_leader": False, "leader_needs": [], "unsolved": []}
+            return _no_leader_part()
         preferred = leader if leader == self.cluster["preferred_leader"] else None
         needed = _outlook.needed_restarts(self.diagnosis, preferred)
         return {
@@ -533,7 +566,7 @@ class _Judgement:
             "unsolved": _outlook.unsolved(self.diagnosis, needed, work.restart),
         }
 
-    def _waves(self, work: _node_work.Work, order: _facts.Known) -> list[list[str]]:
+    def _waves(self, work: _node_work.Work, order: _wave_order.Options) -> list[list[str]]:
         """Return the order of restarts. A new leader goes first, unless voters have to be started for its guard."""
         waves = _wave_order.waves(work.restart, self.cluster, self.plan, self.diagnosis["state"], order)
         successor, down = self._successor(self.plan), set(self.diagnosis["work"]["down"])
@@ -544,13 +577,12 @@ class _Judgement:
         return [*others[:first], [successor], *others[first:]]
 
     def _cluster_part(self) -> ClusterPart:
-        hosts: t.Mapping[str, t.Mapping[str, t.Any]] = self.cluster["hosts"]
-        state = self.diagnosis["state"]
+        hosts, state = self.cluster["hosts"], self.diagnosis["state"]
         return {
-            "before": {**self.diagnosis, "state": {key: value for key, value in state.items() if key != "nodes"}},
+            "before": summarize(self.diagnosis),
             "digest": self.cluster["digest"],
             "cluster": {
-                "hosts": {name: {key: hosts[name].get(key) for key in REPORTED_HOST_KEYS} for name in self.members},
+                "hosts": {name: _host_summary(hosts[name]) for name in self.members},
                 "voters": self.cluster["voters"],
             },
             "plan": {"relays": {"assignments": self.plan["relays"]["assignments"]}},
@@ -584,13 +616,14 @@ class _Judgement:
         state, nodes = self.diagnosis["state"], self.nodes
         jobs = {name: _node_work.jobs_at_risk(item) for name, item in self.observations.items()}
         jobs = {name: words for name, words in jobs.items() if words}
-        order = {
-            "batch_percent": self.settings["p2p_batch"],
-            "busy": list(jobs),
-            "unresponsive": [name for name in work.restart if not _proof.is_down(self.observations[name])],
-            "former": self.change.former if self.change else (),
-        }
-        saves_evidence = self.settings.get("p2p_evidence") and not self.inputs.check_mode
+        order = _wave_order.Options(
+            batch_percent=self.settings["p2p_batch"],
+            busy=list(jobs),
+            former=self.change.former if self.change else (),
+            unresponsive=[name for name in work.restart if not _proof.is_down(self.observations[name])],
+        )
+        restart, configure = set(work.restart), set(work.configure)
+        saves_evidence = self.settings["p2p_evidence"] and not self.inputs.check_mode
         return {
             "touched": work.touched,
             # A correction of the hosts file needs some host to run on.
@@ -600,27 +633,39 @@ class _Judgement:
                 name
                 for name in self.scope
                 if name in self.touchable
-                and (state["nodes"][name]["connected"] or name in work.restart or self._is_joining(name))
+                and (state["nodes"][name]["connected"] or name in restart or self._is_joining(name))
             ],
             "configure": work.configure,
             "waves": self._waves(work, order),
-            "jobs": {name: words for name, words in jobs.items() if name in work.restart},
+            "jobs": {name: words for name, words in jobs.items() if name in restart},
             "lease": bool(work.configure or work.restart or work.left_paused),
             "left_paused": work.left_paused,
             "evidence": [
                 name
                 for name in (work.touched if saves_evidence else ())
-                if name in nodes and _node_work.destroys_evidence(name, nodes[name], work)
+                if name in nodes and _node_work.destroys_evidence(nodes[name], name in restart, name in configure)
             ],
         }
 
 
-def without_work(judgement: Judgement) -> Judgement:
-    """The same findings for a run that does nothing."""
-    work = judgement["before"]["work"]
+class _NoWork(FilePart):
+    """The keys of a judgement that make a run act."""
+
+    touched: list[str]
+    configure: list[str]
+    waves: list[list[str]]
+    left_paused: list[str]
+    at_work: list[str]
+    evidence: list[str]
+    jobs: dict[str, str]
+    nodes: dict[str, NodeWork]
+    refused: dict[str, list[str]]
+    act: bool
+    lease: bool
+
+
+def _no_work() -> _NoWork:
     return {
-        **judgement,
-        "before": {**judgement["before"], "work": dict.fromkeys(work, [])},
         "touched": [],
         "configure": [],
         "waves": [],
@@ -639,7 +684,20 @@ def without_work(judgement: Judgement) -> Judgement:
     }
 
 
-def with_outdated_plan(judgement: Judgement, plan: _facts.Known, reasons: t.Sequence[str]) -> Judgement:
+def _no_leader_part() -> LeaderPart:
+    return {"leader": None, "successor": None, "moves_leader": False, "leader_needs": [], "unsolved": []}
+
+
+def _host_summary(host: Host) -> HostSummary:
+    return t.cast(HostSummary, {key: value for key, value in host.items() if key in HostSummary.__annotations__})
+
+
+def without_work(judgement: Judgement) -> Judgement:
+    """The same findings for a run that does nothing."""
+    return {**judgement, **_no_work(), "before": {**judgement["before"], "work": no_work()}}
+
+
+def with_outdated_plan(judgement: Judgement, plan: Plan, reasons: t.Sequence[str]) -> Judgement:
     """The judgement of a run that does nothing because the premises of its plan have changed."""
     first = f"the cluster has changed since the plan {plan['id']} was made, so nothing was done:"
     return {**without_work(judgement), "moved": [first, *reasons]}

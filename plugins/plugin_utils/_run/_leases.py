@@ -9,8 +9,9 @@ import typing as t
 
 from ...module_utils._cluster import lease
 from .._base import _changes
+from .._base._results import LeaseResult, ModuleResult
 from .._diagnosis import _voters
-from ._shapes import Judgement, Result
+from .._report._run_shapes import Judgement
 
 
 def enough(held: t.Collection[str], judgement: Judgement) -> bool:
@@ -19,14 +20,14 @@ def enough(held: t.Collection[str], judgement: Judgement) -> bool:
     While the list of voters changes, it needs a majority of each list. So two runs with different lists can't both act.
     """
     touched = {*judgement["configure"], *(name for wave in judgement["waves"] for name in wave)}
-    alive = bool(judgement.get("serving") or judgement["before"]["state"]["quorum"]["ok"])
+    alive = bool(judgement["serving"] or judgement["before"]["state"]["quorum"]["ok"])
     return all(
         lease.lease_suffices(held, held, voters, not touched.isdisjoint(voters), alive)
         for voters in (judgement["voters"], *filter(None, [judgement["former_voters"]]))
     )
 
 
-def refusal(results: t.Sequence[Result], judgement: Judgement) -> str | None:
+def refusal(results: t.Sequence[ModuleResult], judgement: Judgement) -> str | None:
     """Why a run may not continue. None if it may. `results`: what taking the lease of each voter returned.
 
     If one voter refuses, another run is at work. A voter that can't be asked only counts as not held. In check mode no
@@ -34,7 +35,7 @@ def refusal(results: t.Sequence[Result], judgement: Judgement) -> str | None:
     """
     refused = [item for item in results if item.get("decision") == "refuse"]
     if refused:
-        return _changes.reason({"results": [dict(item, failed=True) for item in refused]})
+        return _changes.reason({"results": [{**item, "failed": True} for item in refused]})
     held = [str(item.get("item")) for item in results if item.get("held") and not item.get("unreachable")]
     if enough(held, judgement):
         return None
@@ -54,7 +55,7 @@ def refusal(results: t.Sequence[Result], judgement: Judgement) -> str | None:
     )
 
 
-def other_run(results: t.Iterable[Result]) -> str:
+def other_run(results: t.Iterable[LeaseResult]) -> str:
     """Which other run holds a lease, and until when. Empty if none does."""
     refused = (str(item.get("reason")) for item in results if item.get("decision") == "refuse")
     return next(refused, "").replace("held by ", "", 1)

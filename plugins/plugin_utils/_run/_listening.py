@@ -8,10 +8,12 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._cluster.view import LEADER_SECONDS, View
+from .._base._results import ObserveResult, observation_of
 from .._diagnosis import _state
 from .._observation import _contacts, _facts, _presence, _proof
+from .._report._run_shapes import Setup
 from . import _inputs
-from ._shapes import ClusterWatch, Result, Setup
+from ._shapes import ClusterWatch
 
 # How many nodes one node asks at the same time.
 MOST_ASKED = 32
@@ -25,7 +27,7 @@ LEADERS_LOOK = LEADER_SECONDS + 5.0
 
 def unheard(
     setup: Setup,
-    observed: t.Mapping[str, Result],
+    observed: t.Mapping[str, ObserveResult],
     views: t.Mapping[str, View | None],
     expected: t.Sequence[str],
     last: bool = False,
@@ -44,8 +46,9 @@ def unheard(
     own = {*setup["scope"], *setup["voters"]}
     found = [name for name in expected if name in own and name not in known]
     found += [name for name in _recently_heard(setup, views) if name not in found]
+    answering = _state.answering(views)
     # Nobody hears itself.
-    return found if any(_state.answering(views).keys() - {name} for name in found) else []
+    return found if any(other != name for name in found for other in answering) else []
 
 
 def _recently_heard(setup: Setup, views: t.Mapping[str, View | None]) -> list[str]:
@@ -57,7 +60,7 @@ def _recently_heard(setup: Setup, views: t.Mapping[str, View | None]) -> list[st
     names = {*setup["heard"], *setup["leaders_outside"], *_presence.named_leaders(responses)} - set(setup["scope"])
     recent = []
     for name in sorted(names):
-        ages = [view["peers"][name].get("quiet_for") for _observer, view in responses if name in view["peers"]]
+        ages = [view["peers"][name]["quiet_for"] for _observer, view in responses if name in view["peers"]]
         is_recent = any(age is not None and age < _contacts.QUIET for age in ages)
         if is_recent and _presence.of(name, responses) is _presence.Presence.SILENT:
             recent.append(name)
@@ -73,7 +76,7 @@ def cluster_watch(
     text: bytes,
     source: str,
     setup: Setup,
-    observed: t.Mapping[str, Result],
+    observed: t.Mapping[str, ObserveResult],
     views: t.Mapping[str, View | None],
     unheard: t.Sequence[str],
     last: bool = False,
@@ -87,9 +90,7 @@ def cluster_watch(
     Raises RunError.
     """
     answering = _state.answering(views)
-    able = [
-        name for name in (*setup["voters"], *answering, *setup["scope"]) if observed.get(name, {}).get("observation")
-    ]
+    able = [name for name in (*setup["voters"], *answering, *setup["scope"]) if observation_of(observed.get(name))]
     if not able:
         return None
     asked = next((name for name in able if name in answering), able[0])
@@ -98,7 +99,8 @@ def cluster_watch(
     unresponsive = _recently_heard(setup, views)
     to_ask = [name for name in unheard if name not in unresponsive]
     listening = dict.fromkeys([*setup["voters"], *claiming(views), *watching, *to_ask])
-    others = [name for name in listening if name not in (asked, *down(observed))][:MOST_ASKED]
+    not_asked = {asked, *down(observed)}
+    others = [name for name in listening if name not in not_asked][:MOST_ASKED]
     _views, state = _state.views_and_state(views, None, setup["expected"], setup["voters"])
     expected, patience = _listening_time(setup, observed, unheard, state["quorum"]["ok"])
     patience = min(patience, MAJORITY_LOOK) if last else patience
@@ -109,7 +111,7 @@ def cluster_watch(
 
 
 def _listening_time(
-    setup: Setup, observed: t.Mapping[str, Result], unheard: t.Sequence[str], majority: bool
+    setup: Setup, observed: t.Mapping[str, ObserveResult], unheard: t.Sequence[str], majority: bool
 ) -> tuple[list[str], float]:
     """The nodes whose heartbeats end the listening, and after how many seconds it ends without them.
 
@@ -126,12 +128,12 @@ def _listening_time(
     return list(unheard) or setup["voters"], min(window, SHORT_LOOK)
 
 
-def down(observed: t.Mapping[str, Result]) -> list[str]:
+def down(observed: t.Mapping[str, ObserveResult]) -> list[str]:
     """The nodes that run no orchestrator, as they say themselves."""
     return [name for name, item in _inputs.observations(observed).items() if _proof.is_down(item)]
 
 
-def _joining(observed: t.Mapping[str, Result], grace: float) -> list[str]:
+def _joining(observed: t.Mapping[str, ObserveResult], grace: float) -> list[str]:
     """The nodes whose process is younger than `grace` seconds."""
     ages = {name: _facts.process_age(item) for name, item in _inputs.observations(observed).items()}
     return [name for name, age in ages.items() if age is not None and age < grace]

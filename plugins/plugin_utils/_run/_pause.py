@@ -13,15 +13,17 @@ import typing as t
 
 from ...module_utils._cluster.pause import Pause
 from .._base import _changes, _switch, _text
+from .._base._results import PauseResult
+from .._base._settings import Settings
 from .._hosts_file._shapes import Cluster
+from .._report._run_shapes import Judgement
 from . import _leases
-from ._shapes import Judgement, Result, Settings
 
 
 def faults(settings: Settings) -> list[str]:
     """What is wrong with `p2p_paused`."""
     try:
-        _switch.reason("p2p_paused", settings.get("p2p_paused"))
+        _switch.reason("p2p_paused", settings["p2p_paused"])
     except ValueError as exc:
         return [str(exc)]
     return []
@@ -57,7 +59,7 @@ def pause_reasons(setting: object, pauses: t.Mapping[str, Pause | None]) -> list
     return [_text.one_line(line) for line in found]
 
 
-def _pauses_seen(results: t.Iterable[Result]) -> dict[str, Pause | None]:
+def _pauses_seen(results: t.Iterable[PauseResult]) -> dict[str, Pause | None]:
     """The pauses of the voters that answered. `results`: of a loop over the voters."""
     return {
         str(item.get("item")): item.get("pause")
@@ -66,7 +68,7 @@ def _pauses_seen(results: t.Iterable[Result]) -> dict[str, Pause | None]:
     }
 
 
-def refusal(setting: object, results: t.Sequence[Result], judgement: Judgement, at_work: bool) -> str | None:
+def refusal(setting: object, results: t.Sequence[PauseResult], judgement: Judgement, at_work: bool) -> str | None:
     """Why a run may not continue. None if it may. `results`: what the voters answered about pauses.
 
     A run that is `at_work` has to see as many voters as it needs leases. Before that, taking the leases checks this.
@@ -87,7 +89,7 @@ def refusal(setting: object, results: t.Sequence[Result], judgement: Judgement, 
     return None
 
 
-def outcome(state: str, answers: t.Mapping[str, Result | None], setting: object = None) -> tuple[bool, str]:
+def outcome(state: str, answers: t.Mapping[str, PauseResult | None], setting: object = None) -> tuple[bool, str]:
     """`(whether it worked on a majority of the voters, in words)`, after runs were `paused` or `resumed` (the `state`).
 
     `answers`: {voter: what `run_pause` returned}, None if the voter was not asked.

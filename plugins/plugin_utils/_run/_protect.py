@@ -7,24 +7,25 @@ from __future__ import annotations
 
 import typing as t
 
-from .._node_files import _requested, _wanted
-from .._observation._facts import Known
-from . import _tags
+from .._base._settings import Settings
+from .._diagnosis._shapes import DiagnosisSummary
+from .._node_files import _wanted
 from ._node_work import Work
-from ._shapes import Settings
 
-# The settings of the playbook `protect`: it protects, and chooses no repair.
-ONLY_PROTECT: Settings = {"p2p_protect": True, _tags.SETTING: []}
+
+def as_only_goal(settings: Settings) -> Settings:
+    """Return the settings for the playbook `protect`: it protects, and chooses no repair."""
+    return {**settings, "p2p_protect": True, "p2p_tags": []}
 
 
 def is_only_goal(settings: Settings) -> bool:
     """Return whether a run protects nodes and does nothing else."""
-    return all(settings.get(name) == value for name, value in ONLY_PROTECT.items())
+    return settings["p2p_protect"] and settings.get("p2p_tags") == []
 
 
 def obstacle(node: _wanted.Node) -> str | None:
     """Return why a node can't be protected without a restart. `node` has all its files rewritten."""
-    requested = _requested.requested_changes(node)
+    requested = node.requested_changes()
     if not node.has_keeper or node.embedded:
         return "the keeper can't run its orchestrator"
     if node.observation["running"]["generation"] not in (None, node.generation["generation"]):
@@ -35,7 +36,7 @@ def obstacle(node: _wanted.Node) -> str | None:
 
 def needs_protection(node: _wanted.Node, findings: t.Container[str], requested: bool) -> bool:
     """Return whether a node should get the keeper, or another hang limit. Neither needs a restart."""
-    protection = node.observation.get("protection")
+    protection = node.observation["protection"]
     has_other_limit = bool(protection and protection["hang_seconds"] not in (None, node.settings["hang_seconds"]))
     return has_other_limit or (requested and "UNPROTECTED" in findings)
 
@@ -53,8 +54,8 @@ def with_protection(work: Work, candidates: t.Mapping[str, _wanted.Node]) -> tup
     return work._replace(configure=configure, touched=touched, protect=chosen), skipped
 
 
-def healthy_nodes(scope: t.Iterable[str], diagnosis: Known) -> list[str]:
+def healthy_nodes(scope: t.Iterable[str], diagnosis: DiagnosisSummary) -> list[str]:
     """Return the connected nodes that need no repair. A run that only protects is limited to them."""
     needs_repair = {*diagnosis["work"]["configure"], *diagnosis["work"]["restart"]}
-    connected = diagnosis["state"]["connected_ids"]
+    connected = set(diagnosis["state"]["connected_ids"])
     return [name for name in scope if name in connected and name not in needs_repair]

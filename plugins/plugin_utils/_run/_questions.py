@@ -7,22 +7,23 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.view import LEADER_SECONDS, View
+from ...module_utils._cluster.view import LEADER_SECONDS, Peer, View
 from .._base import _providers
+from .._base._results import ObserveResult, observation_of
+from .._base._settings import Settings
 from .._diagnosis import _state
 from .._hosts_file import _spelling
 from .._node_files import _paths
 from .._observation import _facts, _observation, _presence
 from .._plan import _raft
+from .._report._run_shapes import Questions, Setup
 from . import _inputs, _pause
-from ._shapes import Questions, Result, SecondLook, Settings, Setup
+from ._shapes import SecondLook
 
 # How many nodes ask the voters outside the scope. One of them is likely to reach them.
 ASKERS = 3
 # Seconds of the first look at each node. What is open then is found out by a few nodes for all.
 FIRST_LOOK = 10.0
-# What a later look says better than the first one.
-_LATER = ("window", "role", "leader_id", "leader_for", "term", "voting", "election_fault")
 
 
 def prepare(
@@ -43,11 +44,12 @@ def prepare(
     members = _inputs.members(cluster)
     heard = [name for name in members if not _providers.managed(cluster["hosts"][name])]
     # The group of a provider also has machines that are gone.
-    scope = [name for name in scope if name in members and name not in heard]
+    managed = set(members).difference(heard)
+    scope = [name for name in scope if name in managed]
     voters = [name for name in cluster["voters"] if name in members]
     outside = [name for name in voters if name not in scope and name not in heard]
     # The present leader and the requested one are asked even if they are outside the limit or not members.
-    leaders = [name for name in (cluster["preferred_leader"], settings.get("p2p_leader")) if name and name not in scope]
+    leaders = [name for name in (cluster["preferred_leader"], settings["p2p_leader"]) if name and name not in scope]
     others = _inputs.endpoints([*outside, *heard, *leaders], cluster)
     return {
         "scope": scope,
@@ -65,12 +67,14 @@ def prepare(
     }
 
 
-def with_asked_voters(observed: t.Mapping[str, Result], asked: t.Sequence[Result]) -> dict[str, Result]:
+def with_asked_voters(
+    observed: t.Mapping[str, ObserveResult], asked: t.Sequence[ObserveResult]
+) -> dict[str, ObserveResult]:
     """Return the results of the first check, with the voters that were asked over SSH among the `others` of one node.
 
     From then on, it makes no difference how a voter outside the limit was asked.
     """
-    views = {item["item"]: (item.get("observation") or {}).get("view") for item in asked if not item.get("skipped")}
+    views = {item["item"]: _inputs.view_of(item) for item in asked if not item.get("skipped")}
     holder = next(iter(_inputs.observations(observed)), None)
     if not holder or not any(views.values()):
         return dict(observed)
@@ -90,7 +94,7 @@ def _with_later_views(
 
 
 def views_outside(
-    setup: Questions, observed: t.Mapping[str, Result], asked: t.Sequence[Result] = ()
+    setup: Questions, observed: t.Mapping[str, ObserveResult], asked: t.Sequence[ObserveResult] = ()
 ) -> dict[str, View | None]:
     """The views of voters outside the scope, and of nodes that are only `heard` by others.
 
@@ -98,34 +102,32 @@ def views_outside(
     themselves. A voter that did not answer has None. A node that is only `heard` is left out then, as it may just be
     out of reach.
     """
-    answers = [(item.get("observation") or {}).get("others") or {} for item in observed.values()]
-    answers += [
-        {item["item"]: (item.get("observation") or {}).get("view")} for item in asked if not item.get("skipped")
-    ]
+    answers = [item["others"] for item in _inputs.observations(observed).values() if item["others"]]
+    answers += [{item["item"]: _inputs.view_of(item)} for item in asked if not item.get("skipped")]
     found: dict[str, View | None] = {}
     for name in [*setup["voters_outside"], *setup["heard"]]:
-        views = [answer[name] for answer in answers if answer.get(name)]
+        views = [view for answer in answers if (view := answer.get(name))]
         found[name] = next((view for view in views if view["answers"]), views[0] if views else None)
     return {name: view for name, view in found.items() if name not in setup["heard"] or (view and view["answers"])}
 
 
-def with_watch(observed: t.Mapping[str, t.Any], watched: Result | None) -> dict[str, t.Any]:
+def with_watch(observed: t.Mapping[str, ObserveResult], watched: ObserveResult | None) -> dict[str, ObserveResult]:
     """The results of the first look, with what the nodes said when the cluster was watched after it."""
-    seen = (watched or {}).get("observation")
+    seen = observation_of(watched)
     if not seen:
         return dict(observed)
-    asked, found = str(seen["node_id"]), dict(observed)
-    for name, view in {**(seen["others"] or {}), asked: seen["view"]}.items():
-        first = (found.get(name) or {}).get("observation")
+    asked, found = seen["node_id"], dict(observed)
+    for name, view in {**seen["others"], asked: seen["view"]}.items():
+        first = observation_of(found.get(name))
         if first and view:
             found[name] = {**found[name], "observation": {**first, "view": _later_view(first["view"], view)}}
-    own = (found.get(asked) or {}).get("observation")
+    own = observation_of(found.get(asked))
     if own:
-        parts = {
-            "others": _with_later_views(own["others"], seen["others"]),
-            "unexpected": {**(own["unexpected"] or {}), **(seen["unexpected"] or {})},
-        }
-        found[asked] = {**found[asked], "observation": {**own, **parts}}
+        others, unexpected = (
+            _with_later_views(own["others"], seen["others"]),
+            {**own["unexpected"], **seen["unexpected"]},
+        )
+        found[asked] = {**found[asked], "observation": {**own, "others": others, "unexpected": unexpected}}
     return found
 
 
@@ -136,13 +138,25 @@ def _later_view(first: View | None, later: View) -> View:
     if not later["answers"]:
         return first if first["answers"] or first["window"] > later["window"] else later
     heard = {name for view in (first, later) for name, peer in view["peers"].items() if peer["moved"]}
-    peers = {
+    peers: dict[str, Peer] = {
         name: {**peer, "moved": name in heard, "silent": name not in heard and peer["silent"]}
         for name, peer in {**first["peers"], **later["peers"]}.items()
     }
-    seen = {key: list(dict.fromkeys([*first[key], *later[key]])) for key in ("roles_seen", "leaders_seen")}
-    newer = {key: value for key, value in later.items() if key in _LATER}
-    return t.cast(View, {**first, **newer, **seen, "peers": peers})
+    return {
+        **first,
+        "peers": peers,
+        "roles_seen": list(dict.fromkeys([*first["roles_seen"], *later["roles_seen"]])),
+        "leaders_seen": list(dict.fromkeys([*first["leaders_seen"], *later["leaders_seen"]])),
+        # The later look knows these better.
+        "window": later["window"],
+        "role": later["role"],
+        "leader_id": later["leader_id"],
+        "leader_for": later["leader_for"],
+        "term": later["term"],
+        "voting": later["voting"],
+        "election_fault": later["election_fault"],
+        "state_lost": later["state_lost"],
+    }
 
 
 def leader_in_doubt(setup: Setup, views: t.Mapping[str, View | None]) -> bool:
@@ -154,11 +168,13 @@ def leader_in_doubt(setup: Setup, views: t.Mapping[str, View | None]) -> bool:
 def _stays_without_leader(views: t.Mapping[str, View]) -> bool:
     """Return whether no node leads and no election will change that: RingRift's orchestrator does not fail over."""
     responses = list(views.items())
-    leaders = [_presence.of(name, responses) for name in {*_presence.named_leaders(responses), *views}]
-    return _facts.runs_field({}, views) and not any(presence in _presence.MAY_LEAD for presence in leaders)
+    if not _facts.runs_field({}, views) or any(_presence.has_led(view) for view in views.values()):
+        return False
+    unasked = _presence.named_leaders(responses) - views.keys()
+    return not any(_presence.of(name, responses) in _presence.MAY_LEAD for name in unasked)
 
 
-def raft_explains_leaders(setup: Setup, observed: t.Mapping[str, Result]) -> bool:
+def raft_explains_leaders(setup: Setup, observed: t.Mapping[str, ObserveResult]) -> bool:
     """Return whether Raft can elect a leader. Watching the leaders for longer would not change the repair then."""
     return _raft.has_quorum(setup["voters"], _inputs.observations(observed))
 
@@ -169,7 +185,8 @@ def second_look(text: bytes, source: str, setup: Setup, views: t.Mapping[str, Vi
     have_led = [name for name, view in answering.items() if "leader" in view["roles_seen"]]
     settings = setup["settings"]
     seconds = min(float(settings["p2p_window"]), LEADER_SECONDS)
-    able = [name for name in (*setup["voters"], *setup["scope"]) if name in setup["scope"] and name in answering]
+    answering_in_scope = answering.keys() & setup["scope"]
+    able = [name for name in (*setup["voters"], *setup["scope"]) if name in answering_in_scope]
     cluster = _inputs.read_cluster(text, source, settings)
     return {
         "asked": next(iter(able), setup["scope"][0]),

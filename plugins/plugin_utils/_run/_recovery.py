@@ -15,20 +15,20 @@ import typing as t
 
 from ...module_utils._cluster import view as _cluster_view
 from ...module_utils._observation.shapes import Observation
+from .._base._results import ObserveResult
+from .._base._settings import Settings
 from .._diagnosis import _gone, _voters
 from .._findings import _catalogue
 from .._hosts_file import _hosts_edit, _yaml_lines
+from .._hosts_file._hosts_edit import Edits
 from .._hosts_file._shapes import Cluster
-from .._observation._facts import Known
+from .._observation._facts import Views, has_heard, reported_voters
 from .._plan import _reach, _voter_change
-from .._plan._shapes import Edits
+from .._report._run_shapes import Judgement
 from . import _inputs, _judgement
-from ._shapes import Judgement, Result, Settings
 
 # An election needs this many voters.
 MINIMUM_VOTERS = 3
-# With these words, the embedded orchestrator reports that a voter has lost its state.
-STATE_LOST = "election.journal is lost, and "
 REFUSED = "No new list of voters is made, and nothing was touched:"
 # The key in the hosts file that marks a lost voter.
 _LOST = "p2p_voter_lost"
@@ -50,7 +50,7 @@ def recover(
     source: str,
     settings: Settings,
     scope: t.Collection[str],
-    observed: t.Mapping[str, Result],
+    observed: t.Mapping[str, ObserveResult],
     lost_long: t.Collection[str],
 ) -> Recovery:
     """The new list of voters. Raises RunError with all reasons against it.
@@ -61,9 +61,9 @@ def recover(
     cluster = _inputs.read_cluster(text, source, settings)
     hosts, survivors = cluster["hosts"], list(dict.fromkeys(settings["p2p_survivors"]))
     observations = _inputs.observations(observed)
-    views: dict[str, Known] = {name: item.get("view") or {} for name, item in observations.items()}
+    views = {name: item["view"] for name, item in observations.items()}
     # The lists of voters that the survivors use.
-    lists = [views[name].get("voter_node_ids") or cluster["voters"] for name in survivors if name in views]
+    lists = [reported_voters(observations[name]) or cluster["voters"] for name in survivors if name in observations]
     former = list(dict.fromkeys([*cluster["voters"], *(name for names in lists for name in names)]))
     lost = [name for name in former if name not in survivors]
     faults = _survivor_faults(survivors, former, observed, observations)
@@ -80,7 +80,7 @@ def recover(
             f"`{_catalogue.STABILIZE} -e p2p_gone={','.join(lost)}`"
         )
     # New machines under the names of lost voters. They live, but know nothing of what the lost ones knew.
-    renewed = [name for name in lost if STATE_LOST in str((views.get(name) or {}).get("election_fault"))]
+    renewed = [name for name in lost if (view := views.get(name)) and view["state_lost"]]
     faults += _still_alive([name for name in lost if name not in renewed], observations, views)
     marked = [name for name in lost if name in hosts and hosts[name]["entry"].get(_LOST)]
     doubtful = [name for name in lost if name not in {*settings["p2p_gone"], *lost_long, *marked, *outside}]
@@ -127,7 +127,7 @@ def with_new_voters(judgement: Judgement, recovery: Recovery) -> Judgement:
 def _survivor_faults(
     survivors: t.Sequence[str],
     former: t.Sequence[str],
-    observed: t.Mapping[str, Result],
+    observed: t.Mapping[str, ObserveResult],
     observations: t.Mapping[str, Observation],
 ) -> list[str]:
     """What is wrong with `p2p_survivors`, with names that are right."""
@@ -143,33 +143,27 @@ def _survivor_faults(
             meant = f"; did you mean {close[0]}?" if close else ""
             faults.append(f"p2p_survivors: {name} is no voter{meant} ({answering})")
         elif name not in observations:
-            why = _judgement.unreachable_reason(observed.get(name) or {})
+            why = _judgement.why_unobserved(observed.get(name) or {}).message
             faults.append(f"p2p_survivors: {name} can't be reached ({why}); {answering}")
     return faults
 
 
-def _still_alive(
-    lost: t.Sequence[str], observations: t.Mapping[str, Observation], views: t.Mapping[str, Known]
-) -> list[str]:
+def _still_alive(lost: t.Sequence[str], observations: t.Mapping[str, Observation], views: Views) -> list[str]:
     """The lost voters that are alive, with proof."""
     faults = []
     for name in lost:
         proofs = ["its machine answers over SSH"] if name in observations else []
-        proofs += [f"its heartbeat moves for {by}" for by, view in views.items() if _heartbeat_moves(view, name)][:1]
+        proofs += [f"its heartbeat moves for {by}" for by, view in views.items() if has_heard(view, name)][:1]
         addresses = [
             address
             for item in observations.values()
-            for address, candidate in (item.get("candidates") or {}).items()
-            if candidate.get("health") and candidate.get("node_id") == name
+            for address, candidate in item["candidates"].items()
+            if candidate["health"] and candidate["node_id"] == name
         ]
         proofs += [f"it answers at {address}" for address in addresses[:1]]
         if proofs:
             faults.append(f"{name} is not lost: {', '.join(proofs)}. Name it in p2p_survivors, or repair it first")
     return faults
-
-
-def _heartbeat_moves(view: Known, name: str) -> bool:
-    return bool(((view.get("peers") or {}).get(name) or {}).get("moved"))
 
 
 def _doubts(doubtful: t.Sequence[str], survivors: t.Sequence[str], settings: Settings) -> list[str]:
@@ -193,7 +187,7 @@ def _new_voters(
     lost: t.Sequence[str],
     cluster: Cluster,
     observations: t.Mapping[str, Observation],
-    views: Known,
+    views: Views,
 ) -> list[str]:
     """Members that become voters, so that there is an odd number of voters, and at least three."""
     hosts = cluster["hosts"]
@@ -230,14 +224,12 @@ def _changes_of_file(
     return edits, None
 
 
-def _summary(
-    survivors: t.Sequence[str], added: t.Sequence[str], lost: t.Sequence[str], views: t.Mapping[str, Known]
-) -> list[str]:
+def _summary(survivors: t.Sequence[str], added: t.Sequence[str], lost: t.Sequence[str], views: Views) -> list[str]:
     """What the operator should know before the new list takes effect."""
     lines = []
     for name in survivors:
         view = views[name]
-        if not view.get("answers"):
+        if not (view and view["answers"]):
             lines.append(f"survivor  {name}: does not run; what it knows is on its disk")
             continue
         lines.append(

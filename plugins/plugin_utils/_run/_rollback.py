@@ -11,9 +11,10 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._results import ConfigResult
 from .._report._report_files import ActedRun
+from .._report._run_shapes import Judgement
 from ._inputs import RunError
-from ._shapes import Judgement, Result
 
 # Asks for all runs: every name of a run is greater.
 ALL = "0"
@@ -25,7 +26,7 @@ class Undo(t.NamedTuple):
     # The run. Empty if each node undoes its own last one.
     run: str
     # {node: what `node_config` would do there}. `previous` is None if no file changes.
-    previews: dict[str, Result]
+    previews: dict[str, ConfigResult]
     # {node: why it can't go back by this run alone}
     refused: dict[str, list[str]]
     # The copy of the hosts file from before the run, and whether something else has changed the file since.
@@ -34,7 +35,7 @@ class Undo(t.NamedTuple):
 
 
 def what_to_undo(
-    previews: t.Mapping[str, Result],
+    previews: t.Mapping[str, ConfigResult],
     acted: t.Sequence[ActedRun],
     asked: str,
     limited: bool,
@@ -88,7 +89,9 @@ def _beyond(oldest: str, newest: str, acted: t.Sequence[ActedRun]) -> str:
     )
 
 
-def _last_run(previews: t.Mapping[str, Result], acted: t.Sequence[ActedRun], hosts_file: str) -> tuple[str, list[str]]:
+def _last_run(
+    previews: t.Mapping[str, ConfigResult], acted: t.Sequence[ActedRun], hosts_file: str
+) -> tuple[str, list[str]]:
     """The last run of which something is left, and the nodes on which that is so."""
     noted = {name: item["runs"][1] for name, item in previews.items() if item.get("runs") and _is_name(item["runs"][1])}
     newest = max(noted.values(), default="")
@@ -100,7 +103,7 @@ def _last_run(previews: t.Mapping[str, Result], acted: t.Sequence[ActedRun], hos
             rolled_back.update(run["nodes"])
             continue
         left = [name for name in previews if noted.get(name) == run["id"] or name in {*run["nodes"]} - rolled_back]
-        if left or (run["hosts_file"] or {}).get("digest") == hosts_file:
+        if left or (run["hosts_file"] and run["hosts_file"]["digest"] == hosts_file):
             return run["id"], left
     if newest:
         return newest, [name for name, run_id in noted.items() if run_id == newest]
@@ -136,7 +139,7 @@ def with_undo(judgement: Judgement, undo: Undo) -> tuple[Judgement, list[str]]:
     return {**judgement, "refused": {**judgement["refused"], **undo.refused}}, lines
 
 
-def _planned(preview: Result) -> str:
+def _planned(preview: ConfigResult) -> str:
     """Describe a node's rollback as a plan. The run may still be paused, or skip the node."""
     target = f"generation {preview['generation']}" if preview.get("generation") else "its original files"
     count = sum(item["action"] != "unchanged" for item in preview.get("files") or ())

@@ -15,9 +15,11 @@ from ansible.parsing.vault import is_encrypted, match_encrypt_secret
 
 from ...module_utils._node import files
 from .._base import _regular_file
+from .._base._results import ObserveResult
+from .._base._settings import Settings
 from .._node_files import _cluster_secrets
+from .._report._run_shapes import Judgement, Setup
 from . import _inputs
-from ._shapes import Judgement, Result, Settings, Setup
 
 
 class SecretsFile:
@@ -25,7 +27,7 @@ class SecretsFile:
         """`loader`: Ansible's, which knows the vault passwords of the run."""
         folder, name = os.path.split(os.path.abspath(hosts_file))
         beside = os.path.join(folder, ".secrets", f"{os.path.splitext(name)[0]}.yml")
-        self.path = os.path.abspath(os.path.expanduser(settings.get("p2p_secrets_file") or beside))
+        self.path = os.path.abspath(os.path.expanduser(settings["p2p_secrets_file"] or beside))
         self._vault = loader._vault
 
     def read(self) -> _cluster_secrets.Secrets | None:
@@ -64,7 +66,7 @@ class SecretsFile:
 def judge_with_secrets(
     file: SecretsFile,
     setup: Setup,
-    observed: t.Mapping[str, Result],
+    observed: t.Mapping[str, ObserveResult],
     judge: t.Callable[[t.Mapping[str, str]], Judgement],
     first: bool,
     acts: bool,
@@ -74,7 +76,7 @@ def judge_with_secrets(
     `judge` takes the secrets that replace those nobody gave. `first`: the run has not changed anything yet. `acts`: it
     will carry out the judgement. Raises RunError.
     """
-    rotation, before = setup["settings"].get("p2p_rotation"), file.read()
+    rotation, before = setup["settings"]["p2p_rotation"], file.read()
     secrets = before
     if rotation and first and before is None:
         raise _inputs.RunError(

@@ -14,10 +14,7 @@ import typing as t
 
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
-from .._plan._shapes import Edits
-
-# The key in a run's settings with the names of the chosen repairs. It is missing if all are chosen.
-SETTING = "p2p_tags"
+from .._hosts_file._hosts_edit import Edits
 
 
 class Repair(enum.Enum):

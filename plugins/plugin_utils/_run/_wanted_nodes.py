@@ -5,20 +5,23 @@
 
 from __future__ import annotations
 
+import functools
 import typing as t
 
 from ...module_utils._observation.shapes import Observation, Offered
 from .._base import _text
+from .._base._node_plan import NodePlan
 from .._hosts_file._shapes import Cluster
 from .._node_files import _adopted, _firewall, _node_kinds, _node_settings, _requested, _update, _wanted
+from .._node_files._shapes import Allowed, Neighbours, NodeSettings
+from .._node_files._source_tree import Packed
 from .._observation import _facts
-from .._observation._facts import Known
-from .._plan._shapes import ClusterPlan, NodePlan
+from .._plan._shapes import ClusterPlan
 
 # (node, cluster, its observation, its plan) -> the operator's variables for the node, and their faults.
-SettingsOf = t.Callable[[str, Cluster, Observation, NodePlan], t.Tuple[t.Dict[str, t.Any], t.List[str]]]
+SettingsOf = t.Callable[[str, Cluster, Observation, NodePlan], t.Tuple[t.Mapping[str, object], t.List[str]]]
 # (settings of a node) -> its release, from a repository or the controller.
-FindRelease = t.Callable[[Known], Known]
+FindRelease = t.Callable[[NodeSettings], Packed]
 
 
 class WantedNodes(t.NamedTuple):
@@ -49,11 +52,17 @@ def wanted_nodes(
     found = WantedNodes({}, {}, {}, [])
     faults: dict[str, list[str]] = {}
     paths = _adopted.paths_in_use(cluster["hosts"], observations)
+
+    # It covers all hosts, so it must not be computed for each.
+    @functools.lru_cache(maxsize=None)
+    def allowed(*sources: str) -> Allowed:
+        return _firewall.allowed(cluster, sources)
+
     for name, observation in observations.items():
         host, node_plan = cluster["hosts"][name], plan["nodes"][name]
         if not (plan["coordinator"] or plan["leader"]) and name in cluster["coordinators"]:
             # No node can lead. A declared one stays what it is.
-            node_plan = t.cast(NodePlan, {**node_plan, "coordinator": bool(_facts.coordinates(observation))})
+            node_plan = {**node_plan, "coordinator": bool(_facts.coordinates(observation))}
         variables, wrong = settings_of(name, cluster, observation, node_plan)
         for fault in wrong:
             faults.setdefault(fault, []).append(name)
@@ -64,19 +73,19 @@ def wanted_nodes(
             if settings["source"] == "present" and not _facts.has_orchestrator(observation):
                 found.bare[name] = settings["path"]
                 continue
-            if node_plan.get("steps_down"):
+            if node_plan["steps_down"]:
                 settings["reset_leader"] = True
             settings["unmet"] = _requested.unmet_options(
                 _node_settings.changed_options(variables), settings, observation
             )
             settings["update_to"] = _update.code_update(settings, observation, updates or {})
             if settings["firewall"]:
-                settings["allowed"] = _firewall.allowed(cluster, settings["firewall_sources"])
-            settings["neighbours"] = paths.get(host["provider"], ())
-            release = find_release(settings) if settings["source"] in ("git", "local") else {}
-            kind, kept = _node_kinds.kind_of(settings, observation), node_plan.get("kept")
-            given = (observation, settings.get("hosts_content") or hosts_content, release)
-            node = kind(name, settings, {**node_plan, **(kept or {})}, *given)
+                settings["allowed"] = allowed(*settings["firewall_sources"])
+            settings["neighbours"] = paths.get(host["provider"], Neighbours())
+            release = find_release(settings) if settings["source"] in ("git", "local") else None
+            kind, kept = _node_kinds.kind_of(settings, observation), node_plan["kept"]
+            given = (observation, settings["hosts_content"] or hosts_content, release)
+            node = kind(name, settings, {**node_plan, **kept} if kept else node_plan, *given)
             if kept and not node.in_force():
                 # Its files are written for another reason, so they get the planned lists, too.
                 node = kind(name, settings, node_plan, *given)

@@ -14,8 +14,11 @@ import typing as t
 from ...module_utils._cluster import guard
 from .._base import _changes
 from .._base._outcome import NodeOutcome, Status
+from .._base._results import failure_of
+from .._base._settings import Settings
 from .._plan import _wave_order
-from ._shapes import Judgement, Restarted, Settings, Variables, Wave, WavesSoFar
+from .._report._run_shapes import Judgement, Restarted
+from ._shapes import Registered, Wave, WavesSoFar
 
 # If a restart fails at one of these steps, the node was not stopped.
 BEFORE_STOP = ("parameters", "guard", "jobs", "leader", "startup")
@@ -24,7 +27,7 @@ BEFORE_STOP = ("parameters", "guard", "jobs", "leader", "startup")
 def next_wave(
     judgement: Judgement,
     previous: Wave | None,
-    variables: t.Mapping[str, Variables],
+    variables: t.Mapping[str, Registered],
     held_since: float | None,
     now: float,
     settings: Settings,
@@ -77,7 +80,8 @@ def next_wave(
 def _before_first_wave(judgement: Judgement) -> WavesSoFar:
     state = judgement["before"]["state"]
     # With a leader that answers too late, no node could prove that it joined.
-    slow = "SERVICE_SLOW" in (judgement["before"]["nodes"].get(state["leader"]) or {}).get("findings", ())
+    leader = judgement["before"]["nodes"].get(state["leader"] or "")
+    slow = leader is not None and "SERVICE_SLOW" in leader["findings"]
     return {
         "nodes": [],
         "rolled": [],
@@ -92,7 +96,7 @@ def _before_first_wave(judgement: Judgement) -> WavesSoFar:
 
 
 def _after_wave(
-    judgement: Judgement, wave: WavesSoFar, variables: t.Mapping[str, Variables]
+    judgement: Judgement, wave: WavesSoFar, variables: t.Mapping[str, Registered]
 ) -> tuple[str | None, bool, set[str]]:
     """The leader, whether it is agreed on, and the living voters, after a wave."""
     leader, agreed, alive = wave["leader"], wave["leader_agreed"], set(wave["alive"])
@@ -119,16 +123,16 @@ def _has_to_join(judgement: Judgement, name: str) -> bool:
 def _expected_refusal(judgement: Judgement, names: t.Iterable[str], alive: t.Collection[str]) -> str:
     """In check mode: why the guard would refuse to stop one of these nodes. Empty if it would not."""
     lists = [judgement["voters"], *filter(None, [judgement["former_voters"]])]
-    down = judgement["before"]["work"].get("down") or ()
+    down = judgement["before"]["work"]["down"]
     for name in names:
         stops_voter = any(name in voters for voters in lists) and name not in down
-        if stops_voter and not guard.enough(name, alive, lists, judgement.get("voters_needed")):
+        if stops_voter and not guard.enough(name, alive, lists, judgement["voters_needed"]):
             others = ", ".join(sorted(set(alive) - {name})) or "nobody"
             return f"{name} would not be stopped: too few voters would be alive without it ({others})"
     return ""
 
 
-def rolls_back(own: Variables) -> bool:
+def rolls_back(own: Registered) -> bool:
     """Whether the node is down and can't get new files, but was connected before an earlier run changed it.
 
     A killed run leaves such a node behind.
@@ -138,7 +142,7 @@ def rolls_back(own: Variables) -> bool:
     return refused and bool(preview.get("previous")) and (preview.get("situation") or {}).get("connected") is not False
 
 
-def stop_reason(judgement: Judgement, last: WavesSoFar | Variables, variables: t.Mapping[str, Variables]) -> str:
+def stop_reason(judgement: Judgement, last: WavesSoFar, variables: t.Mapping[str, Registered]) -> str:
     """Why no wave may follow the `last` one. Empty if one may.
 
     The run ends if a voter does not come back, or another node that was connected. Nodes that were out before and stay
@@ -149,35 +153,39 @@ def stop_reason(judgement: Judgement, last: WavesSoFar | Variables, variables: t
         for name, why in failures(last, variables).items()
         if ends_run(judgement, last, name, variables.get(name) or {})
     )
-    successor = judgement.get("successor")
+    successor = judgement["successor"]
     if not reason and successor in {*skipped_for_jobs(judgement, variables), *failures(last, variables)}:
         # The former leader must not step down now, and Raft must stay on.
         return f"the new leader {successor} was not restarted"
     return reason
 
 
-def restart_failure(variables: Variables) -> str | None:
+def restart_failure(variables: Registered) -> str | None:
     """Why a node did not come back from its restart. None if it did."""
     if variables.get("p2p_failed"):
         return _changes.reason(variables["p2p_failed"]["result"])
-    results = [variables[name] for name in ("p2p_restarted", "p2p_answering") if variables.get(name)]
+    results = [result for result in (variables.get("p2p_restarted"), variables.get("p2p_answering")) if result]
     if any(not item.get("unreachable") and not item.get("failed") and not item.get("skipped") for item in results):
         return None
     return "it became unreachable while it was being restarted"
 
 
-def failures(last: Variables, variables: t.Mapping[str, Variables]) -> dict[str, str]:
+def _rolled(last: WavesSoFar | None) -> list[list[str]]:
+    return last["rolled"] if last else []
+
+
+def failures(last: WavesSoFar | None, variables: t.Mapping[str, Registered]) -> dict[str, str]:
     """`{node: reason}` of the nodes that could not be repaired, or did not come back from a wave so far."""
-    restarted = [name for nodes in last.get("rolled") or () for name in nodes]
+    restarted = [name for nodes in _rolled(last) for name in nodes]
     unrepaired = [name for name, own in variables.items() if own.get("p2p_failed")]
     found = {name: restart_failure(variables.get(name) or {}) for name in dict.fromkeys([*restarted, *unrepaired])}
     return {name: why for name, why in found.items() if why}
 
 
-def ends_run(judgement: Judgement, last: Variables, name: str, own: Variables) -> bool:
+def ends_run(judgement: Judgement, last: WavesSoFar | None, name: str, own: Registered) -> bool:
     """Whether no wave may follow because the restart of this node failed."""
-    step = ((own.get("p2p_failed") or {}).get("result") or {}).get("failed_at")
-    if not any(name in nodes for nodes in last.get("rolled") or ()):
+    step = failure_of(own).get("failed_at")
+    if not any(name in nodes for nodes in _rolled(last)):
         return False
     # If the lease is lost, another run is at work.
     if step == "lease":
@@ -197,7 +205,7 @@ def _was_out(judgement: Judgement, name: str) -> bool:
     return not _votes(judgement, name) and not judgement["before"]["nodes"][name]["connected"]
 
 
-def not_started(judgement: Judgement, variables: t.Mapping[str, Variables]) -> dict[str, str]:
+def not_started(judgement: Judgement, variables: t.Mapping[str, Registered]) -> dict[str, str]:
     """`{node: reason}` of the workers that were out of the cluster before, and that the run could not bring back."""
     last = last_wave(variables)
     return {
@@ -207,7 +215,7 @@ def not_started(judgement: Judgement, variables: t.Mapping[str, Variables]) -> d
     }
 
 
-def skipped_for_jobs(judgement: Judgement, variables: t.Mapping[str, Variables]) -> dict[str, str]:
+def skipped_for_jobs(judgement: Judgement, variables: t.Mapping[str, Registered]) -> dict[str, str]:
     """`{node: its jobs}` of the nodes that were not restarted because that would have ended their jobs."""
     results = {name: own.get("p2p_restarted") or {} for name, own in variables.items()}
     return {
@@ -217,24 +225,33 @@ def skipped_for_jobs(judgement: Judgement, variables: t.Mapping[str, Variables])
     }
 
 
-def last_wave(variables: t.Mapping[str, Variables]) -> Variables:
-    """The last wave. If the run was stopped, without the nodes whose restart had not begun. Empty if there was none."""
-    first: Variables = next(iter(variables.values()), {})
-    last: Variables = first.get("p2p_wave") or {}
+def of_run(variables: t.Mapping[str, Registered]) -> Registered:
+    """Return the variables of any node. All of them have what the run has registered once for all hosts."""
+    return next(iter(variables.values()), None) or {}
+
+
+def _has_begun(own: Registered) -> bool:
+    return own.get("p2p_restarted") is not None or own.get("p2p_failed") is not None
+
+
+def last_wave(variables: t.Mapping[str, Registered]) -> Wave | None:
+    """The last wave. If the run was stopped, without the nodes whose restart had not begun. None if there was none."""
+    first = of_run(variables)
+    last = first.get("p2p_wave")
     if not (last and first.get("p2p_stopped")):
         return last
-    begun = [name for name in last["nodes"] if {"p2p_restarted", "p2p_failed"} & set(variables.get(name) or ())]
+    begun = [name for name in last["nodes"] if _has_begun(variables.get(name) or {})]
     return {**last, "nodes": begun, "rolled": [*last["rolled"][:-1], begun]}
 
 
-def restarts(variables: t.Mapping[str, Variables]) -> list[Restarted]:
+def restarts(variables: t.Mapping[str, Registered]) -> list[Restarted]:
     """All restarts, in order."""
     last = last_wave(variables)
     found: list[Restarted] = []
-    for number, (names, began) in enumerate(zip(last.get("rolled") or [], last.get("times") or []), 1):
+    for number, (names, began) in enumerate(zip(last["rolled"], last["times"]) if last else (), 1):
         for name in names:
             own = variables.get(name) or {}
-            failed = (own.get("p2p_failed") or {}).get("result")
+            failed = failure_of(own)
             result = failed or own.get("p2p_restarted") or {}
             if result.get("touched") is False and not (failed or result.get("left")):
                 continue
@@ -251,7 +268,7 @@ def restarts(variables: t.Mapping[str, Variables]) -> list[Restarted]:
     return found
 
 
-def stayed_rolled_back(own: Variables) -> bool:
+def stayed_rolled_back(own: Registered) -> bool:
     """Whether the node's files were rolled back, and the new ones did not return afterwards."""
     rolled_back = (own.get("p2p_rolled_back") or {}).get("changed")
     returned = (own.get("p2p_gone_forward") or {}).get("changed")

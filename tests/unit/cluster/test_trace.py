@@ -19,8 +19,8 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _wave_order
 from ansible_collections.ringrift.p2p.tests.unit.orchestrator.real_cluster import LIMIT
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 HERE = pathlib.Path(__file__).parent
 TESTS = HERE.parents[1]
@@ -102,7 +102,7 @@ class Nodes:
             "newly_listed": [],
             "listed_voters": [],
             "endpoints": self.cluster.endpoints,
-            "waves": _wave_order.waves(NAMES, hosts, {}, {"leader": "a", "nodes": nodes}, {}),
+            "waves": partial.waves(NAMES, hosts, {}, {"leader": "a", "nodes": nodes}, {}),
             "touched": [*NAMES],
             "configure": [],
             "jobs": {},

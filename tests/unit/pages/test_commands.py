@@ -19,7 +19,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report
 from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
 from ansible_collections.ringrift.p2p.tests.unit import chat
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
@@ -81,7 +81,10 @@ def _text(item: ast.expr) -> str:
 
 MESSAGES = {path: told(path) for path in sorted((ROOT / "plugins").rglob("*.py"))}
 ROLES = [path.read_text("utf-8") for path in sorted((ROOT / "roles").glob("*/tasks/*.yml"))]
-AGAIN = [_next_step.again({kind: True, "limit": "NODE"}) for kind in ("diagnose_only", "rollback", "none of these")]
+AGAIN = [
+    _next_step.again(_report.complete_run({kind: True, "limit": "NODE"}))
+    for kind in ("diagnose_only", "rollback", "none of these")
+]
 
 
 def printed() -> list[str]:

@@ -179,6 +179,15 @@ class TestView:
     def test_a_node_under_its_host_name_does_not_answer(self):
         seen = view_from_samples("hetzner-cpu1", [sample(1.0, field_status("ubuntu-4gb", "b", {}))])
         assert not seen["answers"] and seen["error"] == "answers under the name ubuntu-4gb"
+        assert seen["other_name"] == "ubuntu-4gb"
+
+    def test_a_lost_election_state_is_a_field(self):
+        def lost(fault):
+            status = {**field_status("a", "b", {}), "election_fault": fault}
+            return view_from_samples("a", [sample(1.0, status)])["state_lost"]
+
+        assert lost("x/election.journal is lost, and b knows it")
+        assert not lost("the list of voters changes") and not lost(None)
 
     def test_the_newest_sample_decides_whether_it_answers(self):
         good, bad = sample(1.0, field_status("a", "b", {})), sample(2.0, error="connection refused")

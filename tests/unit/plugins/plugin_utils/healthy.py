@@ -14,16 +14,14 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes i
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options, _paths
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _judgement, _questions, _wanted_nodes
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 NOW = 1769310000.0
 PASSWORD = "correct horse battery"
 TOKEN = "a token that nobody guesses"
 PYTHON = {"version": "3.11.2", "executable": "/usr/bin/python3", "in_use": None}
 PROVIDERS = ("hetzner", "vultr", "nebius", "lambda")
-SETTINGS = {
-    **{name: option.get("default") for name, option in _options.options("p2p").items()},
-    "p2p_reports_directory": "reports",
-}
+SETTINGS = {**_options.default_settings(), "p2p_reports_directory": "reports"}
 
 
 def address(number: int) -> str:
@@ -51,6 +49,8 @@ def view(name: str, members: list[str], leader: str) -> dict:
         "observer": name,
         "answers": True,
         "error": None,
+        "other_name": None,
+        "state_lost": False,
         "samples": 3,
         "failures": 0,
         "window": 2.0,
@@ -170,7 +170,16 @@ def given(name, cluster, seen, planned):
 
 
 def judge(text, scope, observed, **more):
-    """The judgement with the defaults of all settings."""
+    """The judgement with the defaults of all settings. The observations may be partial."""
+    completed = {
+        name: {**item, "observation": partial.observation(item["observation"])} if item.get("observation") else item
+        for name, item in observed.items()
+    }
+    return judge_complete(text, scope, completed, **more)
+
+
+def judge_complete(text, scope, observed, **more):
+    """Return the same for complete observations, at no cost besides that of the judgement."""
     settings, by = {**SETTINGS, **more.pop("settings", {})}, more.pop("given", given)
     return _judgement.judge(text.encode(), "hosts.yaml", settings, scope, _judgement.Inputs(observed, **more), by, dict)
 

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import random
 
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
+
 PORT = 8770
 
 
@@ -22,6 +24,7 @@ def host(name, provider=None, public=None, overlay=None, **changes):
         "status": "ready",
         "belongs": True,
         "excluded_reason": None,
+        "lacks_address": False,
         "port": PORT,
         "public_address": public,
         "public_port": PORT,
@@ -49,6 +52,7 @@ def host(name, provider=None, public=None, overlay=None, **changes):
         "path": "~/ringrift/ai-service",
         "venv_activate": None,
         "userspace_tailscale": False,
+        "maintenance": None,
         "lines": {},
     }
     made.update(changes)
@@ -73,6 +77,7 @@ def cluster(hosts, gpu_edits=None, coordinators=()):
         "hosts": {item["name"]: item for item in hosts},
         "voters": [item["name"] for item in hosts if item["voter"]],
         "coordinators": list(coordinators),
+        "declared_coordinators": list(coordinators),
         "preferred_leader": None,
         "protocols": {},
         "gpu_edits": gpu_edits or {},
@@ -157,6 +162,7 @@ def observe(made, candidates, down=(), blocked=(), only=None, dead=(), tries=1):
             answers = open_for_me and owner not in down
             tried[address] = {
                 "tcp": answers,
+                "refused": False,
                 "health": answers,
                 "node_id": owner if answers else None,
                 "milliseconds": 3 if answers else None,
@@ -164,13 +170,12 @@ def observe(made, candidates, down=(), blocked=(), only=None, dead=(), tries=1):
                 "error": None if answers else "connection refused" if open_for_me else "timed out",
             }
         up = name not in down
-        observations[name] = {
+        reported = {
             "node_id": name,
-            "time": 0.0,
-            "candidates": tried,
             "health": {"node_id": name, "healthy": True, "leader_id": "hetzner-cpu1"} if up else None,
             "view": {"answers": up, "leader_id": "hetzner-cpu1" if up else None},
         }
+        observations[name] = {**partial.observation(reported), "candidates": tried}
     return observations
 
 

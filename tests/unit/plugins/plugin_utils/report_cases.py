@@ -8,6 +8,7 @@ from __future__ import annotations
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import act
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 PROVIDERS = ("hetzner", "lambda", "nebius", "runpod", "vast", "vultr")
 RUN = {
@@ -82,20 +83,26 @@ def diagnosis(size, out=(), findings=(), leader=None, alive=5):
             codes[item["node"]].append(item["code"])
     repaired = sorted({item["node"] for item in findings if item["repairable"] and item["node"]})
     problems = [f"{name} is not connected ({', '.join(codes[name])})" for name in out]
-    return {
-        "state": {
-            "expected": size,
-            "connected": size - len(out),
-            "leader": leader or nodes[0],
-            "leader_agreed": alive >= 3,
-            "quorum": {"voters": 5, "alive": alive, "majority": 3, "ok": alive >= 3},
-        },
-        "nodes": {name: {"connected": name not in out, "findings": codes[name]} for name in nodes},
-        "findings": list(findings),
-        "work": {"configure": repaired, "restart": repaired, "down": sorted(out)},
-        "problems": problems,
-        "healthy": not problems,
-    }
+    explained = dict(zip(out, problems))
+    findings = [
+        {**item, "problem": explained[item["node"]]} if item["node"] in explained else item for item in findings
+    ]
+    return partial.diagnosis(
+        {
+            "state": {
+                "expected": size,
+                "connected": size - len(out),
+                "leader": leader or nodes[0],
+                "leader_agreed": alive >= 3,
+                "quorum": {"voters": 5, "alive": alive, "majority": 3, "ok": alive >= 3},
+            },
+            "nodes": {name: {"connected": name not in out, "findings": codes[name]} for name in nodes},
+            "findings": list(findings),
+            "work": {"configure": repaired, "restart": repaired, "down": sorted(out)},
+            "problems": problems,
+            "healthy": not problems,
+        }
+    )
 
 
 def sick(size=22, out=9):
@@ -130,7 +137,9 @@ def restarts(found):
             joined_after=9.5,
             leader=names(9)[0],
         )
-        rolled.append({"node": name, "wave": wave, "result": result, "began": 1769310000.0 + 50 * wave})
+        rolled.append(
+            {"node": name, "wave": wave, "result": result, "began": 1769310000.0 + 50 * wave, "rolled_back": False}
+        )
     return rolled
 
 

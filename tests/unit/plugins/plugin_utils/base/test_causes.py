@@ -8,6 +8,7 @@ What ssh and sudo say was recorded with OpenSSH 9.2 and sudo 1.9.13, by way of a
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _answers, _causes, _changes
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
 
 BANNER = "@" * 30
 CHANGED = f"""{BANNER}
@@ -77,7 +78,6 @@ CHECK = "# Tailscale SSH requires an additional check.\r\n# To authenticate, vis
         ("root@h: Permission denied (publickey).", "denied", "ssh_key"),
         ("/bin/sh: 1: /usr/bin/python3: not found", "python3", "ansible_python_interpreter"),
         ("SyntaxError: future feature annotations is not defined", "future", "3.8"),
-        ("the module could not be run: SyntaxError: invalid syntax", "syntax", "3.8"),
         ("mux_client_request_session: read from master failed: Broken pipe", "master", "console"),
         ("Data could not be sent to remote host: [Errno 32] Broken pipe", "pipe", "3.8"),
         ("/usr/bin/env: 'python3': No such file or directory", "python3", "ansible_python_interpreter"),
@@ -100,9 +100,18 @@ CHECK = "# Tailscale SSH requires an additional check.\r\n# To authenticate, vis
 def test_the_cause_is_found_anywhere_in_the_output(output, line, way_out):
     assert line in _causes.error_line(output) and way_out in _causes.of(output).remedy
     assert line in _changes.reason({"msg": "Failed to connect to the host via ssh:", "module_stderr": output})
-    # The finding is made from the reason.
-    reason = _changes.reason({"unreachable": True, "msg": f"Failed to connect to the host via ssh: {output}"})
-    assert line in reason and way_out in _causes.of(reason).remedy
+    failed = {"unreachable": True, "msg": f"Failed to connect to the host via ssh: {output}"}
+    failure = _changes.connection_failure(failed)
+    assert line in failure.message and way_out in failure.cause.remedy
+    # The released filters pass on only the message.
+    assert _completion.failure(failure.message).cause.meaning == failure.cause.meaning
+
+
+@pytest.mark.parametrize(("error", "remedy"), [("SyntaxError: invalid syntax", "3.8"), ("", "getent passwd")])
+def test_the_cause_of_a_module_that_could_not_run_does_not_depend_on_our_message(error, remedy):
+    crashed = {"failed": True, "module_stdout": "", "module_stderr": error, "rc": 1}
+    for result in (crashed, {**_answers.documented(crashed, ()), "msg": "other words"}):
+        assert remedy in _changes.connection_failure(result).cause.remedy
 
 
 @pytest.mark.parametrize(
@@ -118,8 +127,7 @@ def test_the_cause_is_found_anywhere_in_the_output(output, line, way_out):
 def test_a_jump_host_in_the_way_is_named(output, meaning):
     failed = {"unreachable": True, "msg": f"Failed to connect to the host via ssh: {output}{NO_JUMP}"}
     assert meaning in _changes.reason(failed)
-    # The finding is made from the reason.
-    assert "ssh_proxy" in _causes.of(_changes.reason(failed)).remedy
+    assert "ssh_proxy" in _changes.connection_failure(failed).cause.remedy
     # The node's own fault, behind a jump host that works.
     behind = "u@192.0.2.9: Permission denied (publickey).\nConnection closed by UNKNOWN port 65535"
     assert "the node rejects" in _changes.reason({"unreachable": True, "msg": behind})
@@ -157,8 +165,13 @@ def test_the_old_key_of_a_machine_that_was_replaced_is_forgotten_with_one_comman
 Offending ED25519 key in /root/.ssh/known_hosts:7
 Host key for {host} has changed and you have requested strict checking.
 Host key verification failed."""
-    assert _changes.way_out({"unreachable": True, "msg": f"Failed to connect to the host via ssh: {said}"}) == command
-    assert _changes.way_out({"unreachable": True, "msg": "Host key verification failed."}) is None
+    assert (
+        _changes.connection_failure(
+            {"unreachable": True, "msg": f"Failed to connect to the host via ssh: {said}"}
+        ).command
+        == command
+    )
+    assert _changes.connection_failure({"unreachable": True, "msg": "Host key verification failed."}).command is None
 
 
 def test_lines_that_only_decorate_say_nothing():

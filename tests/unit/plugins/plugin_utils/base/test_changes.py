@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _changes
 
 RUN = {"id": "r1", "finished": "2026-01-25T03:00:00Z", "user": "alice", "controller": "laptop", "check_mode": False}
+RUN.update(started="2026-01-25T02:50:00Z", revision="ab", limit="")
 GUARD = {"required": True, "allowed": False, "reason": "2 of 3 voters are alive", "asked": ["v2"], "answers": []}
 
 

@@ -6,11 +6,14 @@
 from __future__ import annotations
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis, _first_findings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 NOW = 1_800_000_000.0
 VOTERS = ["v1", "v2", "v3"]
 NODES = [*VOTERS, "gpu1", "vast1"]
-LIMITS = {"join_grace": 120.0, "lag_limit_ms": 1000.0, "clock_limit": 5.0, "disk_limit_percent": 85.0}
+SETTINGS = _options.default_settings()
 
 
 def view(name, leader="v1", moved=None):
@@ -152,17 +155,27 @@ def targets():
     return {name: {"files": {"/etc/ringrift/node.conf": "aa"}, "generation": "g1", "release": "r1"} for name in NODES}
 
 
+def _run_settings(given):
+    return {**SETTINGS, **{f"p2p_{name}": value for name, value in given.items() if f"p2p_{name}" in SETTINGS}}
+
+
+def diagnose_only(observations, the_plan=None, the_cluster=None, unfiltered=None, **given):
+    """Return the diagnosis from exactly these observations. `given` has limits and fields of the context."""
+    hosts = partial.cluster(the_cluster or cluster())
+    context = _completion.context({"targets": targets(), **given})._replace(unfiltered=unfiltered or {})
+    planned, observed = _completion.plan(the_plan or plan(), hosts), _completion.observations(observations)
+    return _diagnosis.diagnose(hosts, planned, observed, _run_settings(given), context)
+
+
 def diagnose(changed=None, the_plan=None, the_cluster=None, **settings):
     observations = {name: observation(name) for name in NODES}
     observations.update(changed or {})
-    result = _diagnosis.diagnose(
-        the_cluster or cluster(), the_plan or plan(), observations, {**LIMITS, "targets": targets(), **settings}
-    )
+    result = diagnose_only(observations, the_plan, the_cluster, **settings)
     # What was shown of each node before the others had answered still holds.
     kept = {(item["code"], item["node"], item["severity"]) for item in result["findings"]}
     untouched = {*(settings.get("maintenance") or ()), *(settings.get("bare") or ())}
     for name in [name for name, item in observations.items() if item and name not in untouched]:
-        first = _first_findings.find(name, observations[name], LIMITS)
+        first = _first_findings.find(name, _completion.observation(observations[name]), _run_settings(settings))
         assert {(item["code"], item["node"], item["severity"]) for item in first} <= kept
     return result
 

@@ -9,10 +9,12 @@ import copy
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.clusters import (
-    LIMITS,
     NODES,
     NOW,
+    SETTINGS,
     cluster,
     codes,
     diagnose,
@@ -62,9 +64,10 @@ def test_no_first_command_needs_a_file_that_only_a_repair_writes():
 
 
 def test_a_diagnosis_does_not_change_the_observations():
-    observations = {name: observation(name) for name in NODES}
+    observations = {name: partial.observation(observation(name)) for name in NODES}
     kept = copy.deepcopy(observations)
-    _diagnosis.diagnose(cluster(), plan(), observations, {**LIMITS, "targets": targets()})
+    hosts, context = partial.cluster(cluster()), _completion.context({"targets": targets()})
+    _diagnosis.diagnose(hosts, _completion.plan(plan(), hosts), observations, SETTINGS, context)
     assert observations == kept
 
 

@@ -13,6 +13,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _gp
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _cluster_file
 from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils import test_gpu_probe as probe
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis import clusters
 
 CUDA, CPU = {"version": "2.9.1+cu128", "cuda": "12.8"}, {"version": "2.9.1+cpu", "cuda": None}
@@ -30,7 +31,8 @@ def seen(gpus: t.Any, torch: t.Any = ..., jobs: int | None = 0, machine: str = "
     """An observation with these GPUs. By default, its PyTorch has CUDA."""
     torch = CUDA if torch is ... else torch
     software = {"kind": "field", "interpreter": PYTHON, "torch": torch}
-    return {"gpus": gpus, "orchestrator": software, "jobs": {"training": jobs, "selfplay": 0}, "machine": machine}
+    running = {"training": jobs, "selfplay": 0}
+    return partial.observation({"gpus": gpus, "orchestrator": software, "jobs": running, "machine": machine})
 
 
 def judged(observation: t.Any, where: t.Any) -> tuple[t.Any, list[str]]:
@@ -102,7 +104,7 @@ def test_what_is_not_known_is_neither_ready_nor_a_fault() -> None:
     assert judged(seen(None), host("H100")) == ((1, 0, 0, 1), [])
     hanging = {"present": True, "found": [], "error": "no answer within 10 s"}
     assert judged(seen(hanging), host("4x H100")) == ((4, 0, 0, 4), ["GPU_UNKNOWN"])
-    assert judged({"node_id": "n"}, host("H100")) == (None, [])
+    assert judged(partial.observation({"node_id": "n"}), host("H100")) == ((1, 0, 0, 1), [])
     unknown = {"version": None, "cuda": None}
     one = {"present": True, "found": [{"index": 0, "name": "H100", "used_mib": None, "needs": None}], "error": None}
     assert judged(seen(one, unknown), host("H100")) == ((1, 0, 0, 1), ["GPU_UNKNOWN"])
@@ -139,7 +141,7 @@ def test_a_pytorch_without_cuda_is_named_with_the_command_that_replaces_it(tmp_p
 def test_a_missing_pytorch_is_not_replaced_by_one_without_cuda(tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM})
     observation = seen(gpus)
-    observation["orchestrator"]["imports"] = {"ok": False, "missing": "torch.nn"}
+    observation["orchestrator"]["imports"].update(ok=False, missing="torch.nn")
     (found,) = _machine.imports("n", observation)
     assert " install --extra-index-url https://download.pytorch.org/whl/cu128 torch'" in str(found["first"])
     observation["gpus"] = NONE

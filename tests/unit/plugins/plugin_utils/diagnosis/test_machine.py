@@ -165,4 +165,6 @@ def test_a_firewall_that_was_taken_out_is_loaded_again():
         return next(_findings.first_command([item]) for item in found if item["code"] == "FIREWALL_MISSING")
 
     assert first(_firewall.TAKEN_OUT) == f"ansible gpu1 -b -m command -a '{_firewall.LOAD}'"
-    assert first("there is no nft on the node").startswith("ansible-playbook ringrift.p2p.stabilize -l gpu1 ")
+    assert first(_firewall.Missing("there is no nft on the node")).startswith(
+        "ansible-playbook ringrift.p2p.stabilize -l gpu1 "
+    )

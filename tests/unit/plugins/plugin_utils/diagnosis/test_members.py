@@ -62,6 +62,6 @@ def test_a_node_that_is_not_in_the_hosts_file_is_reported_with_its_address():
 
 def test_a_node_that_answers_under_another_name_is_not_hung():
     stranger = silent("gpu1", 0, 3)
-    stranger["view"]["error"] = "answers under the name a1b2c3"
+    stranger["view"]["other_name"] = "a1b2c3"
     result = diagnose({"gpu1": stranger})
     assert "SERVICE_HUNG" not in codes(result, "gpu1") and "NODE_ID_MISMATCH" in codes(result, "gpu1")

@@ -53,7 +53,9 @@ def test_missing_seeds_and_relays_of_the_plan_are_reported():
     the_plan = plan()
     the_plan["seeds"] = {
         "outside": {
-            "left_out": [{"address": "203.0.113.9:8770", "reason": "timed out", "tried_by": ["vast1"]}],
+            "left_out": [
+                {"address": "203.0.113.9:8770", "cause": "unreached", "reason": "timed out", "tried_by": ["vast1"]}
+            ],
             "refused": "only 1 answers",
         }
     }

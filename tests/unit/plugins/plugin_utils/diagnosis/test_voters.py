@@ -6,17 +6,15 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.clusters import (
-    LIMITS,
     NODES,
     VOTERS,
     cluster,
     codes,
     diagnose,
+    diagnose_only,
     down,
     observation,
-    plan,
     targets,
     view,
 )
@@ -24,28 +22,23 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.
 
 def test_voters_outside_the_scope_count_towards_the_majority():
     views = {name: view(name) for name in VOTERS}
-    settings = {**LIMITS, "scope": ["vast1"], "views": views, "targets": targets()}
-    result = _diagnosis.diagnose(cluster(), plan(), {"vast1": observation("vast1")}, settings)
+    settings = {"scope": ["vast1"], "views": views, "targets": targets()}
+    result = diagnose_only({"vast1": observation("vast1")}, **settings)
     assert result["state"]["quorum"] == {"voters": 3, "alive": 3, "alive_ids": VOTERS, "majority": 2, "ok": True}
     assert result["healthy"]
 
 
 def test_an_unreachable_voter_never_counts_as_alive():
-    result = _diagnosis.diagnose(
-        cluster(),
-        plan(),
-        {name: observation(name) for name in NODES if name != "v3"},
-        {**LIMITS, "unreachable": {"v3": "timed out"}, "targets": targets()},
-    )
+    result = diagnose_only({name: observation(name) for name in NODES if name != "v3"}, unreachable={"v3": "timed out"})
     assert result["state"]["quorum"]["alive"] == 2 and codes(result, "v3") == ["UNREACHABLE"]
     assert codes(result, None) == ["QUORUM_UNKNOWN"] and "v3" not in result["work"]["restart"]
 
 
 def test_a_lost_voter_is_no_failure_of_a_run_for_another_node():
     there = {name: observation(name) for name in NODES if name != "v3"}
-    settings = {**LIMITS, "unreachable": {"v3": "timed out"}, "targets": targets()}
-    assert "cluster: QUORUM_UNKNOWN" in _diagnosis.diagnose(cluster(), plan(), there, settings)["problems"]
-    limited = _diagnosis.diagnose(cluster(), plan(), there, {**settings, "scope": ["gpu1"]})
+    settings = {"unreachable": {"v3": "timed out"}, "targets": targets()}
+    assert "cluster: QUORUM_UNKNOWN" in diagnose_only(there, **settings)["problems"]
+    limited = diagnose_only(there, **settings, scope=["gpu1"])
     assert limited["problems"] == [] and "QUORUM_UNKNOWN" in codes(limited, None)
 
 

@@ -9,6 +9,8 @@ import typing as t
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _adopted
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files._shapes import Neighbours
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 FOLDER = "/etc/systemd/system/"
 
@@ -16,6 +18,10 @@ FOLDER = "/etc/systemd/system/"
 def mechanism(kind: str, location: str, name: str = "ringrift-p2p.service", **changes: t.Any) -> dict[str, t.Any]:
     empty: dict[str, t.Any] = {"active": True, "command": None, "arguments": None, "environment": {}}
     return {"kind": kind, "location": location, "name": name, **empty, **changes}
+
+
+def adopted_start(observation: t.Any) -> t.Any:
+    return _adopted.adopted_start(partial.observation(observation))
 
 
 def unit(**changes: t.Any) -> dict[str, t.Any]:
@@ -38,12 +44,12 @@ def test_the_running_process_overrides_what_would_start_next() -> None:
         "running": running,
         "next_start": {"user": "ubuntu", "directory": "/home/ubuntu", "ringrift_path": None},
     }
-    found = _adopted.adopted_start(observation)
+    found = adopted_start(observation)
     assert found["environment"]["RINGRIFT_A"] == "running" and found["environment"]["P2P_B"] == "1"
     assert found["options"] >= {"--host"} and "--require-auth" not in found["options"]
     assert (found["user"], found["directory"]) == ("root", "/root/ringrift/ai-service")
     assert found["ringrift_path"] == "/root/ringrift"
-    found = _adopted.adopted_start({**observation, "running": {"pid": None, "argv": [], "environment": {}}})
+    found = adopted_start({**observation, "running": {"pid": None, "argv": [], "environment": {}}})
     assert (found["options"], found["environment"]["RINGRIFT_A"]) == ({"--require-auth"}, "unit")
     assert (found["user"], found["directory"]) == ("ubuntu", "/home/ubuntu")
 
@@ -52,7 +58,7 @@ def test_the_ringrift_path_stays_and_a_new_node_gets_that_of_its_neighbours() ->
     folder, above = "/root/ringrift/ai-service", "/root/ringrift"
 
     def node(path: t.Any, pid: t.Any = 7) -> dict[str, t.Any]:
-        return {"orchestrator": {"path": folder}, "running": {"pid": pid, "ringrift_path": path}}
+        return partial.observation({"orchestrator": {"path": folder}, "running": {"pid": pid, "ringrift_path": path}})
 
     hosts = {name: {"provider": "vast" if name < "d" else "lambda"} for name in "abcd"}
     seen = {"a": node(folder), "b": node(f"{folder}/"), "c": node(above), "d": node(above)}
@@ -60,11 +66,11 @@ def test_the_ringrift_path_stays_and_a_new_node_gets_that_of_its_neighbours() ->
     for provider, new in (("vast", folder), ("lambda", above)):
         assert _adopted.usual_path(folder, node(None, None), given[provider]) == new
         assert _adopted.usual_path(folder, node(None), given[provider]) == above
-    assert _adopted.usual_path("/workspace/ringrift", {}, []) == "/workspace/ringrift"
+    assert _adopted.usual_path("/workspace/ringrift", partial.observation(), Neighbours()) == "/workspace/ringrift"
 
 
 def test_an_unknown_start_has_nothing_to_keep() -> None:
-    assert not any(_adopted.adopted_start({}).values())
+    assert not any(adopted_start({}).values())
 
 
 def test_settings_of_a_unit_are_kept_unless_ours_decides_them() -> None:
@@ -74,7 +80,7 @@ def test_settings_of_a_unit_are_kept_unless_ours_decides_them() -> None:
         ["Unit", "StartLimitBurst", "3"],
         ["Install", "WantedBy", "multi-user.target"],
     ]
-    found = _adopted.adopted_start({"start_mechanisms": [unit(unit_settings=[*others, *kept, kept[0]])]})
+    found = adopted_start({"start_mechanisms": [unit(unit_settings=[*others, *kept, kept[0]])]})
     assert found["unit_settings"] == kept
 
 
@@ -89,7 +95,7 @@ def test_settings_of_a_unit_are_kept_unless_ours_decides_them() -> None:
 )
 def test_the_last_limit_of_a_unit_stays_the_last(limits: list[str], kept: list[str]) -> None:
     """systemd uses the last of several."""
-    found = _adopted.adopted_start(
+    found = adopted_start(
         {"start_mechanisms": [unit(unit_settings=[["Service", "MemoryMax", limit] for limit in limits])]}
     )
     assert [value for _section, _key, value in found["unit_settings"]] == kept
@@ -103,7 +109,9 @@ def replaced(
     hooks: t.Sequence[str] = (),
 ) -> dict[str, t.Any]:
     observation = {"start_mechanisms": list(mechanisms), "coordinator_environment": list(coordinator_environment)}
-    files, remove = _adopted.replaced(observation, list(hooks), "hook\n", set(own_files), coordinator)
+    files, remove = _adopted.replaced(
+        partial.observation(observation), list(hooks), "hook\n", set(own_files), coordinator
+    )
     return {"files": files, "remove": remove}
 
 

@@ -11,13 +11,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import own_command
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import (
-    _options,
-    _paths,
-    _rendering,
-    _requested,
-    _wanted,
-)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options, _paths, _rendering, _wanted
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files import test_wanted as wanted
 
@@ -258,10 +252,10 @@ def moved_container(saved, port=None, corrected=False, environment=None):
 
 def test_a_saved_command_with_harmless_options_of_ours_is_corrected_without_a_restart():
     before, result = moved_container([])
-    assert result["generation"] == before and _requested.requested_changes(result["node"]) == ["corrections"]
+    assert result["generation"] == before and result["node"].requested_changes() == ["corrections"]
     assert {own_command.PATH, _paths.SUPERVISORCTL} <= {*wanted.files(result)} & {*result["wanted"]["target"]["files"]}
     assert _paths.START not in wanted.files(result)
-    assert _requested.requested_changes(moved_container([], corrected=True)[1]["node"]) == []
+    assert moved_container([], corrected=True)[1]["node"].requested_changes() == []
 
 
 def test_a_saved_argument_that_nobody_asks_for_causes_one_restart():

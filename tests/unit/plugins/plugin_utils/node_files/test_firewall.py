@@ -13,6 +13,7 @@ import sys
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _firewall, _node_kinds, _node_settings
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files.test_wanted import (
     HOSTS_FILE,
     host,
@@ -30,11 +31,16 @@ HIDDEN = {"behind": {"belongs": True, "public_address": None, "tailscale_address
 
 def made(hosts=None, given=(), asked=True, **seen):
     """A node with or without `orchestrator_firewall`."""
-    found = observation(**{"firewall": False, **seen})
+    found = partial.observation(observation(**{"firewall": False, **seen}))
     variables = {"orchestrator_election_password": "correct horse", "orchestrator_cluster_token": "battery staple"}
     settings = _node_settings.node_settings(variables, {"provider": "other", **host()}, found)
-    settings["allowed"] = _firewall.allowed({"hosts": hosts or HOSTS}, given) if asked else None
-    return _node_kinds.kind_of(settings, found)("here", settings, node(), found, HOSTS_FILE)
+    settings["allowed"] = _firewall.allowed(partial.cluster({"hosts": hosts or HOSTS}), given) if asked else None
+    return _node_kinds.kind_of(settings, found)("here", settings, partial.node_plan(node()), found, HOSTS_FILE)
+
+
+def confirmed(nodes, connected):
+    filtered = {name: one.generation["generation"] for name, one in nodes.items() if one.has_firewall}
+    return _firewall.confirmed(filtered, {name: one.observation for name, one in nodes.items()}, connected)
 
 
 def written(one):
@@ -58,9 +64,9 @@ def test_overlapping_networks_are_merged():
 
 def test_there_is_no_firewall_if_a_members_address_is_unknown():
     hidden = made({**HOSTS, **HIDDEN})
-    assert "would shut out behind" in _firewall.missing(hidden) and firewall.RULES not in written(hidden)
+    assert "would shut out behind" in hidden.missing_firewall().reason and firewall.RULES not in written(hidden)
     known = made({**HOSTS, **HIDDEN}, ["198.51.100.0/24"])
-    assert _firewall.missing(known) is None and "198.51.100.0/24" in written(known)[firewall.MEMBERS]
+    assert known.missing_firewall() is None and "198.51.100.0/24" in written(known)[firewall.MEMBERS]
 
 
 def test_an_invalid_firewall_source_is_refused():
@@ -90,24 +96,24 @@ def test_the_firewall_is_removed_with_its_setting():
     ],
 )
 def test_a_missing_firewall_has_a_reason(seen, why):
-    message = _firewall.missing(made(**seen))
+    message = getattr(made(**seen).missing_firewall(), "reason", None)
     assert message is None if why is None else why in message
 
 
 def test_removed_firewall_rules_are_reported():
     running = {"pid": 7, "generation": made().generation["generation"]}
-    assert "were taken out" in _firewall.missing(made(running=running))
-    assert _firewall.missing(made(running=running, firewall=True)) is None
+    assert "were taken out" in made(running=running).missing_firewall().reason
+    assert made(running=running, firewall=True).missing_firewall() is None
 
 
 def test_a_new_firewall_only_stays_if_all_nodes_are_connected():
     generation = made().generation["generation"]
     nodes = {name: made(running={"pid": 7, "generation": generation}) for name in ("a", "b")}
-    assert _firewall.confirmed(nodes, ["a", "b"]) == {"a": generation, "b": generation}
-    assert _firewall.confirmed(nodes, ["a"]) == {}
+    assert confirmed(nodes, ["a", "b"]) == {"a": generation, "b": generation}
+    assert confirmed(nodes, ["a"]) == {}
     # The new firewall is only active if the node runs with this generation.
     nodes["b"] = made(running={"pid": None, "generation": None})
-    assert _firewall.confirmed(nodes, ["a"]) == {"a": generation}
+    assert confirmed(nodes, ["a"]) == {"a": generation}
 
 
 @pytest.mark.parametrize(("active", "stay"), [(False, False), (True, True)])

@@ -18,6 +18,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import (
     _paths,
 )
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 FILE = "/etc/supervisor/conf.d/p2p.conf"
 TEXT = "[program:p2p]\ncommand=python3 scripts/p2p_orchestrator.py\nstdout_logfile=/var/log/p2p.log\nkillasgroup=true"
@@ -48,9 +49,10 @@ def container(
         "running": {"pid": None},
     }
     host = {"provider": "vast", "ssh_user": "root", "path": "/workspace/ai-service", "port": 8770}
+    observation = partial.observation(observation)
     settings = _node_settings.node_settings({"orchestrator_election_password": "x" * 20, **given}, host, observation)
     kind = _node_kinds.kind_of(settings, observation)
-    return kind("a", settings, {"peers": ["203.0.113.1:8770"]}, observation, "hosts: {}\n")
+    return kind("a", settings, partial.node_plan({"peers": ["203.0.113.1:8770"]}), observation, "hosts: {}\n")
 
 
 def entries(node: _image_program.ImageNode) -> dict[str, dict[str, t.Any]]:

@@ -21,6 +21,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import (
     _rendering,
     _wanted,
 )
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from hypothesis import given as hypothesis_given
 from hypothesis import settings as hypothesis_settings
 from hypothesis import strategies as st
@@ -167,11 +168,10 @@ CASES = {
 def made(name, case):
     """What the node of a case should have, as ``{wanted, generation, service}`` and the node itself."""
     given = {"orchestrator_election_password": "correct horse battery", **case.get("vars", {})}
-    host = {"provider": case.get("provider", "other"), **case["cluster"]}
-    own = _node_settings.node_settings(given, host, case["observation"])
-    node = _node_kinds.kind_of(own, case["observation"])(
-        name, own, case["node"], case["observation"], HOSTS_FILE, case.get("deployed")
-    )
+    host = partial.host({"provider": case.get("provider", "other"), **case["cluster"]})
+    seen, planned = partial.observation(case["observation"]), partial.node_plan(case["node"])
+    own = _node_settings.node_settings(given, host, seen)
+    node = _node_kinds.kind_of(own, seen)(name, own, planned, seen, HOSTS_FILE, case.get("deployed"))
     wanted = node.generation
     service = dict(node.service(), path=own["path"], user=own["user"])
     return {"wanted": wanted, "generation": wanted["generation"], "service": service, "node": node}

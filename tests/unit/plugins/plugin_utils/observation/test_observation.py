@@ -18,8 +18,10 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation import t
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Observation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _observation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import plan_clusters
 
 # `make attack` tries 100000.
@@ -149,7 +151,6 @@ def test_no_mutated_observation_breaks_a_run() -> None:
     cluster = plan_clusters.lab()
     names = list(cluster["hosts"])
     chance = random.Random(20261124)
-    limits = {"join_grace": 120.0, "lag_limit_ms": 1000.0, "clock_limit": 5.0, "disk_limit_percent": 85.0}
     targets = {name: {"files": {"/etc/x": "aa"}, "generation": "g", "release": "r"} for name in names}
     let_in = 0
     for number in range(MUTATIONS):
@@ -165,7 +166,8 @@ def test_no_mutated_observation_breaks_a_run() -> None:
             except _observation.Invalid as exc:
                 invalid[name] = _text.printable(str(exc), lines=False)
         planned = _plan.plan(cluster, seen, {})
-        result = _diagnosis.diagnose(cluster, planned, seen, {**limits, "targets": targets, "invalid": invalid})
+        context = _completion.context({"targets": targets, "invalid": invalid})
+        result = _diagnosis.diagnose(cluster, planned, seen, _options.default_settings(), context)
         shown = json.dumps(result, ensure_ascii=False)
         assert "\x1b" not in shown and not any("\ud800" <= character <= "\udfff" for character in shown)
     assert let_in > MUTATIONS / 2

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _proof
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 RUNNING = [{"kind": "orchestrator", "pid": 7, "ppid": 1}]
 
@@ -22,7 +23,7 @@ RUNNING = [{"kind": "orchestrator", "pid": 7, "ppid": 1}]
     ],
 )
 def test_a_node_is_only_down_if_it_is_known_to_run_no_orchestrator(observation, down):
-    assert _proof.is_down(observation) == down
+    assert _proof.is_down(partial.observation(observation)) == down
 
 
 def state(missed_by, responding="bcd", connected=False, hears="bcd"):
@@ -49,13 +50,15 @@ def state(missed_by, responding="bcd", connected=False, hears="bcd"):
     ],
 )
 def test_a_node_is_disconnected_if_two_witnesses_miss_it_or_it_misses_everyone(cluster, disconnected):
-    assert _proof.is_out("a", cluster) == disconnected
+    assert ("a" in _proof.disconnected(cluster)) == disconnected
     assert ("a" in _proof.working(cluster, {})) != disconnected
 
 
 def test_a_node_without_a_process_does_not_work_unless_it_is_connected():
-    assert _proof.working(state(""), {"a": {"processes": []}, "b": {"processes": []}}) == ["b", "c", "d"]
-    assert "a" in _proof.working(state(""), {"a": {"processes": RUNNING}})
+    assert _proof.working(
+        state(""), {"a": partial.observation({"processes": []}), "b": partial.observation({"processes": []})}
+    ) == ["b", "c", "d"]
+    assert "a" in _proof.working(state(""), {"a": partial.observation({"processes": RUNNING})})
 
 
 def witness(window=50.0, heard=False, answers=True):
@@ -79,7 +82,7 @@ def witness(window=50.0, heard=False, answers=True):
 def test_a_node_is_hung_after_a_minute_without_any_sign_of_life(own, load, witnesses, hung):
     observation = {"view": {"failures": 11, "samples": 11, "window": 50.0, **own}, "resources": {"load_per_core": load}}
     views = {"a": witness(), **{f"w{number}": view for number, view in enumerate(witnesses)}}
-    assert _proof.is_hung("a", observation, views) == hung
+    assert _proof.is_hung("a", partial.observation(observation), _proof.listeners(views)) == hung
 
 
 @pytest.mark.parametrize(("free", "full"), [(None, False), (0, True), (2**20 - 1, True), (2**20, False)])
@@ -89,7 +92,7 @@ def test_a_disk_is_full_below_one_mebibyte(free, full):
 
 @pytest.mark.parametrize(
     ("samples", "failures", "silent"),
-    [(0, 0, True), (3, None, True), (1, 1, False), (3, 2, True), (4, 2, False), (5, 3, True), (3, 0, False)],
+    [(0, 0, True), (1, 1, False), (3, 2, True), (4, 2, False), (5, 3, True), (3, 0, False)],
 )
 def test_a_node_is_unresponsive_if_at_least_two_and_most_probes_fail(samples, failures, silent):
     assert _proof.is_silent({"view": {"samples": samples, "failures": failures}}) == silent
@@ -108,4 +111,4 @@ def test_a_node_is_unresponsive_if_at_least_two_and_most_probes_fail(samples, fa
     ],
 )
 def test_an_address_is_dead_after_three_attempts_by_two_witnesses(results, witnesses, owner_works, dead):
-    assert _proof.is_dead_address(results, witnesses, owner_works) == dead
+    assert _proof.is_dead_address(list(map(partial.candidate, results)), witnesses, owner_works) == dead

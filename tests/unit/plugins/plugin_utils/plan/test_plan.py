@@ -9,7 +9,8 @@ import json
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import plan_clusters
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial, plan_clusters
 
 PINNED = {"pinned_seeds": plan_clusters.LAB_PINNED}
 
@@ -73,7 +74,7 @@ def test_nodes_advertise_an_address_that_others_can_dial():
 def test_nodes_advertise_the_port_that_others_dial():
     cluster = plan_clusters.lab()
     cluster["hosts"]["hetzner-cpu1"]["public_port"] = 41000
-    mapped = {"mapped_port": {"port": 41234, "source": "VAST_TCP_PORT_8770"}}
+    mapped = partial.observation({"mapped_port": {"port": 41234, "source": "VAST_TCP_PORT_8770"}})
     seen = dict.fromkeys(["vast-30274241", "hetzner-cpu1", "lambda-gh200-1"], mapped)
     nodes = _plan.plan(cluster, seen, {})["nodes"]
     # The hosts file overrides the provider's mapping. In the overlay, others dial the orchestrator's own port.
@@ -117,7 +118,7 @@ def coordinator(cluster, observations=None):
     """The planned coordinator, if all nodes answer."""
     if observations:
         observations = {name: {"health": {"node_id": name}, **observations.get(name, {})} for name in cluster["hosts"]}
-    planned = _plan.plan(cluster, observations or {}, {})
+    planned = _plan.plan(cluster, _completion.observations(observations), {})
     assert [name for name, node in planned["nodes"].items() if node["coordinator"]] == [
         name for name in [planned["coordinator"]] if name
     ]
@@ -225,4 +226,5 @@ def test_incomplete_observations_can_be_planned_with():
         "nebius-h100-1": {"candidates": {"203.0.113.40:8770": None}},
         "vultr-a100-20gb": None,
     }
-    assert _plan.plan(cluster, observations, PINNED)["seeds"] == _plan.plan(cluster, {}, PINNED)["seeds"]
+    seen = _completion.observations(observations)
+    assert _plan.plan(cluster, seen, PINNED)["seeds"] == _plan.plan(cluster, {}, PINNED)["seeds"]

@@ -11,10 +11,10 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import guard
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import view as views
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _hosts_edit
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _voter_change, _wave_order
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _voter_change
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _ending
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, partial
 
 BEFORE = healthy.hosts_file(9)
 VOTERS = [f"{healthy.PROVIDERS[number % 4]}-{number}" for number in range(5)]
@@ -73,7 +73,7 @@ def test_with_other_software_only_voters_restart_for_a_new_list():
 
 def test_new_voters_restart_first_and_the_leader_last():
     cluster = {"hosts": dict.fromkeys("abcdefw"), "voters": ["a", "b", "f"]}
-    waves = _wave_order.waves("abcdefw", cluster, {}, {"leader": "a", "nodes": {}}, {"former": list("abcde")})
+    waves = partial.waves("abcdefw", cluster, {}, {"leader": "a", "nodes": {}}, {"former": list("abcde")})
     assert waves == [["w"], ["f"], ["b"], ["c"], ["d"], ["e"], ["a"]]
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 import random
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan, _wave_order
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import plan_clusters
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial, plan_clusters
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
@@ -27,7 +27,7 @@ def state_of(cluster, leader=None, down=(), isolated=()):
 def waves(names, leader="hetzner-cpu1", down=(), isolated=(), percent=None, busy=()):
     cluster = plan_clusters.lab()
     planned = _plan.plan(cluster, {}, {"pinned_seeds": plan_clusters.LAB_PINNED})
-    return _wave_order.waves(
+    return partial.waves(
         names, cluster, planned, state_of(cluster, leader, down, isolated), {"batch_percent": percent, "busy": busy}
     )
 
@@ -60,7 +60,7 @@ def test_the_coordinator_restarts_last_while_there_are_several_leaders():
     cluster = plan_clusters.lab()
     state = {**state_of(cluster, "hetzner-cpu2"), "leader_agreed": False}
     plan = {"coordinator": "hetzner-cpu1"}
-    assert _wave_order.waves(cluster["voters"], cluster, plan, state, {})[-1] == ["hetzner-cpu1"]
+    assert partial.waves(cluster["voters"], cluster, plan, state, {})[-1] == ["hetzner-cpu1"]
 
 
 def test_a_batch_is_a_share_of_the_workers():
@@ -89,7 +89,7 @@ def test_a_node_that_is_down_and_has_jobs_does_not_delay_others():
 def test_both_relays_of_a_node_never_restart_together():
     cluster = plan_clusters.lab()
     plan = {"relays": {"assignments": {"lambda-gh200-1": ["hetzner-cpu3", "nebius-h100-1"]}}, "seeds": {}}
-    order = _wave_order.waves(WORKERS, cluster, plan, state_of(cluster), {"batch_percent": 100})
+    order = partial.waves(WORKERS, cluster, plan, state_of(cluster), {"batch_percent": 100})
     assert len(order) == 2
     assert {"hetzner-cpu3", "nebius-h100-1"} not in [set(wave) & {"hetzner-cpu3", "nebius-h100-1"} for wave in order]
 
@@ -103,7 +103,7 @@ def test_present_and_planned_relays_never_restart_together():
         },
         "seeds": {},
     }
-    for wave in _wave_order.waves(WORKERS, cluster, plan, state_of(cluster), {"batch_percent": 100}):
+    for wave in partial.waves(WORKERS, cluster, plan, state_of(cluster), {"batch_percent": 100}):
         assert not {"hetzner-cpu3", "vultr-a100-40gb"} <= set(wave)
         assert not {"nebius-h100-1", "runpod-a100-1"} <= set(wave)
 
@@ -114,7 +114,7 @@ def test_all_seeds_never_restart_together():
         "relays": {},
         "seeds": {"overlay": {"owners": {"203.0.113.1:8770": "hetzner-cpu3", "203.0.113.2:8770": "nebius-h100-1"}}},
     }
-    order = _wave_order.waves(WORKERS, cluster, plan, state_of(cluster), {"batch_percent": 100})
+    order = partial.waves(WORKERS, cluster, plan, state_of(cluster), {"batch_percent": 100})
     assert not any({"hetzner-cpu3", "nebius-h100-1"} <= set(wave) for wave in order)
 
 
@@ -168,7 +168,7 @@ def test_restarts_follow_all_rules_in_any_cluster(seed, size, percent):
     down = [name for name in cluster["hosts"] if chance.random() < 0.2]
     leader = chance.choice(sorted(cluster["hosts"])) if chance.random() < 0.8 else None
     planned = _plan.plan(cluster, {}, {})
-    order = _wave_order.waves(names, cluster, planned, state_of(cluster, leader, down), {"batch_percent": percent})
+    order = partial.waves(names, cluster, planned, state_of(cluster, leader, down), {"batch_percent": percent})
 
     assert sorted(name for wave in order for name in wave) == sorted(names)
     starting = [name for name in names if name in down and name != leader]

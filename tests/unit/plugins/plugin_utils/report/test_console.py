@@ -211,7 +211,10 @@ def test_the_end_shows_each_reason_that_no_finding_explains():
     """Otherwise a run that ends with an error only shows findings that are none of its business."""
     node = cases.names(22)[0]
     left = [f"{node} is connected, but not as it should be (STALE_LOCK)", "no agreed leader: none named"]
-    diagnosis = {**cases.diagnosis(22, findings=[_findings.make("STALE_LOCK", node)]), "problems": left}
+    diagnosis = {
+        **cases.diagnosis(22, findings=[{**_findings.make("STALE_LOCK", node), "problem": left[0]}]),
+        "problems": left,
+    }
     reasons = [line for line in _console.report_lines(_report.build(diagnosis, None, {}, cases.RUN)) if "why" in line]
     assert reasons == ["why      no agreed leader: none named"]
 

@@ -10,6 +10,7 @@ import datetime
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _history, _mutes, _report
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
 MUTE = {"code": "CLOCK_SKEW", "node": "hetzner-node-0", "until": "2026-02-01", "reason": "the rack moves on Friday"}
@@ -22,7 +23,9 @@ def look(day, findings, earlier=None, mutes=(), **run):
     )
     at = {"id": f"202601{day:02}", "started": f"2026-01-{day:02}T03:00:00Z"}
     seen = run.pop("seen", None)
-    made = _report.build(found, None, {}, {**cases.RUN, **at}, observations=seen and dict.fromkeys(seen, {}))
+    made = _report.build(
+        found, None, {}, {**cases.RUN, **at}, observations=seen and dict.fromkeys(seen, partial.observation())
+    )
     return _report.with_history(made, earlier, mutes)
 
 

@@ -10,6 +10,7 @@ import json
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _message, _report
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
 START, HALF_AN_HOUR = 1769310000.0, 1800.0
@@ -34,7 +35,7 @@ def report(findings=(), alive=5, lost=(), muted=(), **run):
     findings = [*findings, *(finding("UNREACHABLE", name) for name in lost)]
     out = [item["node"] for item in findings if item["code"] in ("SERVICE_DOWN", "UNREACHABLE")]
     found = cases.diagnosis(12, [name for name in cases.names(12) if name in out], findings, alive=alive)
-    seen = {name: {} for name in cases.names(12) if name not in lost}
+    seen = {name: partial.observation() for name in cases.names(12) if name not in lost}
     told = {**cases.RUN, "diagnose_only": True, **run}
     made = _report.build(found, None, {}, told, cluster=cases.cluster(12), observations=seen)
     return _report.with_history(made, None, muted)

@@ -18,6 +18,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _page, _report
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
 EVIL = "<script>document.title='owned'</script><img src=x onerror=\"document.title='owned'\">'\"&\x1b[2J\u202e"
@@ -43,8 +44,8 @@ def evil():
     """A report in which everything that a node or a person may say is an attack."""
     findings = [_findings.make("CLOCK_SKEW", EVIL, [EVIL], summary=EVIL, remedy=EVIL)]
     found = cases.diagnosis(22, findings=findings, leader=EVIL)
-    found["nodes"][EVIL] = {"connected": False, "findings": ["CLOCK_SKEW", EVIL]}
-    host = {"belongs": True, "provider": EVIL, "port": 8770, "public_address": None, "overlay": False}
+    found["nodes"][EVIL] = {"connected": False, "findings": ["CLOCK_SKEW", EVIL], "status": "failed"}
+    host = partial.host({"belongs": True, "provider": EVIL, "port": 8770})
     answers = {"203.0.113.1:8770": {"health": True, "node_id": EVIL, "milliseconds": 3.0, "error": EVIL}}
     report = _report.build(
         found,
@@ -55,7 +56,15 @@ def evil():
         cluster={"hosts": {EVIL: host, "a": host}, "voters": [EVIL]},
         plan={"relays": {"assignments": {"a": [EVIL]}}},
         observations={"a": {"candidates": answers}},
-        restarts=[{"node": EVIL, "wave": 1, "result": {"failed": True, "msg": EVIL, "leader": EVIL}}],
+        restarts=[
+            {
+                "node": EVIL,
+                "wave": 1,
+                "result": {"failed": True, "msg": EVIL, "leader": EVIL},
+                "began": None,
+                "rolled_back": False,
+            }
+        ],
         evidence={
             EVIL: {"file": f"evidence/{EVIL}.tar.gz", "bytes": 7, "missing": [EVIL]},
             "b": {"file": None, "bytes": 0, "missing": [EVIL]},

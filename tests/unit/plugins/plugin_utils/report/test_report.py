@@ -21,6 +21,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _report,
 )
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _judgement
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
 ROOT = pathlib.Path(__file__).parents[5]
@@ -96,7 +97,7 @@ def test_who_reaches_whom_is_told_by_name_with_the_fastest_answer():
             ("gone", "203.0.113.3", 8770),
         )
     }
-    cluster = {"hosts": hosts, "voters": ["a"]}
+    cluster = partial.cluster({"hosts": hosts, "voters": ["a"]})
     answers = {
         "203.0.113.2:40000": {"health": False, "error": "timed out"},
         "100.64.0.2:8770": {"health": True, "node_id": "b", "milliseconds": 31.26},
@@ -105,6 +106,7 @@ def test_who_reaches_whom_is_told_by_name_with_the_fastest_answer():
         "203.0.113.3:8770": {"health": True, "node_id": "gone", "milliseconds": 1.0},
     }
     seen = {"a": {"candidates": answers}, "b": {"candidates": {"203.0.113.1:8770": {"health": False}}}, "c": {}}
+    seen = {name: partial.observation(item) for name, item in seen.items()}
     made = _report.build(cases.diagnosis(1), None, {}, {"id": "1"}, cluster=cluster, observations=seen)
     assert made["cluster"]["reach"] == {"a": {"b": 31.3}, "b": {"a": None}}
 
@@ -278,7 +280,7 @@ def test_a_known_cause_comes_before_the_log_of_a_node_that_could_not_be_started(
 def test_a_run_that_found_nothing_but_starting_nodes_advises_to_look_again():
     started = cases.names(22)[6]
     found = cases.diagnosis(22, [started], [_findings.make("STARTING", started, ["20 s ago"], starting=True)])
-    found = {**found, "problems": [f"{started} is not connected"], "work": {}}
+    found = partial.diagnosis({**found, "problems": [f"{started} is not connected"], "work": {}})
     step = _next_step.next_step(_report.build(found, found, {}, {**cases.RUN, "limit": "vast"}))
     assert step.command == "ansible-playbook ringrift.p2p.diagnose -l vast"
 
@@ -303,8 +305,8 @@ def test_the_line_for_machines():
 def test_restarts_tell_how_they_ended():
     given = [
         {"node": "a", "wave": 1, "result": {"failed": True, "msg": "not back"}, "rolled_back": True, "began": 5.0},
-        {"node": "b", "wave": 2, "result": {"failed": True, "msg": "refused"}},
-        {"node": "c", "wave": 3, "result": {"left": True}},
+        {"node": "b", "wave": 2, "result": {"failed": True, "msg": "refused"}, "rolled_back": False, "began": None},
+        {"node": "c", "wave": 3, "result": {"left": True}, "rolled_back": False, "began": None},
     ]
     report = _report.build(cases.sick(), None, {}, cases.RUN, restarts=given)
     assert [(item["outcome"], item["reason"]) for item in report["restarts"]] == [

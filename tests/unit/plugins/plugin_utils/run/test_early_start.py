@@ -66,7 +66,8 @@ def test_the_hosts_file_is_not_corrected_before_the_listening():
     ],
 )
 def test_when_a_run_looks_for_workers_to_start_early(down, patience, settings, worthwhile):
-    setup, observed = {"voters": VOTERS, "settings": settings}, healthy.down(healthy.cluster(TEXT), down)
+    setup = {"voters": VOTERS, "settings": {**healthy.SETTINGS, **settings}}
+    observed = healthy.down(healthy.cluster(TEXT), down)
     assert _early_start.is_worthwhile(setup, observed, {"patience": patience}) is worthwhile
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _switch
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _pause
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 ANNA = {"who": "anna on ctl", "why": "changing disks", "since": "2026-01-25T03:00:00Z"}
 VOTERS = ["a", "b", "c", "d", "e"]
@@ -57,7 +58,7 @@ def test_during_a_change_of_voters_a_majority_of_both_lists_has_to_answer_about_
 
 def judgement(waves=(), alive=True):
     state = {"quorum": {"ok": alive}}
-    return {"voters": VOTERS, "former_voters": [], "configure": (), "waves": waves, "before": {"state": state}}
+    return partial.judgement({"voters": VOTERS, "waves": waves, "before": {"state": state}})
 
 
 def test_a_pause_on_one_voter_stops_a_run():

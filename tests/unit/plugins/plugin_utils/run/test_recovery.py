@@ -91,7 +91,7 @@ def test_a_recovery_is_refused_if_a_lost_voter_may_be_alive(observed):
 def test_a_new_machine_with_the_name_of_a_lost_voter_does_not_stop_a_recovery(observed):
     """It was added before the recovery, and waits for a majority that never comes."""
     new = healthy.cluster(TEXT)["lambda-3"]
-    new["observation"]["view"].update(voting=False, election_fault="x/election.journal is lost, and vultr-1 knows it")
+    new["observation"]["view"].update(voting=False, state_lost=True)
     new["observation"]["view"]["peers"] = {}
     observed["lambda-3"] = new
     for name in LEFT:
@@ -100,7 +100,7 @@ def test_a_new_machine_with_the_name_of_a_lost_voter_does_not_stop_a_recovery(ob
     cluster = _inputs.read_cluster(found.content, "hosts.yaml", healthy.SETTINGS)
     assert cluster["hosts"]["lambda-3"]["belongs"] and not cluster["hosts"]["hetzner-4"]["belongs"]
     assert len(cluster["voters"]) == 3 and "lambda-3" not in cluster["voters"]
-    new["observation"]["view"]["election_fault"] = "the list of voters changes"
+    new["observation"]["view"]["state_lost"] = False
     assert "lambda-3 is not lost" in refused(observed, p2p_gone=GONE)
 
 

@@ -23,7 +23,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import (
     _questions,
     _waves,
 )
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, partial
 
 ROOT = pathlib.Path(__file__).parents[5]
 EXAMPLE = (ROOT / "inventory" / "distributed_hosts.example.yaml").read_text(encoding="utf-8")
@@ -621,7 +621,7 @@ def test_another_run_is_named_whichever_lease_it_holds():
 def judgement_with_work(**more):
     """The judgement of a run with three voters."""
     judgement = {"voters": ["a", "b", "c"], "former_voters": [], "configure": [], "waves": []}
-    return {**judgement, "before": {"state": {"quorum": {"ok": True}}}, **more}
+    return partial.judgement({**judgement, "before": {"state": {"quorum": {"ok": True}}}, **more})
 
 
 def test_during_a_change_of_voters_a_run_needs_leases_of_a_majority_of_both_lists():
@@ -672,7 +672,7 @@ def judgement_for(**changes):
     judgement = {"before": before(), "waves": [["w"], ["b"], ["a"]], "touched": ["a", "b", "w"], "weak": False}
     judgement.update(voters=["a", "b", "c"], former_voters=[], refused={}, jobs={}, expects_leader=True)
     judgement["nodes"] = {name: {"back": None, "keeps_files": False} for name in "abcw"}
-    return {**judgement, "configure": ["w", "b"], **changes}
+    return partial.judgement({**judgement, "configure": ["w", "b"], **changes})
 
 
 def wave(judgement, previous=None, variables=None, held_since=0.0, now=0.0, check_mode=False):
@@ -1120,13 +1120,17 @@ def test_what_is_heard_later_adds_to_the_first_look(observed):
     assert _questions.with_watch(observed, {"unreachable": True}) == observed
 
 
-def test_eight_times_as_many_nodes_take_eight_times_as_long():
+@pytest.mark.parametrize("unreachable", [False, True])
+def test_eight_times_as_many_nodes_take_eight_times_as_long(unreachable):
     """Counted in function calls, which depend on no other program."""
 
     def calls(size):
         text = healthy.hosts_file(size)
         observed, profile = healthy.cluster(text), cProfile.Profile()
-        profile.runcall(judge, observed, text=text)
+        if unreachable:
+            others = list(observed)[1:]
+            healthy.unheard(observed, *others).update(dict.fromkeys(others, GONE))
+        profile.runcall(healthy.judge_complete, text, list(observed), observed)
         return pstats.Stats(profile).total_calls
 
     assert calls(200) < 8 * calls(25)

@@ -30,7 +30,7 @@ def observed():
 
 def judge(observed, tags=("all",), skipped=(), **inputs):
     chosen = _tags.chosen_repairs(tags, skipped)
-    settings = {} if chosen is None else {_tags.SETTING: chosen}
+    settings = {} if chosen is None else {"p2p_tags": chosen}
     return healthy.judge(TEXT, list(observed), observed, settings=settings, **inputs)
 
 

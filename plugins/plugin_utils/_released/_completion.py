@@ -1,0 +1,130 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Complete the data that playbooks pass to the released filters.
+
+A playbook may build that data by hand and leave out any key that its release did not need. The rest of the controller
+relies on complete records, so the filters add the missing keys here.
+"""
+
+from __future__ import annotations
+
+import functools
+import types
+import typing as t
+
+from ...module_utils._cluster.view import NodeState, State, View
+from ...module_utils._observation import shapes
+from ...module_utils._observation.shapes import Observation
+from ...module_utils._service.reported import Service
+from ...module_utils._starts.found import CoordinatorSetting
+from .._base import _causes
+from .._base._changes import Failure
+from .._diagnosis._shapes import Context, DiagnosisSummary, NodeDiagnosis, Target
+from .._findings._findings import Finding
+from .._hosts_file._shapes import Cluster
+from .._node_files import _firewall
+from .._plan._shapes import ClusterPlan
+from .._report import _report
+from .._report._shapes import Report
+
+Partial = t.Mapping[str, t.Any]
+_Record = t.TypeVar("_Record")
+
+# A missing key gets an empty value, except where that would turn something unknown into a fact.
+_DEFAULTS: dict[tuple[object, str], t.Callable[[Partial], object]] = {
+    (Observation, "init"): lambda _given: "systemd",
+    (shapes.Tools, "lsof"): lambda _given: True,
+    (shapes.Rival, "active"): lambda _given: True,
+    (shapes.Health, "signs"): lambda _given: True,
+    (shapes.Candidate, "tries"): lambda _given: 1,
+    (CoordinatorSetting, "effective"): lambda _given: True,
+    (Service, "notify"): lambda given: bool(given.get("watchdog")),
+    (Cluster, "declared_coordinators"): lambda given: given.get("coordinators") or [],
+    (State, "leader_agreed"): lambda _given: True,
+    (NodeState, "connected"): lambda given: given.get("answers") is not False,
+    (NodeDiagnosis, "status"): lambda given: "ok" if given.get("connected") else "failed",
+    (DiagnosisSummary, "quorum_status"): lambda given: "ok" if given["state"]["quorum"]["ok"] else "failed",
+}
+
+
+def complete(record: t.Callable[..., _Record], given: Partial | None) -> _Record:
+    """Return a copy of `given` with every required key of the TypedDict `record`, at all levels."""
+    given = given or {}
+    completed = dict(given)
+    for key, hint in _required(record).items():
+        if key not in given and (record, key) in _DEFAULTS:
+            completed[key] = _DEFAULTS[record, key](given)
+        else:
+            completed[key] = _value(hint, given.get(key))
+    return t.cast(_Record, completed)
+
+
+@functools.lru_cache(maxsize=None)
+def _required(record: t.Any) -> dict[str, t.Any]:
+    return {key: hint for key, hint in t.get_type_hints(record).items() if key in record.__required_keys__}
+
+
+def _value(hint: t.Any, given: t.Any) -> object:
+    kind, arguments = t.get_origin(hint), t.get_args(hint)
+    if kind in (t.Union, types.UnionType):
+        is_record = t.is_typeddict(arguments[0])
+        return (complete(arguments[0], given) if given else None) if is_record else given
+    if kind is list:
+        return [_value(arguments[0], item) for item in given or ()]
+    if kind is dict:
+        # An empty entry would otherwise become a record, such as an attempt to connect that has failed.
+        entries = {key: item for key, item in (given or {}).items() if item or not t.is_typeddict(arguments[1])}
+        return {key: _value(arguments[1], item) for key, item in entries.items()}
+    # Only the collection creates findings, so they are complete.
+    if t.is_typeddict(hint) and hint is not Finding:
+        return complete(hint, given)
+    return hint() if given is None and hint in (str, int, float, bool) else given
+
+
+def observation(given: Partial) -> Observation:
+    """Return a complete observation."""
+    completed = complete(Observation, given)
+    if not given.get("overlay"):
+        # Otherwise it would show that Tailscale is not installed.
+        completed["errors"].setdefault("overlay", "not reported")
+    return completed
+
+
+def observations(given: t.Mapping[str, Partial | None] | None) -> dict[str, Observation]:
+    """Return the complete observations of the nodes that have any."""
+    return {name: observation(item) for name, item in (given or {}).items() if item}
+
+
+def plan(given: Partial, cluster: Cluster) -> ClusterPlan:
+    """Return a complete plan with an entry for each member of the cluster."""
+    # An empty entry would be dropped.
+    members: Partial = {name: {"peers": []} for name, host in cluster["hosts"].items() if host["belongs"]}
+    return complete(ClusterPlan, {**given, "nodes": {**members, **(given.get("nodes") or {})}})
+
+
+def failure(message: str, command: str | None = None) -> Failure:
+    """Return the failure for a message of the filter `cluster_unreachable`, which passes on nothing but text."""
+    named = (cause for cause in _causes.with_variants() if message.startswith(f"{cause.meaning}: "))
+    causes = sorted(named, key=lambda cause: not cause.pattern.search(message))
+    return Failure(message, causes[0] if causes else _causes.of(message), command)
+
+
+def context(given: Partial) -> Context:
+    """Return what the argument `settings` of the filter `cluster_diagnosis` has besides the limits."""
+    known = {key: value for key, value in given.items() if key in Context._fields and value is not None}
+    commands = given.get("ways_out") or {}
+    converters: dict[str, t.Callable[[str, t.Any], object]] = {
+        "targets": lambda _name, target: complete(Target, target),
+        "unreachable": lambda name, message: failure(message, commands.get(name)),
+        "views": lambda _name, view: complete(View, view) if view else None,
+        "unfiltered": lambda _name, reason: _firewall.Missing(reason) if reason else None,
+    }
+    for key in converters.keys() & known.keys():
+        known[key] = {name: converters[key](name, value) for name, value in known[key].items()}
+    return Context(**known)
+
+
+def report(given: Partial) -> Report:
+    """Return a report with a complete description of its run."""
+    return t.cast(Report, {**given, "run": _report.complete_run(given["run"])})

@@ -1,0 +1,302 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The types of what a run has prepared, decided and done. `_run` creates them, and reports are built from them."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._generation.entries import Entry
+from ...module_utils._generation.store import WritableBy
+from .._base._host import HostSummary
+from .._base._node_plan import NodePlan
+from .._base._results import RestartResult
+from .._base._settings import Settings
+from .._diagnosis._shapes import DiagnosisSummary
+from .._hosts_file._hosts_edit import Edits
+from .._hosts_file._spelling import ReportedCorrection
+from .._node_files._shapes import CheckoutArguments, LockArguments, ReleaseArguments, Service
+
+
+class Questions(t.TypedDict):
+    """Whom a run asks, and what."""
+
+    # The nodes that the run may touch.
+    scope: list[str]
+    # All members of the cluster.
+    expected: list[str]
+    # The nodes that watch the cluster for the whole window.
+    watch: list[str]
+    # The files whose digests are needed.
+    files: list[str]
+    # The addresses that every node tries.
+    candidates: list[str]
+    voters: list[str]
+    # Voters that the run may not touch. They still vote, so they are asked, too.
+    voters_outside: list[str]
+    # Members that only other nodes can ask, such as a Mac behind a router.
+    heard: list[str]
+    # The preferred leader and the one in `p2p_leader`, if they are outside the scope.
+    leaders_outside: list[str]
+    # {node: its addresses} of those that `askers` ask over HTTP.
+    others: dict[str, list[str]]
+    askers: list[str]
+    in_maintenance: list[str]
+
+
+class RunId(t.TypedDict):
+    id: str
+    started: str
+    user: str
+    controller: str
+
+
+class Setup(Questions):
+    """What the stage `begin` returns."""
+
+    settings: Settings
+    # Nodes that an earlier report saw less than `p2p_lost_after` ago.
+    seen_lately: list[str]
+    # {node: since when it can't be reached} of those that are away for longer.
+    lost_long: dict[str, str]
+    run: RunId
+
+
+class WayBack(t.TypedDict):
+    """What a rollback restores on a node, and what to expect of the node afterwards."""
+
+    generation: str
+    # The generation that it leads to, and the oldest run that it undoes.
+    expected: str | None
+    run: str | None
+    # Files that the running process has never read go back without a restart.
+    state: t.Literal["started", "restarted"]
+    # Whether the node has to join, and whether there has to be an agreed leader.
+    connected: bool
+    leader_agreed: bool
+    # The node's own start decides whether anything runs.
+    as_before: bool
+    # The original orchestrator still runs and has never read the files, as after `protect`. It is not restarted.
+    files_only: bool
+
+
+class Situation(t.TypedDict):
+    """The state of a node before its files were written. A rollback expects no more."""
+
+    connected: bool
+    leader_agreed: bool
+    answered: bool
+    generation: str | None
+
+
+class HiddenVariables(t.TypedDict):
+    """Private variables of the operator."""
+
+    # The user who reads them.
+    owner: str
+    names: list[str]
+
+
+class BundleArguments(t.TypedDict):
+    """Arguments of the module `orchestrator_bundle`."""
+
+    python_version: str
+    machine: str
+    cache_dir: str
+
+
+class _NodeWork(t.TypedDict):
+    generation: str
+    service: Service
+    # Files of this generation. They stay when paused managers are put back.
+    leave: list[str]
+    # What happens to competing managers.
+    rivals: t.Literal["disable", "pause", None]
+    # The command that starts the daemon of the overlay network.
+    overlay: list[str] | None
+    # New files may wait for the next start.
+    keeps_files: bool
+    spares_jobs: bool
+    state: t.Literal["started", "restarted"]
+    reset_leader: bool
+    # There are orchestrators beside the service's.
+    duplicates: bool
+    # The node has a turn in the rolling restart.
+    has_turn: bool
+    # A watcher is started for the running orchestrator.
+    protect: bool
+    # The only reason for the restart is that the orchestrator did not respond.
+    only_unresponsive: bool
+    # An orchestrator ran before, so it has to run again after a rollback.
+    ran: bool
+    back: WayBack | None
+
+
+class NodeWork(_NodeWork, total=False):
+    """What a run does on a node. Secrets are only named. The optional keys are there if files are written."""
+
+    files: list[Entry]
+    secrets: list[str]
+    hidden: HiddenVariables
+    planned: NodePlan
+    user: str
+    # What can't be kept of the node's own start, in sentences.
+    dropped: list[str]
+    remove: list[str]
+    # How many generations are kept.
+    keep: int
+    writable_by: WritableBy
+    situation: Situation
+    # What `orchestrator_bundle` needs to build a release for this machine.
+    bundle: BundleArguments
+    installs: list[ReleaseArguments]
+    fetches: CheckoutArguments | None
+    stale_locks: LockArguments | None
+
+
+class ClusterSummary(t.TypedDict):
+    """The members and the voters."""
+
+    hosts: dict[str, HostSummary]
+    voters: list[str]
+
+
+class RelaySummary(t.TypedDict):
+    # {client: its relays}
+    assignments: dict[str, list[str]]
+
+
+class PlanSummary(t.TypedDict):
+    """What reports show of the plan."""
+
+    relays: RelaySummary
+
+
+class ClusterPart(t.TypedDict):
+    before: DiagnosisSummary
+    # The digest of the hosts file.
+    digest: str
+    cluster: ClusterSummary
+    plan: PlanSummary
+    # There is no majority or no agreed leader.
+    weak: bool
+
+
+class VotersPart(t.TypedDict):
+    voters: list[str]
+    # How many others must be alive when a voter stops. None: a majority.
+    voters_needed: int | None
+    # The voters that hold leases.
+    leased: list[str]
+    # While the list of voters changes: the list in force, new voters, and the list of the hosts file. Otherwise empty.
+    former_voters: list[str]
+    newly_listed: list[str]
+    listed_voters: list[str]
+    endpoints: dict[str, list[str]]
+    # The node that is asked about the others.
+    asked: str | None
+    # Voters that the run may not touch can be the reason why there is no agreed leader.
+    leader_beyond: bool
+
+
+class WorkPart(t.TypedDict):
+    # The nodes that the run changes.
+    touched: list[str]
+    # The same, or one node if only the hosts file is corrected.
+    at_work: list[str]
+    # The nodes that should be connected at the end.
+    reachable: list[str]
+    # The nodes that get files.
+    configure: list[str]
+    # The nodes that restart together, in order.
+    waves: list[list[str]]
+    # {node: the jobs that a restart would end}
+    jobs: dict[str, str]
+    # The run needs leases.
+    lease: bool
+    # The nodes on which an earlier run left competing managers paused.
+    left_paused: list[str]
+    # The nodes whose evidence is saved first, because their repair destroys it.
+    evidence: list[str]
+
+
+class FilePart(t.TypedDict):
+    """The corrections of the hosts file."""
+
+    # {host: {key: value}}. None removes the key.
+    edits: Edits
+    # Misspelt names, and what they are corrected to.
+    misspelt: list[ReportedCorrection]
+    # The new content of `p2p_voters`. None: it stays.
+    listed: list[str] | None
+    # The new value of `preferred_leader`. None: it stays.
+    preferred_leader: str | None
+
+
+class LeaderPart(t.TypedDict):
+    """Who should lead after the run, and whether the run can achieve that."""
+
+    # The preferred leader of RingRift's orchestrator, if it runs or the run can start it.
+    leader: str | None
+    # The same, if it has to be restarted to take over.
+    successor: str | None
+    # Until the last restart, there may be two leaders or none.
+    moves_leader: bool
+    # The cluster only gets one leader if these nodes are restarted.
+    leader_needs: list[str]
+    # Problems with quorum or the leader for which the run has no step. It does not wait for them to go away.
+    unsolved: list[str]
+
+
+class OptionalPart(t.TypedDict, total=False):
+    # Why the run does nothing: a change of voters is refused, or the premises of its plan have changed.
+    held: list[str]
+    moved: list[str]
+    # The hosts file has a new list of voters around survivors.
+    recovering: bool
+    # With a rollback: the copy of the hosts file that comes back.
+    hosts_back: str
+    # The nodes that start while the run listens (`_early_start`): in the judgement before that, and in the one after.
+    early: list[str]
+    started_early: list[str]
+    # At the end of a run: the last look lacks what the run has just seen.
+    look_again: bool
+    # The nodes that tags have chosen.
+    selected: list[str]
+    # For the deprecated step `wanted` of the role `orchestrator`: what every node should have.
+    wanted: dict[str, dict[str, object]]
+    # What the action `judge` adds: whether and why it failed, and the plan in lines.
+    failed: bool
+    msg: str
+    plan_lines: list[str]
+
+
+class Judgement(ClusterPart, VotersPart, WorkPart, FilePart, LeaderPart, OptionalPart):
+    """The judgement of the cluster, once for all nodes: what was found, and what a run does about it."""
+
+    # There is something to do.
+    act: bool
+    # The voters have a majority, even if SSH doesn't reach it.
+    serving: bool
+    # {node: generation} of those whose new firewall is confirmed.
+    filtered: dict[str, str]
+    # {node: why it is left as it is}
+    refused: dict[str, list[str]]
+    # Members that don't run with what they should have.
+    behind: list[str]
+    # A node gets secrets that the run generated.
+    makes_secrets: bool
+    nodes: dict[str, NodeWork]
+    # Whether there has to be an agreed leader after each restart.
+    expects_leader: bool
+
+
+class Restarted(t.TypedDict):
+    node: str
+    wave: int
+    # What `orchestrator_service` returned.
+    result: RestartResult
+    # When the node was stopped, or started if it did not run.
+    began: float
+    rolled_back: bool

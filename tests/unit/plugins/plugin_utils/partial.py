@@ -1,0 +1,39 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Complete records from the few keys that a test cares about."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import State, View
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Candidate, Observation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._host import Host
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._node_plan import NodePlan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._shapes import DiagnosisSummary
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file._shapes import Cluster
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _wave_order
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan._shapes import ClusterPlan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._released._completion import complete
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report._run_shapes import Judgement
+
+
+def _completer(record: t.Any) -> t.Callable[..., t.Any]:
+    return lambda given=None: complete(record, given)
+
+
+candidate = _completer(Candidate)
+cluster = _completer(Cluster)
+diagnosis = _completer(DiagnosisSummary)
+host = _completer(Host)
+judgement = _completer(Judgement)
+node_plan = _completer(NodePlan)
+observation = _completer(Observation)
+view = _completer(View)
+
+
+def waves(names: t.Iterable[str], hosts: t.Any, plan: t.Any, state: t.Any, options: t.Any) -> list[list[str]]:
+    """Return the order of restarts for a partial cluster, plan and state."""
+    given = _wave_order.Options(**{name: value for name, value in options.items() if value is not None})
+    return _wave_order.waves(names, cluster(hosts), complete(ClusterPlan, plan), complete(State, state), given)
