@@ -48,9 +48,10 @@ demo-down: setup ## remove the lab's nodes, networks and images
 	$(LAB) down --images
 
 # Its own ANSIBLE_HOME: ansible-lint looks there first, and a collection that is installed there must not stand in for this one.
-lint: setup ## ruff, mypy, ansible-lint (profile production) and antsibull-docs
+lint: setup ## ruff, mypy, import-linter, ansible-lint (profile production) and antsibull-docs
 	$(BIN)/ruff check . && $(BIN)/ruff format --check .
 	$(BIN)/mypy
+	$(BIN)/lint-imports --cache-dir .cache/import-linter
 	rm -rf .cache/lint
 	ANSIBLE_HOME=$(CURDIR)/.cache/lint P2P_DISTRIBUTED_HOSTS=$(CURDIR)/inventory/distributed_hosts.example.yaml $(BIN)/ansible-lint --offline --config-file .config/ansible-lint.yml
 	$(BIN)/antsibull-docs lint-collection-docs --plugin-docs --skip-rstcheck .
