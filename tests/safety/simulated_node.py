@@ -23,6 +23,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs im
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.found import Mechanism
 
 NAME, VOTERS = "a", ["a", "b", "c"]
+SERVICE, PORT = "ringrift-p2p", 8770
 # Generations with which the orchestrator exits at once, or runs without joining the cluster.
 CRASHES, NEVER_JOINS = "crashes", "never-joins"
 INIT, KEEPER = 1, 2
@@ -199,9 +200,11 @@ class Manager(Part):
 
 class Processes(Part):
     def orchestrators(self, port, service):
+        assert (port, service) == (PORT, SERVICE)
         return [here.Orchestrator(item.pid, item.pid, item.parent, item.in_service) for item in self.node.orchestrators]
 
     def duplicates(self, service):
+        assert service == SERVICE
         return []
 
     def _find(self, pid):
@@ -214,6 +217,7 @@ class Processes(Part):
         return pid if self._find(pid) or (pid == KEEPER and self.node.has_keeper) else None
 
     def signal(self, pid, ticks, number):
+        assert ticks == pid and number in (signal.SIGTERM, signal.SIGKILL)
         if self._find(pid):
             (self.node.kill if number == signal.SIGKILL else self.node.terminate)(self._find(pid))
 
