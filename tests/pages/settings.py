@@ -19,9 +19,9 @@ HEAD = """\
 
 # Settings
 
-Give a setting on the command line (`-e p2p_window=10`), in `group_vars` or `host_vars`, or in a play. A misspelt or
-impossible one is refused before any node is asked. Seconds may be given as `90s`, `3m` or `1h30m`, too. A value with
-blanks needs quotes: `-e 'p2p_paused="moving the rack"'`.
+Set these variables on the command line (`-e p2p_window=10`), in `group_vars` or `host_vars`, or in a play. A misspelt
+name or an invalid value stops the run before it contacts any node. Durations are in seconds, and can also be written as
+`90s`, `3m` or `1h30m`. Quote a value that contains spaces: `-e 'p2p_paused="moving the rack"'`.
 """
 # The chapters, with the beginnings of the settings in each; the first that fits decides.
 GROUPS = {
@@ -34,11 +34,11 @@ GROUPS = {
         "Secrets": "p2p_(secrets_|rotation)",
     },
     "orchestrator": {
-        "What runs": "orchestrator_(provider|source|repository|revision|update|verify_tag|local_|shared_|requirement)",
-        "How it runs": "orchestrator_(user|path|port|python|service_manager|on_start|extra_|environment|watchdog)",
+        "Software": "orchestrator_(provider|source|repository|revision|update|verify_tag|local_|shared_|requirement)",
+        "Startup": "orchestrator_(user|path|port|python|service_manager|on_start|extra_|environment|watchdog)",
         "Restarts": "orchestrator_(restart|stop_|disable_rivals|keep_|hang_)",
         "Leaders": "orchestrator_(consensus|reset_leader)",
-        "Secrets and protection": "orchestrator_(cluster_token|election_|sandbox|firewall)",
+        "Secrets, sandbox and firewall": "orchestrator_(cluster_token|election_|sandbox|firewall)",
         "Files and locks": "orchestrator_(hosts_content|cache_dir|stale_lock_)",
     },
 }
@@ -91,11 +91,11 @@ def _modules() -> list[str]:
 def page() -> str:
     """The text of docs/settings.md."""
     providers = [path.parent.parent.name for path in sorted((ROOT / "roles").glob("*/meta/argument_specs.yml"))]
-    lines = ["## Of a run", "", *_groups("p2p"), "## Of the nodes", "", *_groups("orchestrator")]
+    lines = ["## Settings of a run", "", *_groups("p2p"), "## Settings of a node", "", *_groups("orchestrator")]
     lines += [
-        "## Of a provider's nodes",
+        "## Provider defaults",
         "",
-        "They count where neither the settings above nor the hosts file say anything.",
+        "These apply if neither the settings above nor the hosts file set a value.",
         "",
     ]
     lines += _table(
@@ -104,7 +104,7 @@ def page() -> str:
     lines += [
         "## Modules",
         "",
-        "`ansible-doc ringrift.p2p.NAME` has the options of each, and when to use it.",
+        "`ansible-doc ringrift.p2p.<module>` shows a module's options and when to use it.",
         "",
         *_modules(),
     ]

@@ -6,26 +6,24 @@ argument_specs:
   main:
     short_description: Install, configure and start the orchestrators of a play's hosts
     description:
-      - Diagnoses the hosts of the play and works on those that need it. It installs missing releases, corrects the
-        hosts file, writes the nodes' files, frees stale locks, restarts orchestrators and writes the report. Restarts
+      - Diagnoses the hosts of the play and repairs those that need it. It installs missing releases, corrects the
+        hosts file, writes the nodes' files, clears stale locks, restarts orchestrators and writes the report. Restarts
         follow the same safety rules as in C(ringrift.p2p.stabilize).
-      - The settings of the role P(ringrift.p2p.p2p#role) also hold here.
+      - The settings of the role P(ringrift.p2p.p2p#role) also apply.
     version_added: 1.0.0
     author:
       - RingRift P2P contributors (@ringrift)
     options:
       orchestrator_source:
         description:
-          - Which orchestrator runs. V(embedded) is that of this collection, and V(present) the one that is already
+          - Which orchestrator runs. V(embedded) is this collection's own, and V(present) the one that is already
             installed. The default is V(present) if any node has RingRift's software, otherwise V(embedded).
-          - With V(present), a node without an orchestrator is left alone.
+          - With V(present), a node without an orchestrator is skipped.
           - V(git) and V(local) install your own orchestrator as a release, from a repository or from the controller.
         type: str
         choices: [embedded, present, git, local]
       orchestrator_repository:
-        description:
-          - With O(orchestrator_source=git), the address of the repository, as seen from the controller. Nodes don't
-            need access to it.
+        description: With O(orchestrator_source=git), the URL of the repository. Only the controller needs access to it.
         type: str
         default: ""
       orchestrator_revision:
@@ -36,9 +34,9 @@ argument_specs:
         default: main
       orchestrator_update:
         description:
-          - With O(orchestrator_source=present), whether to move the node's git checkout to O(orchestrator_revision). It
-            is fetched from the checkout's own remote as the owner of the checkout. It only moves if its packages are
-            installed and no local change would be lost.
+          - With O(orchestrator_source=present), whether to update the node's git checkout to O(orchestrator_revision).
+            Git runs as the owner of the checkout, and fetches from its remote. The node is skipped if required packages
+            are missing or local changes would be lost.
           - With O(orchestrator_source=embedded), whether to replace the orchestrator of an earlier release of this
             collection.
         type: bool
@@ -78,9 +76,9 @@ argument_specs:
         default: [requirements.txt]
       orchestrator_local_changes:
         description:
-          - With V(git) and V(local), what to do if somebody has changed tracked files of the orchestrator on the node.
-            These changes are kept, but the new release doesn't have them. V(report) skips the node and reports it,
-            V(leave) installs the release anyway.
+          - With V(git) and V(local), what to do if tracked files of the orchestrator were modified on the node. The
+            modified files are kept, but the new release doesn't contain the changes. V(report) skips the node and
+            reports it. V(leave) installs the release anyway.
         type: str
         choices: [report, leave]
         default: report
@@ -92,13 +90,13 @@ argument_specs:
         type: dict
       orchestrator_user:
         description:
-          - The user who runs the orchestrator. The default is C(ssh_user) in the hosts file, then that of the provider,
-            then V(root).
+          - The user who runs the orchestrator. The default is C(ssh_user) in the hosts file, then the provider's
+            default, then V(root).
         type: str
       orchestrator_path:
         description:
-          - The absolute path of the orchestrator's folder on the node. By default, the run finds it. Otherwise it uses
-            C(ringrift_path) in the hosts file, then the folder of the provider.
+          - The absolute path of the orchestrator's folder on the node. By default, the run detects it. If no
+            orchestrator is installed, it uses C(ringrift_path) in the hosts file, then the provider's default.
         type: str
       orchestrator_port:
         description: The HTTP port. The default is C(p2p_port) in the hosts file, then 8770.
@@ -109,51 +107,53 @@ argument_specs:
         type: str
       orchestrator_service_manager:
         description:
-          - What starts the orchestrator. The default is V(systemd) if it runs on the node. V(supervisord) stands for
-            containers without it. Their on-start script or the supervisord of their image starts the orchestrator.
+          - What starts the orchestrator. The default is V(systemd) if the node runs it. V(supervisord) means any
+            container without systemd, where the on-start script or the image's own supervisord starts the orchestrator.
         type: str
         choices: [systemd, supervisord]
       orchestrator_on_start_hooks:
         description:
-          - In containers without systemd, the scripts that the container runs at its start. They will start the
-            orchestrator. Use it if your image has another script than C(/root/onstart.sh).
+          - The scripts that a container without systemd runs when it starts. The run adds the start of the orchestrator
+            to them. Set it if your image doesn't use C(/root/onstart.sh).
         type: list
         elements: str
       orchestrator_extra_args:
-        description: Your own arguments for the orchestrator. They come last.
+        description: Additional command-line arguments for the orchestrator. They are appended last.
         type: list
         elements: str
         default: []
       orchestrator_environment:
         description:
-          - Your own environment variables for the orchestrator. They take precedence. You can use it for secrets,
-            because the values are in a file with mode 0600, and only those of known harmless variables are shown.
+          - Additional environment variables for the orchestrator, which override all others. They may contain secrets,
+            because the values are stored in a file with mode 0600, and only those of known harmless variables are
+            printed.
         type: dict
         default: {}
       orchestrator_consensus:
         description:
           - How the nodes of RingRift's software choose their leader (E(RINGRIFT_CONSENSUS_MODE)). Use the same value
-            for all nodes. By default, it doesn't change. If PySyncObj is installed, Raft elects a leader in any case. A
-            run switches Raft off if that leads to a second leader.
+            for all nodes. By default, the run doesn't change it. If PySyncObj is installed, Raft elects a leader in
+            every mode, and a run disables Raft if that causes a second leader.
         type: str
         choices: [bully, hybrid, raft]
       orchestrator_reset_leader:
         description:
-          - Whether to reset a node that was forced to be the leader and is not the coordinator, even if there is no
-            other leader. If there is another one, the node is always reset.
+          - Whether to clear the forced-leader flag of a node that is not the coordinator, even if no other node leads.
+            If another node leads, the flag is always cleared.
         type: bool
         default: false
       orchestrator_cluster_token:
         description:
-          - The cluster's token. Set it for all nodes or for none. If it is empty, the embedded orchestrator uses that
-            in C(p2p_secrets_file), and other software gets none.
-            Once a run has given it to such a node, later runs only change that node if they have it, too.
+          - The cluster's token. Set it for all nodes or for none. If it is empty, the embedded orchestrator uses the
+            token in C(p2p_secrets_file), and RingRift's software gets none.
+          - Once a run has given the token to a node with RingRift's software, runs without the token skip that node.
         type: raw
         no_log: true
         default: ""
       orchestrator_election_password:
         description:
-          - The password of the embedded orchestrator's voters. If it is empty, that in C(p2p_secrets_file) is used.
+          - The password that encrypts the messages between the embedded orchestrator's voters. If it is empty, the
+            password in C(p2p_secrets_file) is used.
         type: raw
         no_log: true
         default: ""
@@ -170,29 +170,28 @@ argument_specs:
         default: ~/.cache/ringrift-p2p
       orchestrator_keep_generations:
         description:
-          - How many earlier versions of its files a node keeps for rollbacks. Raise it if you want to go back further.
-            The original files are always kept.
+          - How many earlier generations of its files a node keeps for rollbacks. The original files are always kept.
         type: int
         default: 5
       orchestrator_restart_seconds:
         description:
-          - How long systemd waits before it restarts an orchestrator that has ended. The default is the value in the
-            node's own unit, or 10 for the embedded orchestrator.
+          - How many seconds systemd waits before it restarts an orchestrator that has exited. The default is the value
+            in the node's own unit, or 10 for the embedded orchestrator.
         type: int
       orchestrator_sandbox:
         description:
-          - Whether systemd limits what the orchestrator and the lock guard can access. By default it does, except for
-            RingRift's software, whose unit stays as it is.
-          - With V(true), RingRift's software keeps access to devices, homes, data folders, C(/tmp) and shared memory.
-            It and its jobs can't use C(sudo), setuid programs and their own namespaces. It is not limited if it runs as
-            root. Containers without systemd have no sandbox.
+          - Whether systemd restricts what the orchestrator and the lock guard can access. By default it does, except
+            for RingRift's software, whose unit is not changed.
+          - With V(true), RingRift's software keeps access to devices, home folders, data folders, C(/tmp) and shared
+            memory. It and its jobs can't use C(sudo), setuid programs or their own namespaces. There is no sandbox if
+            it runs as root, or in a container without systemd.
         type: bool
       orchestrator_firewall:
         description:
-          - Whether only the members of the cluster can reach the orchestrator's ports. A table of nftables checks the
-            addresses in the hosts file while the orchestrator runs. It starts with the next restart, and is rolled back
-            if the node doesn't join the cluster. SSH and all other ports are not affected. Containers without systemd
-            have no firewall, which is reported (C(FIREWALL_MISSING)).
+          - Whether to allow only the members of the cluster to reach the orchestrator's ports. An nftables table admits
+            the addresses in the hosts file while the orchestrator runs. It takes effect at the next restart, and is
+            rolled back if the node doesn't rejoin the cluster. SSH and all other ports are not affected. Containers
+            without systemd get no firewall, which is reported (C(FIREWALL_MISSING)).
         type: bool
         default: false
       orchestrator_firewall_sources:
@@ -204,8 +203,8 @@ argument_specs:
         default: []
       orchestrator_stop_seconds:
         description:
-          - How long a stop may take before the process is killed. The default is the value in the node's own unit, 20
-            for the embedded orchestrator, and 100 in containers without systemd.
+          - How many seconds a stop may take before the process is killed. The default is the value in the node's own
+            unit, 20 for the embedded orchestrator, and 100 in containers without systemd.
         type: int
       orchestrator_watchdog_seconds:
         description: systemd restarts the embedded orchestrator if it doesn't respond for this many seconds.
@@ -221,21 +220,20 @@ argument_specs:
         version_added: 1.4.0
       orchestrator_stale_lock_paths:
         description:
-          - Patterns of lock files outside the orchestrator's folder. They replace the built-in ones. Use it if your
-            software has its locks in another place than C(/tmp/p2p_*) and C(/tmp/ringrift_locks/), for example
-            C([/var/lock/p2p_*]).
+          - Patterns of lock files outside the orchestrator's folder, for example C([/var/lock/p2p_*]). They replace the
+            built-in locations, C(/tmp/p2p_*) and C(/tmp/ringrift_locks/).
         type: list
         elements: str
         default: []
       orchestrator_restart:
         description:
-          - Whether to restart the orchestrator if its files have changed. With V(false), they are used after the next
-            restart.
+          - Whether to restart the orchestrator if its files have changed. With V(false), the files take effect at its
+            next start.
         type: bool
         default: true
       orchestrator_disable_rivals:
         description:
-          - Whether to disable other programs that start or stop the orchestrator until a rollback, not only during the
-            run.
+          - Whether watchdogs, the other programs that start or kill the orchestrator, stay disabled until a rollback.
+            By default, they are only paused during the run.
         type: bool
         default: false

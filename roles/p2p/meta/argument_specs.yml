@@ -7,7 +7,7 @@ argument_specs:
     short_description: The settings of the playbooks' steps
     description:
       - The playbooks, such as C(ringrift.p2p.stabilize), call the steps of this role with C(tasks_from). These settings
-        hold for all steps.
+        apply to all steps.
     version_added: 1.0.0
     author:
       - RingRift P2P contributors (@ringrift)
@@ -31,8 +31,9 @@ argument_specs:
         type: int
         default: 6
       p2p_seeds_minimum:
-        description: A connected node keeps its seeds as long as this many of them answer. New seeds are written if there are at
-          least two, or this many if that is less. Otherwise, the run ends with an error.
+        description:
+          - A connected node keeps its seeds as long as this many of them respond. New seeds are written only if at
+            least two are available, or one if you set this to V(1). Otherwise, the run fails.
         type: int
         default: 3
       p2p_gpu_role:
@@ -50,18 +51,19 @@ argument_specs:
         description: How many clients a relay may have. The default is 16.
         type: int
       p2p_batch:
-        description: How many of the workers may restart at the same time, in percent.
+        description: The percentage of the workers that may restart at the same time.
         type: int
         default: 30
       p2p_window:
         description:
-          - Seconds within which a new heartbeat must arrive. RingRift's software needs V(180), the embedded
-            orchestrator V(10).
+          - The number of seconds within which a node's next heartbeat must arrive. RingRift's software needs V(180),
+            the embedded orchestrator V(10).
         type: float
         default: 180
       p2p_answer_limit:
         description:
-          - How many seconds longer than O(p2p_window) a node may take to answer. Then the run continues without it.
+          - How many seconds longer than O(p2p_window) a node may take to respond. After that, the run continues without
+            it.
         type: float
         default: 60
       p2p_stable_for:
@@ -73,42 +75,46 @@ argument_specs:
         type: float
         default: 600
       p2p_join_grace:
-        description: For this many seconds after its start, a node is not reported as hanging or as not connected.
+        description: For this many seconds after its start, an orchestrator is not reported as hung or disconnected.
         type: float
         default: 120
       p2p_join_timeout:
-        description: Seconds to wait until another voter sees a restarted node.
+        description: How many seconds to wait until another voter receives a heartbeat from a restarted node.
         type: float
         default: 180
       p2p_busy:
         description:
-          - What to do if a restart would end training or selfplay on a node. V(wait) waits for the jobs to end, and
-            skips the node if they take too long. V(leave) skips it at once. V(restart) restarts it anyway.
+          - What to do if a restart would kill training or self-play jobs on a node. V(wait) waits up to
+            O(p2p_busy_wait) for them, and then skips the node. V(leave) skips it at once. V(restart) restarts it
+            anyway.
         type: str
         choices: [wait, leave, restart]
         default: wait
       p2p_busy_wait:
-        description: Seconds to wait for jobs to end.
+        description: How many seconds to wait for jobs to finish.
         type: float
         default: 600
       p2p_lost_after:
         description:
-          - For this many seconds, an unreachable node counts as temporarily away and keeps its place in all plans.
+          - For this many seconds, an unreachable node counts as temporarily down, and keeps its place as a seed or
+            relay. After that, it is reported as C(MACHINE_GONE).
         type: float
         default: 86400
       p2p_gone:
-        description: Names of machines that no longer exist.
+        description:
+          - The names of machines that no longer exist, or patterns such as V(vast-3*). The run marks them as terminated
+            in the hosts file, and removes them from the voters.
         type: list
         elements: str
         default: []
       p2p_leader:
-        description: >-
-          The node that should lead RingRift's orchestrators. The run writes it to C(preferred_leader) in the hosts file and moves
-          leadership there. Give it with C(-e) for one run.
+        description:
+          - The node that should lead RingRift's orchestrators. The run writes it to C(preferred_leader) in the hosts
+            file and moves leadership there. Pass it with C(-e) for one run.
         type: str
         default: ""
       p2p_survivors:
-        description: The remaining voters, for C(ringrift.p2p.recover). They are the start of the new list of voters.
+        description: The surviving voters, from which C(ringrift.p2p.recover) builds the new list of voters.
         type: list
         elements: str
         default: []
@@ -126,55 +132,56 @@ argument_specs:
         default: 5
       p2p_disk_limit_percent:
         description:
-          - A node is reported if more of its disk is used than this, in percent. A value up to V(50) is the minimum of
-            free space instead.
+          - A node is reported if its disk is fuller than this percentage (C(DISK_LOW)). A value up to V(50) is read as
+            the minimum free space instead.
         type: float
         default: 85
       p2p_muted_findings:
         description:
-          - Findings that you accept for some time, each with C(code), C(until) (a date), C(reason) and C(node). Without
-            C(node), it holds for all nodes.
+          - Findings that you accept for some time, each with C(code), C(until) (a date), C(reason) and C(node). A mute
+            without C(node) applies to all nodes.
         type: list
         elements: dict
         default: []
       p2p_fail_on:
-        description: The run ends with an error if there are findings of this severity or worse that are not muted.
+        description: The run fails if there are findings of this severity or worse that are not muted.
         type: str
         choices: [none, critical, high, medium, low]
         default: none
       p2p_notify:
         description:
-          - Where to send a message when something has changed, and one each day. An address of Slack, Mattermost or
-            Discord (an incoming webhook). Nobody gets to see it.
-          - V(true) uses the address in C(~/.ringrift_slack_webhook), C(RINGRIFT_SLACK_WEBHOOK) or C(SLACK_WEBHOOK_URL).
+          - The URL of an incoming webhook for Slack, Mattermost or Discord. The run sends a message when something has
+            changed, and one each day. The URL never appears in output or reports.
+          - V(true) reads the URL from C(RINGRIFT_SLACK_WEBHOOK), C(SLACK_WEBHOOK_URL) or C(~/.ringrift_slack_webhook),
+            in this order.
         type: raw
         no_log: true
       p2p_paused:
-        description: Whether runs from this controller may change nothing. V(true), or a text with the reason.
+        description: Set it to V(true), or to a reason, to keep runs from this controller from changing anything.
         type: raw
         default: false
       p2p_pause_reason:
-        description: Why C(ringrift.p2p.pause) pauses the runs of all controllers.
+        description: The reason that C(ringrift.p2p.pause) records. Runs that are blocked by the pause print it.
         type: str
       p2p_maintenance:
         description:
-          - Set it for single nodes, in the inventory's variables or in the hosts file. The run observes such a node,
-            but doesn't change it or report it as missing.
-          - V(true), or a text with the reason.
+          - Set it to V(true), or to a reason, for single nodes, in their C(host_vars) or in the hosts file. Runs check
+            such a node, but don't change it or report it as missing.
         type: raw
       p2p_plan:
         description:
-          - A C(plan.json) that the run follows. If one of its premises has changed, the run changes nothing and names
-            it.
+          - The path of a C(plan.json) for the run to follow. If a precondition of the plan has changed, the run lists
+            the differences and changes nothing.
         type: path
       p2p_reports_directory:
         description:
           - The folder for reports and the audit log on the controller.
-          - The default is C(reports/) in the working folder if that has an C(ansible.cfg) or earlier reports. Otherwise,
-            it is beside the inventory, or beside the folder C(inventory) that holds it.
+          - The default is C(reports/) in the working directory, if that has an C(ansible.cfg) or earlier reports.
+            Otherwise, it is C(reports/) next to the inventory file, or next to its folder if that is named
+            C(inventory). If that place is read-only, the working directory is used.
         type: path
       p2p_lease_path:
-        description: The file of the lease that prevents two runs at the same time on this controller.
+        description: The lease file that keeps two runs on this controller from working at the same time.
         type: path
         default: ~/.cache/ringrift-p2p/restart.lease
       p2p_lease_seconds:
@@ -182,25 +189,25 @@ argument_specs:
         type: float
         default: 3600
       p2p_evidence:
-        description: Whether to save the logs and the state of a node before its repair, beside the report.
+        description: Whether to save a node's logs and state in the report's folder before its repair.
         type: bool
         default: true
       p2p_protect:
         description:
-          - Whether C(stabilize) also gives the keeper to healthy nodes, as C(ringrift.p2p.protect) does. They then recover
-            from crashes and hangs by themselves. They are not restarted for that.
+          - Whether C(stabilize) also installs the keeper on healthy nodes, as C(ringrift.p2p.protect) does. They then
+            recover from crashes and hangs by themselves. This restarts nothing.
         type: bool
         default: false
         version_added: 1.4.0
       p2p_secrets_file:
         description:
-          - The file on the controller with the secrets of the embedded orchestrator. The first run creates it,
-            encrypted if the run has a vault password. It is not needed if variables set the secrets.
-          - The default is a file with the name of the hosts file, in C(.secrets/) beside it.
+          - The file on the controller that stores the secrets of the embedded orchestrator. The first run creates it,
+            and encrypts it if the run has a vault password. It is not needed if you set the secrets in variables.
+          - By default, it has the same name as the hosts file, and is in the folder C(.secrets/) beside it.
         type: path
         default: ""
       p2p_rotation:
-        description: The current phase of a change of these secrets. C(ringrift.p2p.rotate) sets it.
+        description: The current phase of a rotation of these secrets. C(ringrift.p2p.rotate) sets it.
         type: str
         choices: [both, new]
       p2p_run:
