@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What docs/measured.md claims, and which cells of the measurements in `figures/` show it."""
+"""The outline of docs/measured.md: its chapters, the software of each measurement, and the figures that it shows."""
 
 from __future__ import annotations
 
@@ -9,70 +9,165 @@ from typing import NamedTuple
 
 
 class Claim(NamedTuple):
-    """A claim, and where its figure is: the file, the beginning of the row, and the column.
+    """One row of the page, and where its figure is in the measurement: the beginning of a row, and a column.
 
-    Of several rows, the largest figure counts. `bound` is only needed if the measurement has no column for it.
+    If several rows match, the largest figure counts. `bound` is only needed if the measurement has no column for it.
     """
 
     text: str
-    file: str
     row: str = ""
     column: str = "value"
     unit: str = ""
     bound: str = ""
 
 
-TOPICS = {
-    "A cluster that is being repaired": [
-        Claim("repairs that restarted every node", "chaos", "Runs that restarted", "Measured"),
-        Claim("repairs that were disturbed by a fault", "chaos", "Runs with a fault", "Measured"),
-        Claim("time without a majority, in all of them", "chaos", "Without a majority", "Measured"),
-        Claim("time with two leaders in one term", "chaos", "Two leaders", "Measured"),
-        Claim("time without a leader", "chaos", "Leaderless", "Measured"),
-        Claim("each time without a leader", "chaos", "Time without a leader", "Measured"),
-        Claim(
-            "time without a majority while the list of voters changes", "voters", "", "Without a majority", "", "0 s"
+class Topic(NamedTuple):
+    """How the page presents one file of `figures/`.
+
+    Without a `title` or a `method`, those of the measurement are used. Without `claims`, all of its tables are shown.
+    """
+
+    software: str
+    title: str = ""
+    method: str = ""
+    claims: tuple[Claim, ...] = ()
+
+
+RINGRIFT = "RingRift's orchestrator"
+EMBEDDED = "the embedded orchestrator"
+STAND_IN = "a stand-in for RingRift's orchestrator (`tests/fieldlike/`)"
+SIMULATED = "the collection, with simulated nodes"
+CPU_PER_NODE = "cpu seconds per host"
+
+# This maps each chapter to its topics, by the name of their file in `figures/`.
+CHAPTERS = {
+    "Repairing RingRift's orchestrator": {
+        "real_leader": Topic(RINGRIFT, "Two leaders, and a failover"),
+        "real_supervisor": Topic(RINGRIFT, "Nodes with a supervisor and running jobs"),
+        "real": Topic(RINGRIFT),
+    },
+    "Recovery without an operator": {
+        "real_accidents": Topic(RINGRIFT, "Accidents under the keeper"),
+        "drill": Topic(STAND_IN, "Accidents with and without protection"),
+        "overload": Topic("the keeper, with a mock orchestrator"),
+    },
+    "Safety during a run": {
+        "chaos": Topic(
+            EMBEDDED,
+            "Quorum while faults are injected",
+            "The lab's cluster is repaired repeatedly, with a change that restarts every node. Some repairs get one "
+            "fault: a voter or the leader is killed, frozen or partitioned, a machine disappears, a disk fills up, a "
+            "clock jumps, the controller is killed, the configuration is broken, or a voter is replaced. An external "
+            "observer polls all voters throughout. The controller runs at a lower priority than the voters, because it "
+            "would not share their CPUs in a real cluster.",
+            (
+                Claim("Repairs without a fault, and their duration", "Runs that restarted", "Measured"),
+                Claim("Repairs with a fault", "Runs with a fault", "Measured"),
+                Claim("Total time observed", "Watched", "Measured"),
+                Claim("Total time without quorum", "Without a majority", "Measured"),
+                Claim("Total time in which quorum was unknown", "Unknown whether", "Measured"),
+                Claim("Total time with two leaders in one term", "Two leaders", "Measured"),
+                Claim("Total time without a leader", "Leaderless", "Measured"),
+                Claim("Length of each period without a leader", "Time without a leader", "Measured"),
+            ),
         ),
-        Claim("time without a leader in such a change", "voters", "", "Without a leader"),
-    ],
-    "What a run costs": [
-        Claim("`stabilize` with nothing to do, 22 recorded nodes: times `ping`", "stages", "stabilize", "times ping"),
-        Claim("the same over SSH", "lab", "stabilize", "times ping"),
-        Claim(
-            "`diagnose` of 22 nodes: processor time per node", "nodes", "diagnose.yml, 22 ", "cpu seconds per host", "s"
+        "voters": Topic(f"{EMBEDDED}, and {STAND_IN}"),
+        "mutation": Topic("the collection's unit tests"),
+        "attacks": Topic(f"the collection and {EMBEDDED}"),
+    },
+    "Performance of the collection": {
+        "lab": Topic(
+            f"the collection, with {EMBEDDED}",
+            "A run with nothing to do, over SSH",
+            "A playbook and `ansible p2p -m ping` run alternately on the lab's 22 healthy nodes, with the shortest "
+            "allowed `p2p_window`. The figure is the median ratio of their run times.",
+            (Claim("Run time of `stabilize`, as a multiple of `ping`", "stabilize", "times ping"),),
         ),
-        Claim("of 1,000 nodes", "nodes", "diagnose.yml, 1000 ", "cpu seconds per host", "s"),
-        Claim("of 5,000 nodes", "nodes", "diagnose.yml, 5000 ", "cpu seconds per host", "s"),
-        Claim("memory for 5,000 nodes", "nodes", "diagnose.yml, 5000 ", "peak mb", "MB", "1024 MB"),
-        Claim("plan for 10,000 nodes", "plan", "plan of 10000", "cpu seconds", "s"),
-        Claim(
-            "inventory of 10,000 hosts: share of the time of Ansible's own plugin",
-            "inventory",
-            "graph of 10000 hosts, share of the builtin plugin's time",
+        "stages": Topic(
+            SIMULATED,
+            "A run with nothing to do, without SSH",
+            "A playbook and `ansible p2p -m ping` run alternately on 22 healthy nodes whose responses are replayed, so "
+            "only the controller's work counts. The figure is the median ratio of their run times.",
+            (Claim("Run time of `stabilize`, as a multiple of `ping`", "stabilize", "times ping"),),
         ),
-        Claim("locks and processes of a busy host", "locks", "seconds", "value", "s", "0.3 s"),
-    ],
-    "The embedded orchestrator": [
-        Claim(
-            "new leader after `kill -9` of the old one: half of the times within",
-            "orchestrator_failover",
-            "p50",
-            "value",
-            "s",
+        "nodes": Topic(
+            SIMULATED,
+            "Diagnosing a large cluster",
+            "`diagnose` runs on nodes whose responses are replayed, and one node is unreachable. The CPU time per node "
+            "may be 30% above the lowest value at this or a smaller cluster size.",
+            (
+                Claim("Controller CPU time per node, 22 nodes", "diagnose.yml, 22 ", CPU_PER_NODE, "s"),
+                Claim("Controller CPU time per node, 1,000 nodes", "diagnose.yml, 1000 ", CPU_PER_NODE, "s"),
+                Claim("Controller CPU time per node, 5,000 nodes", "diagnose.yml, 5000 ", CPU_PER_NODE, "s"),
+                Claim("Peak memory, 5,000 nodes", "diagnose.yml, 5000 ", "peak mb", "MB", "1024 MB"),
+            ),
         ),
-        Claim("the longest of 30", "orchestrator_failover", "worst", "value", "s"),
-        Claim("a leader that is cut off steps down after", "orchestrator_failover", "cut off", "value", "s"),
-        Claim("memory of a node, 22 nodes, idle", "orchestrator_idle", "memory", "value", "MB"),
-        Claim("share of a core", "orchestrator_idle", "core percent mean", "value", "%"),
-        Claim("bytes a second from each node", "orchestrator_idle", "bytes sent per second much"),
-        Claim("rounds until a change is known on 1,000 nodes", "orchestrator_growth", "1000", "rounds to everywhere"),
-        Claim(
-            "longest turn of the event loop with 10 MB of state",
-            "orchestrator_lag",
-            "all nodes longest",
-            "value",
-            "ms",
-            "5 ms",
+        "evaluation": Topic(SIMULATED, "Evaluating a large cluster"),
+        "plan": Topic(
+            SIMULATED,
+            "Choosing seeds and relays",
+            "Seeds and relays are planned for a generated cluster, once from the hosts file alone and once with the "
+            "nodes' observations. The figure is the slower case, as the best of three runs.",
+            (Claim("CPU time for 10,000 nodes", "plan of 10000", "cpu seconds", "s"),),
         ),
-    ],
+        "inventory": Topic(
+            "the collection's inventory plugin",
+            "Reading a large hosts file",
+            "`ansible-inventory --graph` reads 10,000 hosts with this plugin, and with Ansible's own `yaml` plugin.",
+            (
+                Claim(
+                    "Run time, as a fraction of the `yaml` plugin's",
+                    "graph of 10000 hosts, share of the builtin plugin's time",
+                ),
+            ),
+        ),
+        "locks": Topic(
+            "the collection's code for nodes",
+            "Checking the locks of a busy node",
+            "The node has 10,000 files in its temporary folder, and 2,000 processes. The figure is the best of seven "
+            "runs.",
+            (Claim("Time to evaluate all locks and processes", "seconds", "value", "s", "0.3 s"),),
+        ),
+    },
+    "Performance of the embedded orchestrator": {
+        "orchestrator_failover": Topic(
+            EMBEDDED,
+            "Leader failover",
+            "Five voters run as processes on one machine. Their leader is repeatedly killed with `kill -9`. In a "
+            "second test, the other voters are frozen, so that the leader loses quorum.",
+            (
+                Claim("Leaders killed", "leaders killed"),
+                Claim("Time until a new leader is elected, median", "p50", "value", "s"),
+                Claim("Time until a new leader is elected, maximum", "worst", "value", "s"),
+                Claim("Time until an isolated leader steps down, in each trial", "cut off", "value", "s"),
+            ),
+        ),
+        "orchestrator_idle": Topic(
+            EMBEDDED,
+            "Idle cost",
+            "A cluster of 22 idle nodes runs as processes on one machine. Traffic is measured after the nodes have "
+            "been given a large state.",
+            (
+                Claim("Memory per node, maximum", "memory", "value", "MB"),
+                Claim("CPU per node, mean", "core percent mean", "value", "% of a core"),
+                Claim("Traffic sent per node, mean", "bytes sent per second much", "value", "bytes/s"),
+            ),
+        ),
+        "orchestrator_growth": Topic(
+            f"the membership code of {EMBEDDED}, on a simulated network",
+            "Propagation of a change",
+            "The network loses 5% of the messages, and delays 20% of the responses by one round. A round is one "
+            "heartbeat interval.",
+            (Claim("Rounds until all of 1,000 nodes have a change", "1000", "rounds to everywhere"),),
+        ),
+        "orchestrator_lag": Topic(
+            EMBEDDED,
+            "Event loop lag",
+            "A cluster of 22 nodes shares 10 MB of state, and five nodes change their part each second.",
+            (
+                Claim("Longest iteration of the event loop, in CPU time", "all nodes longest", "value", "ms", "5 ms"),
+                Claim("For comparison, one `json.dumps` of the whole state", "bare json", "value", "ms"),
+            ),
+        ),
+    },
 }
