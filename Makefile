@@ -18,6 +18,8 @@ CONTROLLER_TESTS := $(addprefix plugin_utils/,base diagnosis hosts_file plan rep
 export PATH := $(CURDIR)/$(BIN):$(PATH)
 export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
 PICTURE := chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=900,1250 --screenshot=
+BEFORE ?= docs/examples
+AFTER ?= reports/latest
 SCENARIOS ?= quick default cluster nat seeds sources field roles voters voters_field lost_voters rotation upgrade one_run leader
 ROUNDS ?= 10000
 MUTATIONS ?= 100000
@@ -118,7 +120,7 @@ docsite: setup ## the reference of all plugins and roles as a web site, in .cach
 	.cache/docsite-venv/bin/python -m pip install --quiet --disable-pip-version-check --requirement .cache/docsite/requirements.txt --constraint requirements.txt
 	PATH="$(CURDIR)/.cache/docsite-venv/bin:$$PATH" .cache/docsite/build.sh
 
-images: ## the pictures of docs/images, of the report folders BEFORE and AFTER; needs chromium
+images: ## screenshots of the report folders BEFORE (default: the sample) and AFTER (default: the latest), in docs/images; needs chromium
 	$(PICTURE)docs/images/before.png file://$(abspath $(BEFORE))/report.html
 	$(PICTURE)docs/images/after.png file://$(abspath $(AFTER))/report.html
 
