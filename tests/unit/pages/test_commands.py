@@ -29,6 +29,8 @@ pytestmark = pytest.mark.slow
 ROOT = Path(__file__).resolve().parents[3]
 PAGES = (
     "README.md",
+    "SECURITY.md",
+    "docs/protection.md",
     *(f"docs/{name}.md" for name in "emergency operating machines orchestrator undo updating reports watching".split()),
 )
 # The nodes in their order, the voters first; the last ones are those of a provider.

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.ringrift.p2p.tests.pages import make
+from ansible_collections.ringrift.p2p.tests.pages import make, sample_report
 
 ROOT = Path(__file__).resolve().parents[3]
 FILES = subprocess.run(
@@ -72,3 +72,18 @@ def test_the_tests_that_a_table_names_exist(name):
     there = {Path(path).name for path in sources} | set(re.findall(r"def (test_\w+)", "\n".join(sources.values())))
     named = set(re.findall(r"`(test_\w+(?:\.py)?)`", (ROOT / name).read_text(encoding="utf-8")))
     assert len(named) > 50 and not named - there
+
+
+def test_the_sample_report_shows_the_causes_that_the_readme_lists():
+    report = sample_report.report()
+    codes = {finding["code"] for finding in report["after"]["findings"]}
+    assert {"STALE_LOCK", "SEEDS_OVERLAY_ONLY", "GPU_COORDINATOR", "NAT_WITHOUT_RELAY", "LOOP_BLOCKED"} <= codes
+    assert (report["after"]["connected"], report["after"]["expected"]) == (13, 22)
+
+
+def test_the_error_messages_that_the_emergency_page_explains_exist():
+    table = (ROOT / "docs" / "emergency.md").read_text(encoding="utf-8").partition("## Error messages")[2]
+    first_cells = re.findall(r"^\| (`.*?) \|", table, re.MULTILINE)
+    messages = re.findall(r"`([^`]+)`", " ".join(first_cells))
+    code = "\n".join(path.read_text(encoding="utf-8") for path in (ROOT / "plugins").rglob("*.py"))
+    assert len(messages) > 5 and not [message for message in messages if message not in code]
