@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Limits the time and memory that one node may cost the controller."""
+"""Limit the time and memory that the controller spends on one node."""
 
 from __future__ import annotations
 
@@ -12,41 +12,44 @@ import threading
 import time
 import typing as t
 
-_TICK = 0.25
+_CHECK_INTERVAL = 0.25
 
 
 class LimitExceeded(BaseException):
-    """A node took too much time or memory. Not an `Exception`, because connections catch those and try again."""
+    """A node took too much time or memory.
+
+    This is not an `Exception`, because connection plugins catch those and retry.
+    """
 
 
 @contextlib.contextmanager
-def bounded(seconds: float, growth: int) -> t.Iterator[None]:
-    """Raises LimitExceeded in the block after `seconds`, or when this process has grown by `growth` bytes.
+def bounded(seconds: float, max_growth: int) -> t.Iterator[None]:
+    """Raise LimitExceeded inside the block after `seconds`, or once this process has grown by `max_growth` bytes.
 
-    A signal interrupts even a connection that waits for a node. If the task has a `timeout` of its own, that one needs
-    the timer, and these limits don't apply.
+    The limits use a signal, which interrupts even a connection that is waiting for a node. If the task has its own
+    `timeout`, Ansible needs the timer for that, and these limits don't apply.
     """
     if threading.current_thread() is not threading.main_thread() or signal.getitimer(signal.ITIMER_REAL)[0]:
         yield
         return
-    end, before = time.monotonic() + seconds, _resident()
+    deadline, initial_bytes = time.monotonic() + seconds, _resident_bytes()
 
-    def check(_signal: int, _frame: object) -> None:
-        if time.monotonic() > end:
+    def check_limits(_signal: int, _frame: object) -> None:
+        if time.monotonic() > deadline:
             raise LimitExceeded(f"it gave no whole answer within {seconds:g} s")
-        if _resident() - before > growth:
-            raise LimitExceeded(f"its answer takes more than {growth // 1048576} MiB of memory")
+        if _resident_bytes() - initial_bytes > max_growth:
+            raise LimitExceeded(f"its response needs more than {max_growth // 1048576} MiB of memory")
 
-    former = signal.signal(signal.SIGALRM, check)
-    signal.setitimer(signal.ITIMER_REAL, _TICK, _TICK)
+    previous_handler = signal.signal(signal.SIGALRM, check_limits)
+    signal.setitimer(signal.ITIMER_REAL, _CHECK_INTERVAL, _CHECK_INTERVAL)
     try:
         yield
     finally:
         signal.setitimer(signal.ITIMER_REAL, 0)
-        signal.signal(signal.SIGALRM, former)
+        signal.signal(signal.SIGALRM, previous_handler)
 
 
-def _resident() -> int:
+def _resident_bytes() -> int:
     try:
         with open("/proc/self/statm", "rb") as stream:
             return int(stream.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Known reasons why nothing can be run on a node, found in the output of ssh, sudo or Python. Pure."""
+"""Recognize why nothing can be run on a node, from the output of ssh, sudo or Python.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -11,15 +14,18 @@ import typing as t
 
 
 class Cause(t.NamedTuple):
-    # Finds the line.
+    """A known cause of a failure, with its explanation and its remedy."""
+
+    # Matches the line with the error.
     pattern: t.Pattern[str]
     meaning: str
     remedy: str
-    # Whether the controller's own ssh says it. What a task says may be about another connection, such as git's.
+    # Whether the error comes from the controller's ssh. The same error in a task's output may be about another
+    # connection, such as git's.
     of_ssh: bool = False
-    # Whether it may end by itself within seconds.
+    # Whether the failure may clear by itself within seconds.
     passes: bool = False
-    # Whether the node has answered something.
+    # Whether the error shows that the node responded in some way.
     on_node: bool = True
 
 
@@ -27,7 +33,7 @@ def _cause(pattern: str, meaning: str, remedy: str) -> Cause:
     return Cause(re.compile(pattern, re.IGNORECASE | re.MULTILINE), meaning, remedy)
 
 
-def _ssh(pattern: str, meaning: str, remedy: str, passes: bool = False, on_node: bool = True) -> Cause:
+def _ssh_cause(pattern: str, meaning: str, remedy: str, passes: bool = False, on_node: bool = True) -> Cause:
     return _cause(pattern, meaning, remedy)._replace(of_ssh=True, passes=passes, on_node=on_node)
 
 
@@ -42,7 +48,7 @@ _OLD_PYTHON = _cause(
     "the node's Python is too old",
     "Install Python 3.8 or later (3.9 for ansible-core 2.20 or later), and set ansible_python_interpreter to it.",
 )
-# The node prints nothing in this case, so the pattern never matches. See `of_launch_error`.
+# The node prints nothing in this case, so the pattern never matches. See `cause_of_launch_error`.
 _NO_SHELL = _cause(
     r"(?!)",
     "the user cannot run commands on the node",
@@ -50,26 +56,26 @@ _NO_SHELL = _cause(
 )
 
 CAUSES = (
-    _ssh(
+    _ssh_cause(
         r"too long for unix domain socket|controlpath .*too long|unix_listener: cannot bind",
         "SSH cannot create its control socket on this machine",
         "The socket's path is too long, or its directory is unusable. Run "
         "`export ANSIBLE_SSH_CONTROL_PATH_DIR=/tmp/ansible-$(id -u)`, and remove any ControlPath from `ssh_args`.",
     ),
-    _ssh(
+    _ssh_cause(
         r"open failed: ",
         "its jump host can't connect to it",
         "Check the node's `ssh_host` and `ssh_port` as its `ssh_proxy` sees them, and that the jump host forwards "
         "connections (AllowTcpForwarding).",
     ),
-    _ssh(
+    _ssh_cause(
         r"host key for \S+ has changed|host identification has changed",
         "a different machine responds at the node's address",
         "If you replaced the machine, remove its old host key with `ssh-keygen -R <host>`, then run again.",
     ),
-    _ssh(r"no \S+ host key is known", *_UNKNOWN_KEY),
-    _ssh(r"host key verification failed", *_UNKNOWN_KEY),
-    _ssh(
+    _ssh_cause(r"no \S+ host key is known", *_UNKNOWN_KEY),
+    _ssh_cause(r"host key verification failed", *_UNKNOWN_KEY),
+    _ssh_cause(
         r"pam_nologin|unprivileged users are not permitted",
         "the node is starting or shutting down and accepts only root logins",
         "Run again in a minute. If that does not help, remove /run/nologin on the node.",
@@ -127,27 +133,27 @@ CAUSES = (
         "the user may not become root",
         "Allow it in the node's sudoers file, or set `ssh_user` to another user.",
     ),
-    _ssh(
+    _ssh_cause(
         r"tailscale ssh requires an additional check|https://login\.tailscale\.com/",
         "Tailscale requires you to confirm the login",
         "Open the page in the evidence, then run again. Or set `action: accept` in the SSH rules of your tailnet.",
     ),
-    _ssh(
+    _ssh_cause(
         r"permissions \d+ for .* are too open|bad permissions",
         "SSH ignores a private key that other users can read",
         "Run `chmod 600` on the `ssh_key` of the hosts file.",
     ),
-    _ssh(
+    _ssh_cause(
         r"no such identity|load key .*: (?!bad permissions)",
         "the private key cannot be read",
         "Correct `ssh_key` in the hosts file. On macOS, cron cannot read keys in Desktop, Documents or Downloads.",
     ),
-    _ssh(
+    _ssh_cause(
         r"bad configuration option:|bad owner or permissions",
         "the SSH configuration on this machine has an error",
         "Correct the file and line shown in the evidence. Only Apple's ssh knows UseKeychain.",
     ),
-    _ssh(
+    _ssh_cause(
         r"permission denied \(|too many authentication failures|agent refused operation",
         "the node rejects the user or the key",
         "Check `ssh_user` and `ssh_key` in the hosts file. A key with a passphrase must be in an SSH agent "
@@ -165,31 +171,31 @@ CAUSES = (
         "the node prints text at login, which corrupts the response",
         "Print it only on terminals: put `[ -t 1 ] || return` before it in ~/.bashrc.",
     ),
-    _ssh(
+    _ssh_cause(
         r"could not resolve hostname .*temporary failure",
         "DNS is not working on this machine",
         "Check its network and its name server.",
         on_node=False,
     ),
-    # macOS uses these words both for an unknown name and when it has no network.
-    _ssh(
+    # macOS prints this both for an unknown name and when it has no network.
+    _ssh_cause(
         r"nodename nor servname provided",
         "the node's host name cannot be resolved",
         "Check this machine's network and VPN, then `ssh_host` in the hosts file.",
         on_node=False,
     ),
-    _ssh(
+    _ssh_cause(
         r"could not resolve hostname",
         "the node's host name cannot be resolved",
         "Correct `ssh_host` in the hosts file.",
         on_node=False,
     ),
-    _ssh(
+    _ssh_cause(
         r"connection refused",
         "no SSH server listens on the node's port",
         "Check `ssh_host` and `ssh_port` in the hosts file, and that the machine has started.",
     ),
-    _ssh(
+    _ssh_cause(
         r"network is (unreachable|down)|no route to host|host is down|can(no|')t assign requested address|"
         r"port \d+: undefined error: 0",
         "there is no network path to the node",
@@ -197,35 +203,35 @@ CAUSES = (
         "needs the Local Network permission in System Settings.",
         on_node=False,
     ),
-    _ssh(
+    _ssh_cause(
         r"read from master failed|server \S+ not responding",
         "the node has stopped responding",
         "Check the provider's console. The node may be frozen, rebooting or disconnected.",
         on_node=False,
     ),
-    _ssh(
+    _ssh_cause(
         r"broken pipe",
         "the node's Python exited before it had read the module",
         "If it is Python 2, set ansible_python_interpreter to Python 3.8 or later.",
     ),
-    _ssh(
+    _ssh_cause(
         r"banner exchange",
         "the node accepts connections, but its SSH server does not respond",
         "Check in the provider's console whether it is overloaded, and that `ssh_port` is correct.",
         passes=True,
     ),
-    _ssh(
+    _ssh_cause(
         _URL,
         "the SSH server printed a URL instead of completing the login",
         "Open the page in the evidence and follow its instructions, then run again.",
     ),
-    _ssh(
+    _ssh_cause(
         r"connection (closed|reset) by",
         "the connection is closed before the login",
         "The node may be booting or have too many logins, so run again in a minute. Also check its `ssh_port`.",
         passes=True,
     ),
-    _ssh(
+    _ssh_cause(
         r"port \d+: (connection|operation) timed out",
         "SSH times out",
         "Check that the machine is running, that its address in the hosts file is correct, and that this machine's "
@@ -233,13 +239,13 @@ CAUSES = (
         on_node=False,
     ),
 )
-# What ssh prints if a jump host is in the way.
-_OF_JUMP_HOST = re.compile(
+# ssh prints this if the connection fails at a jump host.
+_JUMP_HOST_ERROR = re.compile(
     r"kex_exchange_identification: connection closed by remote host\s+connection closed by unknown port 65535",
     re.IGNORECASE,
 )
-# What Ansible puts before ssh's own words.
-_BEFORE = re.compile(
+# The text that Ansible puts before ssh's error message.
+_ANSIBLE_PREFIX = re.compile(
     r"\A(task failed: )?"
     r"(the module could not be run: |(data could not be sent to .* over|failed to connect .* via) ssh: )?",
     re.IGNORECASE,
@@ -247,12 +253,14 @@ _BEFORE = re.compile(
 
 
 def of(text: str, of_ssh: bool = True) -> Cause | None:
-    """The known cause that a text mentions. `of_ssh`: whether the controller's own ssh may have said it."""
-    cause = next((item for item in CAUSES if (of_ssh or not item.of_ssh) and item.pattern.search(text)), None)
-    return _of_jump_host(cause) if cause and _OF_JUMP_HOST.search(text) else cause
+    """Return the known cause that `text` mentions. Pass `from_ssh=False` if it can't come from the controller's ssh."""
+    cause = next(
+        (candidate for candidate in CAUSES if (of_ssh or not candidate.of_ssh) and candidate.pattern.search(text)), None
+    )
+    return _for_jump_host(cause) if cause and _JUMP_HOST_ERROR.search(text) else cause
 
 
-def _of_jump_host(cause: Cause) -> Cause:
+def _for_jump_host(cause: Cause) -> Cause:
     """Return the same cause for the node's jump host, if it can apply to one."""
     if not cause.of_ssh or "the node" not in cause.meaning:
         return cause
@@ -269,11 +277,11 @@ def of_launch_error(error: str) -> Cause | None:
 
 def with_variants() -> list[Cause]:
     """Return every cause that a failure can have."""
-    return [*map(_of_jump_host, CAUSES), *CAUSES, _NO_SHELL]
+    return [*map(_for_jump_host, CAUSES), *CAUSES, _NO_SHELL]
 
 
 def first_command(output: str) -> str | None:
-    """The command that ends what an output speaks of, where it names all that it takes: ssh's old key of a host."""
+    """Return the command that removes a changed host key, if ssh's output reports one and includes the host."""
     host = re.search(r"host key for (\S+) has changed", output, re.IGNORECASE)
     file = re.search(r"offending \S+ key in (.+):\d+", output, re.IGNORECASE)
     if host is None:
@@ -281,22 +289,22 @@ def first_command(output: str) -> str | None:
     return shlex.join(["ssh-keygen", *(["-f", file.group(1)] if file else []), "-R", host.group(1)])
 
 
-def ran_nothing(said: str, status: object) -> str:
-    """Why a node gave no answer to a module: what its programs `said`, or that the login shell has ended."""
-    why = said or f"the login shell ended with status {status} before it ran anything"
-    return f"the module could not be run: {why}"
+def ran_nothing(stderr: str, status: object) -> str:
+    """Explain why a node returned no result for a module. If `stderr` is empty, the login shell exited early."""
+    reason = stderr or f"the login shell exited with status {status} before it ran anything"
+    return f"the module could not be run: {reason}"
 
 
 def without_preface(line: str) -> str:
-    """A message without what Ansible puts before ssh's own words."""
-    return _BEFORE.sub("", line.strip())
+    """Remove the text that Ansible puts before ssh's error message."""
+    return _ANSIBLE_PREFIX.sub("", line.strip())
 
 
 def error_line(output: str) -> str:
-    """The line of a program's output that says what went wrong; empty where there is none."""
+    """Return the line of a program's output that describes the error, or an empty string if there is none."""
     lines = [without_preface(line) for line in output.splitlines() if re.search(r"\w", line)]
     cause = of(output)
-    known = [line for line in lines if cause and cause.pattern.search(line)]
-    line = (known or lines or [""])[-1]
+    matching_lines = [line for line in lines if cause and cause.pattern.search(line)]
+    line = (matching_lines or lines or [""])[-1]
     url = re.search(_URL, output) if cause and cause.of_ssh and not re.search(_URL, line) else None
     return f"{line} (the server printed {url[0]})" if url else line

@@ -1,10 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a run did: in words for the report, as events for the audit log. Pure.
+"""Collect what a run changed, as sentences for the report and as events for the audit log.
 
-Modules that change something return ``done``: what they did, or would do in check mode. The repair and the restart of
-a node are in its `NodeOutcome`. Of other tasks, every registered result with that key is found here.
+A module that changes something returns `done`, which lists what it did or would do in check mode. The repair and the
+restart of a node are recorded in its `NodeOutcome`. For all other tasks, this module finds every registered result that
+has that key. All functions are pure.
 """
 
 from __future__ import annotations
@@ -18,26 +19,27 @@ from ._results import ModuleResult, TaskResult
 
 Act = Step
 CONTROLLER = "controller"
-# Leases and pauses keep runs apart. They don't change the cluster. The last two only preview a rollback.
+# Prefixes of variables that are not searched. Leases and pauses only keep runs apart and don't change the cluster. The
+# last two only preview a rollback.
 IGNORED = ("ansible_", "p2p_lease", "p2p_pause", "p2p_rollback_foreseen", "p2p_back_to")
-# Acts that change a node until a rollback, and those with which a run takes them back itself.
+# Steps whose changes last until a rollback, and steps with which a run reverts them itself.
 LASTING = ("configured", "rivals_disabled")
 UNDOING = ("rolled_back", "withdrawn")
 # Tasks that run a plain command, which can't return `done`.
-COMMANDS = {"p2p_overlay_started": "started the daemon of the overlay network"}
+COMMANDS = {"p2p_overlay_started": "started the Tailscale daemon"}
 
 
 class Failure(t.NamedTuple):
-    """Why a task failed."""
+    """The reason why a task failed."""
 
     message: str
-    # The known cause, and the command that removes it.
+    # The known cause, and the command that fixes it.
     cause: _causes.Cause | None = None
     command: str | None = None
 
 
 class RunInfo(t.TypedDict):
-    """Who ran what, and when."""
+    """The identity of a run: who started it, where, when and on which input."""
 
     id: str
     started: str
@@ -50,21 +52,21 @@ class RunInfo(t.TypedDict):
 
 
 def reason(result: TaskResult) -> str:
-    """Why a task failed: its message, or those of its failed items, and the last error of its program."""
-    items = [item for item in result.get("results") or [] if isinstance(item, t.Mapping)]
-    failed = [reason(item) for item in items if item.get("failed") or item.get("unreachable")]
-    if failed:
-        return "; ".join(dict.fromkeys(failed))
+    """Return why a task failed: its message or those of its failed loop items, and its program's last error."""
+    loop_results = [item for item in result.get("results") or [] if isinstance(item, t.Mapping)]
+    reasons = [reason(item) for item in loop_results if item.get("failed") or item.get("unreachable")]
+    if reasons:
+        return "; ".join(dict.fromkeys(reasons))
     return _message(result, _cause(result))
 
 
 def _message(result: TaskResult, cause: _causes.Cause | None) -> str:
-    text, said = _output(result)
+    text, program_output = _output(result)
     if cause:
-        error = _causes.error_line("\n".join((text, said)))
+        error = _causes.error_line("\n".join((text, program_output)))
         return f"{cause.meaning}: {error}"
     message = _causes.without_preface((text.splitlines() or ["unreachable"])[0])
-    return f"{message.rstrip('.:')}: {_causes.error_line(said)}" if said else message
+    return f"{message.rstrip('.:')}: {_causes.error_line(program_output)}" if program_output else message
 
 
 def connection_failure(result: TaskResult) -> Failure:
@@ -86,15 +88,15 @@ def _cause(result: TaskResult) -> _causes.Cause | None:
 
 
 def _output(result: TaskResult) -> tuple[str, str]:
-    """A task's message, and what a program said that could not run."""
-    said = str(result.get("module_stderr") or result.get("module_stdout") or "").strip()
+    """Return a task's message, and the output of a module that could not run."""
+    program_output = str(result.get("module_stderr") or result.get("module_stdout") or "").strip()
     if result.get("module_stdout") == "":
-        return _causes.ran_nothing(_causes.error_line(said), result.get("rc")), ""
-    return str(result.get("msg") or "").strip(), said
+        return _causes.ran_nothing(_causes.error_line(program_output), result.get("rc")), ""
+    return str(result.get("msg") or "").strip(), program_output
 
 
 def _results(value: object) -> t.Iterator[ModuleResult]:
-    """The results of tasks within a registered value: itself, those of a loop, one that a rescue kept."""
+    """Yield the task results in a registered value: the value itself, loop results, and a result saved by a rescue."""
     if isinstance(value, t.Mapping):
         if "done" in value or "guard" in value:
             yield t.cast(ModuleResult, value)
@@ -105,7 +107,7 @@ def _results(value: object) -> t.Iterator[ModuleResult]:
 
 def step(node: str, variable: str, result: ModuleResult) -> Step:
     """Describe what a module did, from the result that is registered as `variable`."""
-    done = [str(item) for item in result.get("done") or []]
+    done = [str(change) for change in result.get("done") or []]
     if variable in COMMANDS and result.get("changed") and not result.get("failed"):
         done = [COMMANDS[variable]]
     return {
@@ -120,62 +122,73 @@ def step(node: str, variable: str, result: ModuleResult) -> Step:
     }
 
 
-def _asked_guard(act: Act) -> bool:
+def _used_guard(step: Step) -> bool:
     # The result comes from a node, so the verdict may be incomplete.
-    return bool(act["guard"] and act["guard"].get("required"))
+    return bool(step["guard"] and step["guard"].get("required"))
 
 
-def _is_notable(act: Act) -> bool:
-    changes_node = act["changed"] and act["act"] in (*LASTING, *UNDOING)
-    return bool(act["done"] or act["failed"] or changes_node or _asked_guard(act))
+def _is_notable(step: Step) -> bool:
+    changes_node = step["changed"] and step["act"] in (*LASTING, *UNDOING)
+    return bool(step["done"] or step["failed"] or changes_node or _used_guard(step))
 
 
-def acts(variables: t.Mapping[str, t.Mapping[str, object]]) -> list[Act]:
-    """What all tasks did on each host, in order.
+def acts(variables: t.Mapping[str, t.Mapping[str, object]]) -> list[Step]:
+    """Return the steps that all tasks took on each host, in order.
 
-    ``variables``: the variables of each host, as in ``hostvars``. A result that several hosts registered alike
-    (``run_once``) counts once.
+    `variables` has the variables of each host, as in `hostvars`. An identical result on several hosts (`run_once`)
+    counts once.
     """
-    result: list[Act] = []
+    collected: list[Step] = []
     seen: set[str] = set()
-    for host, own in variables.items():
-        outcome = NodeOutcome.of_host(own)
-        steps = outcome.steps if outcome else ()
-        result += [act for act in steps if _is_notable(act)]
-        in_outcome = {*(act["act"] for act in steps), *(["failed", "not_taken_back"] if outcome else ())}
-        for name, value in own.items():
+    for host, host_variables in variables.items():
+        outcome = NodeOutcome.of_host(host_variables)
+        outcome_steps = outcome.steps if outcome else ()
+        collected += [host_step for host_step in outcome_steps if _is_notable(host_step)]
+        in_outcome = {
+            *(host_step["act"] for host_step in outcome_steps),
+            *(["failed", "not_taken_back"] if outcome else ()),
+        }
+        for name, value in host_variables.items():
             if name.startswith(IGNORED) or name.partition("_")[2] in in_outcome:
                 continue
-            for item in [t.cast(ModuleResult, value)] if name in COMMANDS else _results(value):
-                act = step(host, name, item)
-                identity = repr((act["node"], act["done"], act["failed"], item.get("before"), item.get("after")))
-                if not item.get("skipped") and _is_notable(act) and identity not in seen:
+            for task_result in [t.cast(ModuleResult, value)] if name in COMMANDS else _results(value):
+                host_step = step(host, name, task_result)
+                identity = repr(
+                    (
+                        host_step["node"],
+                        host_step["done"],
+                        host_step["failed"],
+                        task_result.get("before"),
+                        task_result.get("after"),
+                    )
+                )
+                if not task_result.get("skipped") and _is_notable(host_step) and identity not in seen:
                     seen.add(identity)
-                    result.append(act)
-    return result
+                    collected.append(host_step)
+    return collected
 
 
-def lasting(done: t.Iterable[Act]) -> list[str]:
-    """The nodes with new files or disabled managers, which a rollback takes back. A restart alone leaves nothing."""
-    found: dict[str, bool] = {}
-    for act in done:
-        if act["changed"] and act["act"] in (*LASTING, *UNDOING):
-            found[act["node"]] = act["act"] in LASTING
-    return sorted(name for name, lasts in found.items() if lasts)
+def lasting(steps: t.Iterable[Step]) -> list[str]:
+    """Return the nodes with new files or disabled watchdogs, which a rollback reverts. A restart does not count."""
+    is_changed: dict[str, bool] = {}
+    for step in steps:
+        if step["changed"] and step["act"] in (*LASTING, *UNDOING):
+            is_changed[step["node"]] = step["act"] in LASTING
+    return sorted(name for name, changed in is_changed.items() if changed)
 
 
-def changes(done: t.Iterable[Act]) -> dict[str, list[str]]:
-    """``{node or "controller": [what was done]}``, with failures that had already changed something."""
-    found: dict[str, list[str]] = {}
-    for act in done:
-        lines = list(act["done"]) + ([f"failed: {act['failed']}"] if act["failed"] and act["changed"] else [])
-        place = found.setdefault(act["node"], [])
-        place += [line for line in lines if line not in place]
-    return {node: lines for node, lines in sorted(found.items()) if lines}
+def changes(steps: t.Iterable[Step]) -> dict[str, list[str]]:
+    """Return `{node or "controller": [what was done]}`, including failed steps that had already changed something."""
+    lines_by_node: dict[str, list[str]] = {}
+    for step in steps:
+        lines = list(step["done"]) + ([f"failed: {step['failed']}"] if step["failed"] and step["changed"] else [])
+        node_lines = lines_by_node.setdefault(step["node"], [])
+        node_lines += [line for line in lines if line not in node_lines]
+    return {node: lines for node, lines in sorted(lines_by_node.items()) if lines}
 
 
-def events(done: t.Iterable[Act], run: RunInfo, summary: t.Mapping[str, object]) -> list[dict[str, object]]:
-    """The audit log of a run: one event for the run, one for each act, and one for each answer of the guard."""
+def events(steps: t.Iterable[Step], run: RunInfo, summary: t.Mapping[str, object]) -> list[dict[str, object]]:
+    """Return the audit log of a run, with one event for the run, for each step, and for each verdict of the guard."""
     common = {
         "run": run["id"],
         "time": run["finished"],
@@ -183,11 +196,11 @@ def events(done: t.Iterable[Act], run: RunInfo, summary: t.Mapping[str, object])
         "controller": run["controller"],
         "check_mode": run["check_mode"],
     }
-    of_run = {"started": run["started"], "revision": run["revision"], "limit": run["limit"]}
-    log: list[dict[str, object]] = [{**common, "event": "run", **of_run, **summary}]
-    for act in done:
-        if _asked_guard(act):
-            log.append({**common, "event": "guard", "node": act["node"], "answer": act["guard"]})
-        of_act = {key: act[key] for key in ("node", "act", "done", "failed", "before", "after")}
-        log.append({**common, "event": "act", **of_act})
+    run_fields = {"started": run["started"], "revision": run["revision"], "limit": run["limit"]}
+    log: list[dict[str, object]] = [{**common, "event": "run", **run_fields, **summary}]
+    for step in steps:
+        if _used_guard(step):
+            log.append({**common, "event": "guard", "node": step["node"], "answer": step["guard"]})
+        step_fields = {key: step[key] for key in ("node", "act", "done", "failed", "before", "after")}
+        log.append({**common, "event": "act", **step_fields})
     return log

@@ -9,23 +9,25 @@ import typing as t
 
 
 class HostSummary(t.TypedDict):
-    """What the stages after the evaluation need to know about a host."""
+    """The part of a host that the stages after the evaluation need."""
 
     provider: str
     # Whether the host is part of the cluster.
     belongs: bool
     port: int
-    # Where everybody can reach it. None if it has no such address.
+    # The address at which every node can reach it, or None if it has none.
     public_address: str | None
     public_port: int
     tailscale_address: str | None
     overlay: bool
     nat_blocked: bool
-    # Its only address is an SSH gateway.
+    # Whether its only address is an SSH gateway.
     gateway_only: bool
 
 
 class Host(HostSummary):
+    """A host's entry after parsing, with all defaults applied."""
+
     name: str
     line: int
     provider_evidence: str
@@ -57,7 +59,7 @@ class Host(HostSummary):
     userspace_tailscale: bool
     # Why it is in maintenance.
     maintenance: str | None
-    # The entry as it is written.
+    # The entry as it appears in the file.
     entry: dict[str, t.Any]
-    # The lines of its keys.
+    # The line number of each key.
     lines: dict[str, int]

@@ -1,14 +1,14 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Handles the ways in which a controller that runs macOS differs from one that runs Linux."""
+"""Handle the differences between a controller that runs macOS and one that runs Linux."""
 
 from __future__ import annotations
 
 import contextlib
 import resource
 
-# The most that macOS accepts as the soft limit, although it reports an unlimited hard one.
+# The highest soft limit that macOS accepts, although it reports an unlimited hard limit.
 _DESIRED_OPEN_FILES = 10240
 # Ansible keeps pipes and semaphores open for each worker process, and macOS counts both as open files.
 _OPEN_FILES_PER_WORKER, _OPEN_FILES_OF_ANSIBLE = 7, 32
@@ -33,8 +33,8 @@ def raise_open_file_limit(workers: int) -> str | None:
     limit = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
     if limit >= needed:
         return None
-    possible = max(1, (limit - _OPEN_FILES_OF_ANSIBLE) // _OPEN_FILES_PER_WORKER)
+    max_workers = max(1, (limit - _OPEN_FILES_OF_ANSIBLE) // _OPEN_FILES_PER_WORKER)
     return (
         f"This process may open only {limit} files, and {workers} parallel workers can need {needed}. "
-        f"Raise the hard limit (ulimit -Hn), or run with --forks {possible}."
+        f"Raise the hard limit (ulimit -Hn), or run with --forks {max_workers}."
     )

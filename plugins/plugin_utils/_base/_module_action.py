@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The base of action plugins that run a module on a node and return only what the module documents."""
+"""The base class for action plugins that run a module on a node and return only its documented keys."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _DEPRECATED = {
 
 
 def warn_of_deprecated(action: str, arguments: Arguments) -> None:
-    """Warns of deprecated options. A module can't, because nothing that a node says is printed as a warning."""
+    """Warn about deprecated options. A module can't do that itself, because warnings from nodes are discarded."""
     name = action.rpartition(".")[2]
     for option in _DEPRECATED.get(name, ()):
         if option in arguments:
@@ -40,10 +40,10 @@ def warn_of_deprecated(action: str, arguments: Arguments) -> None:
 
 
 class ModuleAction(ActionBase):
-    """Runs the module of the same name, and returns the keys of its `RETURN`.
+    """An action that runs the module of the same name, and returns only the keys in the module's `RETURN`.
 
-    Otherwise a manipulated node could set variables of the controller, or have it print warnings. ansible-core (2.21)
-    processes both before an action gets the answer, so the module's output itself is filtered.
+    Without this filter, a compromised node could set variables on the controller or make it print warnings.
+    ansible-core (2.21) processes both before an action gets the result, so the module's raw output is filtered.
     """
 
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> Result:
@@ -52,20 +52,20 @@ class ModuleAction(ActionBase):
         return {**result, **self.answer(self._task.args, task_vars)}
 
     def answer(self, arguments: Arguments, task_vars: Variables | None) -> Result:
-        """What the module returns from the node."""
+        """Run the module on the node, and return its filtered result."""
         return self.documented(self._execute_module(module_args=dict(arguments), task_vars=task_vars))
 
-    def documented(self, answer: object) -> Result:
-        """The part of an answer that is returned."""
+    def documented(self, result: object) -> Result:
+        """Return the part of a module's result that may be passed on."""
         module = importlib.import_module(f"{_MODULES}.{self._task.action.rpartition('.')[2]}")
-        return _answers.documented(answer, yaml_load(module.RETURN))
+        return _answers.documented(result, yaml_load(module.RETURN))
 
     def _parse_returned_data(self, res: Result, *profile: str) -> object:
         output = str(res.get("stdout") or "")
         try:
-            cleared = json.dumps(self.documented(_answers.printed(output)))
+            filtered = json.dumps(self.documented(_answers.printed(output)))
         except (ValueError, RecursionError):
-            said = _causes.error_line(str(res.get("stderr") or "")) or _causes.error_line(output)
-            failure = {"failed": True, "msg": f"the module could not be run{said and ': '}{said}"}
-            cleared = json.dumps({**failure, "launch_error": said} if said else failure)
-        return super()._parse_returned_data({**res, "stdout": cleared}, *profile)
+            error = _causes.error_line(str(res.get("stderr") or "")) or _causes.error_line(output)
+            failure = {"failed": True, "msg": f"the module could not be run{error and ': '}{error}"}
+            filtered = json.dumps({**failure, "launch_error": error} if error else failure)
+        return super()._parse_returned_data({**res, "stdout": filtered}, *profile)

@@ -1,10 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the known name that a misspelt name stands for. Pure.
+"""Match a misspelt name to the known name that was intended.
 
-An unknown name may be the operator's own, and earlier releases have accepted it. So it is only refused if the known
-name that it resembles is missing, and its value would change what a run does there. Callers decide the latter.
+An unknown name may be the operator's own, and earlier releases accepted it. So it is only rejected if the known name
+that it resembles is missing, and its value would change what a run does under that name. Callers decide the latter. All
+functions are pure.
 """
 
 from __future__ import annotations
@@ -14,13 +15,13 @@ import re
 import typing as t
 import unicodedata
 
-# How similar two names must be (`difflib`'s ratio) for one to be a typing error.
-_CLOSE = 0.85
+# How similar two names must be (`difflib`'s ratio) for one to count as a typo of the other.
+_MIN_SIMILARITY = 0.85
 # Shorter names are often similar by chance.
-_LEAST_LETTERS = 4
-# A point before a digit stays: .5 is not 5.
-_AROUND = re.compile(r"\A(?:(?!\.\d)[^\w+~-])+|[^\w+~-]+\Z")
-# What editors and chat programs put into copied text: curly quotes, and characters that can't be seen.
+_MIN_LENGTH = 4
+# A period before a digit is kept, because .5 is not 5.
+_SURROUNDING_PUNCTUATION = re.compile(r"\A(?:(?!\.\d)[^\w+~-])+|[^\w+~-]+\Z")
+# Characters that editors and chat programs put into copied text: curly quotes and invisible characters.
 FROM_EDITORS = re.compile("[\u2018-\u201f\u00ad\u200b-\u200f\u2060\ufeff]")
 _SEPARATORS = re.compile(r"[\s_\-‐-―−]+")
 # Letters of other alphabets that look like Latin ones; then letters that look like digits, and leading zeros.
@@ -29,145 +30,152 @@ _LIKE_DIGITS = str.maketrans("lo", "10")
 _LEADING_ZEROS = re.compile(r"(?<!\d)0+(?=\d)")
 _NUMBER = re.compile(r"\d+")
 _NUMBER_OR_SHORT = re.compile(r"\d+|(?<![^\W\d_])[^\W\d_]{1,3}(?![^\W\d_])")
-_BESIDE = re.compile(r"[^\w+~.-]+")
+_WORD_SEPARATORS = re.compile(r"[^\w+~.-]+")
 
 
 class Kind(t.NamedTuple):
-    """``apart`` finds what tells names apart that are alike otherwise. ``part``: from how many letters on a part of a
-    name may stand for the whole; 0 where none does. ``beside``: whether people write something else beside a name,
-    such as a user, a port, a domain, a remark or another name.
-    """
+    """The rules for matching one kind of name."""
 
-    apart: t.Pattern[str] = _NUMBER
-    part: int = 0
-    beside: bool = False
+    # Finds the parts that must be equal, because they distinguish names that are otherwise similar.
+    distinguishing: t.Pattern[str] = _NUMBER
+    # How long a part of a name must be to stand for the whole name. With 0, no part does.
+    min_part_length: int = 0
+    # Whether people add something to such a name, such as a user, a port, a domain, a remark or another name.
+    allows_extra_words: bool = False
 
 
 CHOICES = Kind()
-KEYS = Kind(part=5)
-WORDS = Kind(beside=True)
-# Short words such as cpu and gpu tell machines apart, too.
+KEYS = Kind(min_part_length=5)
+WORDS = Kind(allows_extra_words=True)
+# Short words such as cpu and gpu also distinguish machines.
 MACHINES = Kind(_NUMBER_OR_SHORT, 4, True)
 
 
 class Meant(t.NamedTuple):
-    # The known name that is meant.
+    """The result of matching a name."""
+
+    # The known name that was clearly intended.
     name: str | None
-    # The names that may be meant, if that is not clear.
+    # Otherwise, the known names that may have been intended.
     close: list[str]
 
 
 def ordinary(text: str) -> str:
-    """``text`` in ordinary characters instead of full-width ones, and without what can't be seen."""
+    """Replace full-width characters with ordinary ones, and remove invisible characters."""
     return "".join(letter for letter in unicodedata.normalize("NFKC", text) if unicodedata.category(letter) != "Cf")
 
 
 def bare(text: str) -> str:
-    """``text`` in ordinary characters, without quotes, commas and blanks around it."""
-    return _AROUND.sub("", ordinary(text))
+    """Normalize the characters of `text`, and strip quotes, commas and whitespace from both ends."""
+    return _SURROUNDING_PUNCTUATION.sub("", ordinary(text))
 
 
 def folded(name: str) -> str:
-    """``name`` without what people write differently: letter case, ``-`` and ``_``, quotes, commas and blanks."""
+    """Return the canonical form of a name, which ignores case, `-` versus `_`, quotes, commas and whitespace."""
     return _SEPARATORS.sub("-", bare(name)).casefold().translate(_LOOKALIKES)
 
 
 def quoted(name: str) -> str:
-    """``name`` for a message; letters that only look like the right ones are spelled out."""
+    """Quote a name for a message, and escape letters that only look like Latin ones."""
     return "".join(ascii(letter)[1:-1] if ord(letter.lower()) in _LOOKALIKES else letter for letter in repr(name))
 
 
-def _seen(form: str) -> str:
-    """A folded name as a hasty reader sees it."""
+def _visual_form(form: str) -> str:
+    """Reduce a canonical form further, so that names that look the same at a glance are equal."""
     return _LEADING_ZEROS.sub("", form).translate(_LIKE_DIGITS)
 
 
-def _joined(form: str) -> str:
-    """A folded name without separators: people write gpuh100 and gpu.h100 for gpu-h100."""
+def _without_separators(form: str) -> str:
+    """Remove the separators from a canonical form, because people write gpuh100 or gpu.h100 for gpu-h100."""
     return re.sub(r"[-.]", "", form)
 
 
-def _parts(form: str) -> list[str]:
-    """The beginnings and ends of a folded name, and what stands before its domain."""
+def _partial_names(form: str) -> list[str]:
+    """Return the prefixes and suffixes of a canonical form, and the part before its domain."""
     words, label = form.split("-"), form.partition(".")[0]
-    parts = [part for at in range(1, len(words)) for part in ("-".join(words[at:]), "-".join(words[:at]))]
+    parts = [part for index in range(1, len(words)) for part in ("-".join(words[index:]), "-".join(words[:index]))]
     return parts if label == form else [*parts, label]
 
 
 class Names:
-    """The known names of one kind, such as the hosts of a file or the keys of an entry.
+    """A matcher for the known names of one kind, such as the hosts of a file or the keys of an entry.
 
-    ``known``: what counts as written. ``guessed``: those that a slip may stand for, if not all of them. ``others`` maps
-    other words to the known name that they stand for, ``hints`` to the one that they may stand for.
+    - `known` are the names that are accepted as written.
+    - `suggestible` are those that may be suggested for a typo. The default is all of them.
+    - `aliases` maps other words to the known name that they mean.
+    - `hints` maps other words to a known name that is only suggested for them.
     """
 
     def __init__(
         self,
         known: t.Iterable[str],
-        guessed: t.Iterable[str] | None = None,
+        suggestible: t.Iterable[str] | None = None,
         kind: Kind = CHOICES,
-        others: t.Mapping[str, str] | None = None,
+        aliases: t.Mapping[str, str] | None = None,
         hints: t.Mapping[str, str] | None = None,
     ) -> None:
         self._kind = kind
         self.known = frozenset(known)
         self._by_form: dict[str, list[str]] = {}
-        for word, name in [*((name, name) for name in sorted(self.known)), *(others or {}).items()]:
-            self._by_form.setdefault(_seen(folded(word)), []).append(name)
-        whole: dict[str, list[str]] = {}
-        parts: dict[str, list[str]] = {}
-        self._guessed = self.known if guessed is None else frozenset(guessed)
-        for name in sorted(self._guessed):
-            whole.setdefault(folded(name), []).append(name)
-            for part in _parts(folded(name)) if kind.part else ():
-                if len(part) >= kind.part:
-                    parts.setdefault(part, []).append(name)
-        self._hinted = {folded(word): [name] for word, name in {**(others or {}), **(hints or {})}.items()}
-        self._joined: dict[str, list[str]] = {}
-        for form, names in whole.items():
-            self._joined.setdefault(_joined(form), []).extend(names)
-        self._alike: dict[tuple[str, ...], dict[str, list[str]]] = {}
-        for form, names in {**parts, **self._hinted, **whole}.items():
-            if len(form) >= _LEAST_LETTERS:
-                self._alike.setdefault(tuple(kind.apart.findall(form)), {})[form] = names
-        self._answers: dict[str, Meant] = {}
+        for word, name in [*((name, name) for name in sorted(self.known)), *(aliases or {}).items()]:
+            self._by_form.setdefault(_visual_form(folded(word)), []).append(name)
+        full_forms: dict[str, list[str]] = {}
+        partial_forms: dict[str, list[str]] = {}
+        self._suggestible = self.known if suggestible is None else frozenset(suggestible)
+        for name in sorted(self._suggestible):
+            full_forms.setdefault(folded(name), []).append(name)
+            for part in _partial_names(folded(name)) if kind.min_part_length else ():
+                if len(part) >= kind.min_part_length:
+                    partial_forms.setdefault(part, []).append(name)
+        self._hinted = {folded(word): [name] for word, name in {**(aliases or {}), **(hints or {})}.items()}
+        self._by_joined_form: dict[str, list[str]] = {}
+        for form, names in full_forms.items():
+            self._by_joined_form.setdefault(_without_separators(form), []).extend(names)
+        self._similar_forms: dict[tuple[str, ...], dict[str, list[str]]] = {}
+        for form, names in {**partial_forms, **self._hinted, **full_forms}.items():
+            if len(form) >= _MIN_LENGTH:
+                self._similar_forms.setdefault(tuple(kind.distinguishing.findall(form)), {})[form] = names
+        self._cache: dict[str, Meant] = {}
 
     def meant(self, name: str) -> Meant:
-        """What ``name`` stands for: itself if it is known, otherwise the only name that is equal when folded."""
+        """Match `name` to itself if it is known, or else to the only known name with the same canonical form."""
         if name in self.known:
             return Meant(name, [])
-        if name not in self._answers:
-            same = self._by_form.get(_seen(folded(name)), [])
-            close = [] if len(same) == 1 else same or self._beside(name) or self._slips(folded(name))
-            self._answers[name] = Meant(None if close or not same else same[0], close)
-        return self._answers[name]
+        if name not in self._cache:
+            equivalent = self._by_form.get(_visual_form(folded(name)), [])
+            suggestions = (
+                []
+                if len(equivalent) == 1
+                else equivalent or self._embedded_names(name) or self._similar_names(folded(name))
+            )
+            self._cache[name] = Meant(None if suggestions or not equivalent else equivalent[0], suggestions)
+        return self._cache[name]
 
-    def missing(self, name: str, given: t.Container[str]) -> list[str]:
-        """The known names that `name` may stand for, without those that are `given` as well."""
-        meant = self.meant(name)
-        return [known for known in (*meant.close, meant.name) if known and known not in given]
+    def missing(self, name: str, present: t.Container[str]) -> list[str]:
+        """Return the known names that `name` may stand for, except those that are already `present`."""
+        match = self.meant(name)
+        return [known for known in (*match.close, match.name) if known and known not in present]
 
-    def _beside(self, text: str) -> list[str]:
-        """The known names that stand in ``text`` beside something else."""
-        words = _BESIDE.split(text) if self._kind.beside else []
+    def _embedded_names(self, text: str) -> list[str]:
+        """Return the known names that appear in `text` together with other words."""
+        words = _WORD_SEPARATORS.split(text) if self._kind.allows_extra_words else []
         # The first label of a domain name, but not the first number of an address.
         words += [word.partition(".")[0] for word in words if re.search(r"\.\D", word)]
-        found = [
-            name
-            for form in map(folded, filter(None, words))
-            for name in [*self._by_form.get(_seen(form), ()), *self._hinted.get(form, ())]
-        ]
-        return [name for name in dict.fromkeys(found) if name in self._guessed]
+        names: list[str] = []
+        for form in map(folded, filter(None, words)):
+            names += self._by_form.get(_visual_form(form), ())
+            names += self._hinted.get(form, ())
+        return [name for name in dict.fromkeys(names) if name in self._suggestible]
 
-    def _slips(self, form: str) -> list[str]:
-        """The known names of which a folded one is a part, or a slip."""
-        if len(form) < _LEAST_LETTERS:
+    def _similar_names(self, form: str) -> list[str]:
+        """Return the known names of which a canonical form is a part or a typo."""
+        if len(form) < _MIN_LENGTH:
             return []
-        if _joined(form) in self._joined:
-            return self._joined[_joined(form)][:3]
-        candidates = self._alike.get(tuple(self._kind.apart.findall(form)), {})
+        if _without_separators(form) in self._by_joined_form:
+            return self._by_joined_form[_without_separators(form)][:3]
+        candidates = self._similar_forms.get(tuple(self._kind.distinguishing.findall(form)), {})
         letters = sorted(form)
-        close = difflib.get_close_matches(form, candidates, 3, _CLOSE) or [
+        similar = difflib.get_close_matches(form, candidates, 3, _MIN_SIMILARITY) or [
             other for other in candidates if len(other) == len(form) and sorted(other) == letters
         ]
-        return list(dict.fromkeys(name for other in close for name in candidates[other]))[:3]
+        return list(dict.fromkeys(name for other in similar for name in candidates[other]))[:3]

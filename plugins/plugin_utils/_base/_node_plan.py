@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import typing as t
 
-# Nodes that can dial overlay addresses, and all others.
+# `overlay` is for nodes that can dial Tailscale addresses, and `outside` for all others.
 NodeClass = t.Literal["overlay", "outside"]
-# `class` is a keyword, so it needs this form.
+# `class` is a keyword, so this needs the functional syntax.
 _Classified = t.TypedDict("_Classified", {"class": NodeClass})
 
 
@@ -21,32 +21,34 @@ class PeerLists(t.TypedDict):
 
 
 class Advertised(t.TypedDict):
-    """What depends on a node's own entry in the hosts file."""
+    """The values that depend on a node's own entry in the hosts file."""
 
     prefer_public: bool
     advertise_host: str | None
-    # None: the orchestrator's own port.
+    # None means the orchestrator's own port.
     advertise_port: int | None
     # The digest of the parts of the hosts file that matter to the node's process.
     hosts_digest: str
 
 
 class NodePlan(_Classified, PeerLists, Advertised):
-    """What the plan has for one node."""
+    """The plan for one node."""
 
     relays: list[str]
     force_relay: bool
     nat_blocked: bool
     coordinator: bool
     voters: list[str]
-    # The lists of a well connected node. They stay until its files are written for another reason.
+    # The current lists of a well-connected node. They are kept until its files are written for another reason.
     kept: PeerLists | None
     seeds_refused: str | None
-    # The same before the hosts file had its overlay address. A node that runs with that need not restart.
+    # The advertised values from before the hosts file had the node's Tailscale address. A process that was started with
+    # them needs no restart.
     before_overlay: list[Advertised]
-    # The same as earlier releases computed it, for each node that may have been the preferred leader then.
+    # The advertised values as earlier releases computed them, for each node that may have been the preferred leader
+    # then.
     before_failover: list[Advertised]
-    # Raft is to be switched off.
+    # Whether Raft must be disabled on the node.
     without_raft: bool
     # The node is still configured to lead, although the hosts file prefers another leader.
     steps_down: bool

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a run did on one node: a status, and the steps that actually happened. Reports are built from it."""
+"""The outcome of a run on one node: a status, and the steps that actually happened. Reports are built from it."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ VARIABLE = "p2p_outcome"
 
 
 class Status(enum.Enum):
-    """How the work on a node ended."""
+    """The final status of the work on a node."""
 
     DONE = "done"
     # The node was not restarted, because of its jobs or because it had recovered.
@@ -29,7 +29,7 @@ class Status(enum.Enum):
 
 
 class Step(t.TypedDict):
-    """What one module call did on one node."""
+    """The record of one module call on one node."""
 
     node: str
     # The name of the variable with its result, without the prefix.
@@ -39,7 +39,7 @@ class Step(t.TypedDict):
     # Why it failed.
     failed: str | None
     changed: bool
-    # The guard's verdict, if the step asked for one.
+    # The guard's verdict, if the step used the guard.
     guard: Guard | None
     before: object
     after: object

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The providers of nodes: how they are recognised, and the defaults that follow from them."""
+"""The table of hosting providers, with the rules that detect them and the defaults that they imply."""
 
 from __future__ import annotations
 
@@ -13,19 +13,19 @@ from ._host import HostSummary
 
 
 class Provider(t.NamedTuple):
-    """One provider, or a kind of machine. A name that is known here is also its group in the inventory."""
+    """A provider, or a kind of machine. Its name is also the name of its group in the inventory."""
 
-    # Who logs in, unless the hosts file says so.
+    # The SSH user, unless the hosts file sets one.
     user: str | None = None
     # The key of a host's entry that holds the provider's id of the machine.
     id_key: str | None = None
-    # What names of nodes begin with, beside the provider's own name.
+    # Prefixes of node names, in addition to the provider's own name.
     prefixes: tuple[str, ...] = ()
     # Other spellings of the key `provider`, in lower case and with underscores.
     aliases: tuple[str, ...] = ()
-    # It rents out containers behind an SSH gateway. Port 8770 may not be reachable at the SSH address.
+    # Whether it rents out containers behind an SSH gateway. Port 8770 may not be reachable at the SSH address.
     containers: bool = False
-    # Whether runs configure its machines; others are members of the cluster that are only asked over HTTP.
+    # Whether runs configure its machines. Unmanaged machines are cluster members that are only queried over HTTP.
     managed: bool = True
     # Whether the collection has a role of that name.
     role: bool = False
@@ -51,66 +51,66 @@ CONTAINER_PROVIDERS = frozenset(name for name, provider in _TABLE.items() if pro
 _ALIASES = {alias: name for name, provider in _TABLE.items() for alias in provider.aliases}
 _ID_KEYS = {provider.id_key: name for name, provider in _TABLE.items() if provider.id_key}
 _BY_PREFIX = {prefix: name for name, provider in _TABLE.items() for prefix in (name, *provider.prefixes)}
-# The longest first: `local-mac` is a Mac.
+# The longest prefix is tried first, because `local-mac` is a Mac.
 _PREFIX = re.compile(rf"({'|'.join(sorted(_BY_PREFIX, key=len, reverse=True))})(?![a-z])", re.IGNORECASE)
 
 
 def managed(host: HostSummary | None) -> bool:
-    """Whether runs configure this host."""
+    """Return whether runs configure this host."""
     return bool(host and host["belongs"] and host["provider"] not in UNMANAGED)
 
 
-def of_key(stated: str) -> str:
-    """The provider that a value of the key ``provider`` stands for."""
-    lowered = stated.strip().lower()
+def of_key(value: str) -> str:
+    """Return the provider that a value of the key `provider` stands for."""
+    lowered = value.strip().lower()
     lowered = _ALIASES.get(lowered.replace("-", "_").replace(" ", "_"), lowered)
-    # Hetzner Cloud, runpod.io
+    # The prefix also matches values such as `Hetzner Cloud` and `runpod.io`.
     return lowered if lowered in PROVIDERS else of_name(lowered) or "other"
 
 
 def patterns(providers: object) -> tuple[list[tuple[re.Pattern[str], str]], list[str]]:
-    """``([(pattern of names, provider)], faults)`` of the option that maps providers to lists of name patterns."""
+    """Parse the option that maps providers to lists of name patterns. Return `([(pattern, provider)], errors)`."""
     if providers is None:
         return [], []
     if not isinstance(providers, t.Mapping):
         return [], [f"providers is {providers!r}; expected a mapping of a provider to a list of name patterns"]
-    found, faults = [], []
+    compiled, errors = [], []
     for name, globs in providers.items():
         provider = of_key(str(name))
         globs = re.split(r"[\s,]+", globs.strip()) if isinstance(globs, str) else globs
         if provider == "other" and name != "other":
-            faults.append(f"providers has the key {name!r}; expected one of {', '.join(PROVIDERS)}")
-        if not isinstance(globs, list) or not all(isinstance(item, str) for item in globs):
-            faults.append(f'providers.{name} is {globs!r}; expected a list of name patterns, such as ["gpu-*"]')
+            errors.append(f"providers has the key {name!r}; expected one of {', '.join(PROVIDERS)}")
+        if not isinstance(globs, list) or not all(isinstance(glob, str) for glob in globs):
+            errors.append(f'providers.{name} is {globs!r}; expected a list of name patterns, such as ["gpu-*"]')
         elif globs:
-            found.append((re.compile("|".join(map(fnmatch.translate, globs)), re.IGNORECASE), provider))
-    return found, faults
+            compiled.append((re.compile("|".join(map(fnmatch.translate, globs)), re.IGNORECASE), provider))
+    return compiled, errors
 
 
 def of_ids(entry: t.Mapping[str, object]) -> dict[str, str]:
-    """The keys of the entry that hold a provider's id, with the provider."""
+    """Return `{key: provider}` for each key of the entry that holds a provider's machine ID."""
     return {key: provider for key, provider in _ID_KEYS.items() if entry.get(key)}
 
 
 def of_name(name: str) -> str | None:
-    """The provider that a node's name begins with."""
-    found = _PREFIX.match(name)
-    return _BY_PREFIX[found.group(1).lower()] if found else None
+    """Return the provider that a node's name starts with."""
+    match = _PREFIX.match(name)
+    return _BY_PREFIX[match.group(1).lower()] if match else None
 
 
 def decide(
     name: str, entry: t.Mapping[str, object], patterns: t.Iterable[tuple[re.Pattern[str], str]] = ()
 ) -> tuple[str, str]:
-    """``(provider, evidence)``, from the key ``provider``, a provider's id, the patterns or the name, in this order."""
-    stated = entry.get("provider")
-    if stated:
-        provider = of_key(str(stated))
-        return provider, "key provider" if provider != "other" else f"key provider: {stated}"
+    """Return `(provider, evidence)` from the key `provider`, a machine ID, the patterns or the name, in that order."""
+    declared = entry.get("provider")
+    if declared:
+        provider = of_key(str(declared))
+        return provider, "key provider" if provider != "other" else f"key provider: {declared}"
     for key, provider in _ID_KEYS.items():
         if entry.get(key):
             return provider, f"key {key}"
     for pattern, provider in patterns:
         if pattern.match(name):
             return provider, "option providers"
-    named = of_name(name)
-    return (named, "name") if named else ("other", "none")
+    by_name = of_name(name)
+    return (by_name, "name") if by_name else ("other", "none")

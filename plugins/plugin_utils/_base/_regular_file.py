@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the operator's files on the controller."""
+"""Read the operator's files on the controller."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ import errno
 import os
 import stat
 
-# Far more than any hosts file has.
+# This is far larger than any hosts file.
 MOST_BYTES = 64 * 1024 * 1024
 
 
 def read(path: str) -> bytes:
-    """The content of the regular file at ``path``. Raises OSError.
+    """Return the content of the regular file at `path`. Raises OSError.
 
-    Pipes and devices are refused: a run reads the file several times, and a pipe may never end.
+    Pipes and devices are rejected, because a run reads the file several times, and a pipe may never end.
     """
     status = os.stat(path)
     mode = status.st_mode

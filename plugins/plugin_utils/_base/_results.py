@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The types of what tasks register.
+"""The types of the results that tasks register.
 
 Every key is optional, because a task that is skipped, fails or loses its connection returns only some of them.
 """
@@ -19,7 +19,7 @@ from ...module_utils._service.act import Fallback, Guard, RestoredFiles, Running
 
 
 class TaskResult(t.TypedDict, total=False):
-    """What any task may return."""
+    """The keys that any task may return."""
 
     changed: bool
     failed: bool
@@ -30,7 +30,7 @@ class TaskResult(t.TypedDict, total=False):
     # One sentence for each change, and where the changes were made if that is not the task's host.
     done: list[str]
     done_on: str
-    # What Ansible returns if a module crashes.
+    # Ansible returns these if a module crashes.
     rc: int | None
     module_stdout: str
     module_stderr: str
@@ -39,7 +39,7 @@ class TaskResult(t.TypedDict, total=False):
     # The results of a loop, and the item to which one of them belongs.
     results: list[ModuleResult]
     item: str
-    # The result that a rescue has kept.
+    # The result that a rescue block has saved.
     result: ModuleResult
 
 
@@ -131,7 +131,7 @@ class ModuleResult(RestartResult, ConfigResult, LeaseResult, PauseResult, Archiv
 
 
 class NodeResults(t.TypedDict, total=False):
-    """What the tasks of a run register for one node."""
+    """The results that the tasks of a run register for one node."""
 
     p2p_observed: ObserveResult
     p2p_observed_again: ObserveResult

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Define the settings of a run, and check all settings against the argument specifications of the roles. Pure."""
+"""Define the settings of a run, and validate all settings against the argument specifications of the roles.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,7 @@ from ._names import Names
 
 Busy = t.Literal["wait", "leave", "restart"]
 Rotation = t.Literal["both", "new"]
-# One role, or {least video memory in GB: role}.
+# One role, or {minimum video memory in GB: role}.
 GpuRole = t.Union[str, t.Dict[t.Union[str, float], str]]
 
 
@@ -47,7 +50,7 @@ class ReportSettings(t.TypedDict):
 
 
 class _FromTags(t.TypedDict, total=False):
-    # The names of the repairs that `--tags` and `--skip-tags` choose. Missing or None if all are chosen.
+    # The repairs that `--tags` and `--skip-tags` select. Missing or None if all are selected.
     p2p_tags: list[str] | None
 
 
@@ -130,23 +133,23 @@ RANGES = {
     "orchestrator_hang_seconds": (0, 86400),
 }
 
-# Seconds; they may be given as 90s, 3 min or 1h30m, too.
+# Settings in seconds. They also accept durations such as 90s, 3 min or 1h30m.
 DURATIONS = frozenset(
     "p2p_window p2p_stable_for p2p_timeout p2p_answer_limit p2p_busy_wait p2p_lost_after p2p_lease_seconds "
     "p2p_join_grace p2p_join_timeout p2p_lag_limit_ms p2p_clock_limit orchestrator_restart_seconds "
     "orchestrator_stop_seconds orchestrator_watchdog_seconds orchestrator_hang_seconds".split()
 )
 IN_MILLISECONDS = ("p2p_lag_limit_ms",)
-_TIME = re.compile(
+_DURATION_PART = re.compile(
     r"(\d+(?:\.\d+)?)\s*(ms|s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?)(?![a-z])\s*"
 )
 _UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400, "w": 604800}
 # Quotes around a whole text.
 _QUOTES = re.compile(r"\A([\"'\u201c])([^\"'\u201c\u201d]*)[\"'\u201d]\Z")
-# Lists whose items hold no blanks.
-_OF_NAMES = ("p2p_gone", "p2p_survivors", "orchestrator_firewall_sources")
+# Lists whose items never contain whitespace.
+_NAME_LISTS = ("p2p_gone", "p2p_survivors", "orchestrator_firewall_sources")
 
-# What people write for the end of a setting's name.
+# Abbreviations that people use for the part of a setting's name after the prefix.
 _SHORT_NAMES = {
     "token": "cluster_token",
     "password": "election_password",
@@ -154,12 +157,13 @@ _SHORT_NAMES = {
     "muted": "muted_findings",
     "reports": "reports_directory",
 }
-# `--name value` in one item would be one argument.
+# `--name value` in one list item would be passed as a single argument.
 _TWO_ARGUMENTS = re.compile(r"-[^\s=]*\s|.*\s--\w")
 
-# What people give as a variable, although only an option of ansible-playbook does it. Those for hosts only count with
-# -e, because the inventory has variables of such names.
-_FOR_ANSIBLE = (
+# Variables that people set although only an option of ansible-playbook has that effect: (pattern, the option, whether
+# it only counts with -e). Those that select hosts only count with -e, because inventories have variables with such
+# names.
+_ANSIBLE_OPTIONS = (
     (re.compile(r"((p2p|orchestrator)_)?(dry_?run|check_?mode|no_?op|what_?if|simulate)\Z"), "--check --diff", False),
     (re.compile(r"(p2p|orchestrator)_(check|preview|test)(_only|_run)?\Z"), "--check --diff", False),
     (re.compile(r"(p2p_)?limit\Z|p2p_(only|hosts?|nodes?|targets?)\Z"), "-l NAME", True),
@@ -169,7 +173,7 @@ NOT_SETTINGS = ("p2p_provider", "p2p_pauses")
 
 
 def plain(value: object) -> t.Any:
-    """``value`` in Python's own types. Values from templates and vaults are often subclasses."""
+    """Convert `value` to Python's built-in types. Values from templates and vaults are often subclasses."""
     if isinstance(value, t.Mapping):
         return {plain(key): plain(item) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
@@ -184,74 +188,74 @@ def plain(value: object) -> t.Any:
 
 
 def checked(options: Options, values: Unchecked) -> tuple[dict[str, t.Any], list[str]]:
-    """``(settings, faults)``: the values that are set, converted to the types of ``options``, and all faults in them.
+    """Convert the values that are set to the types of their options. Return `(settings, validation errors)`.
 
-    ``options``: the options of a role's argument specification. None counts as not set.
+    `options` are those of a role's argument specification. A value of None counts as not set.
     """
-    given = {}
+    supplied = {}
     for name, option in options.items():
         value = plain(values.get(name))
         # An empty string leaves a choice to the node, as if it were not set.
         empty = value == "" and (option.get("type") != "str" or "choices" in option)
         if value is not None and not empty:
-            given[name] = _meant(name, value, option)
-    found, faults = _typed(options, given)
-    for name, (least, most) in RANGES.items():
-        value = found.get(name)
-        if value is not None and not least <= value <= most:
-            # A number of thousands of digits can't be shown.
+            supplied[name] = _interpret(name, value, option)
+    settings, errors = _convert_types(options, supplied)
+    for name, (minimum, maximum) in RANGES.items():
+        value = settings.get(name)
+        if value is not None and not minimum <= value <= maximum:
+            # A number with thousands of digits can't be formatted.
             shown = value if abs(value) < 1e300 else float("inf")
-            faults.append(f"{name} is {shown:g}: give {least} to {most}")
-    if isinstance(given.get("orchestrator_revision"), (bool, float)):
-        faults.append(
-            f"orchestrator_revision is {given['orchestrator_revision']}, because YAML converts an unquoted value such "
-            'as 1.10 or off. Put it in quotes, for example "1.10".'
+            errors.append(f"{name} is {shown:g}; expected a value from {minimum} to {maximum}")
+    if isinstance(supplied.get("orchestrator_revision"), (bool, float)):
+        errors.append(
+            f"orchestrator_revision is {supplied['orchestrator_revision']}, because YAML converts an unquoted value "
+            'such as 1.10 or off. Put it in quotes, for example "1.10".'
         )
-    disk_limit = found.get("p2p_disk_limit_percent")
+    disk_limit = settings.get("p2p_disk_limit_percent")
     if disk_limit is not None and 0 < disk_limit < 1:
-        faults.append(f"p2p_disk_limit_percent is {disk_limit:g}: give percent, such as {100 * disk_limit:g}")
+        errors.append(f"p2p_disk_limit_percent is {disk_limit:g}; expected a percentage, such as {100 * disk_limit:g}")
     elif disk_limit is not None and disk_limit <= 50:
-        # The least free share, as the first release took it.
-        found["p2p_disk_limit_percent"] = 100 - disk_limit
-    secrets = {name: found[name] for name, option in options.items() if option.get("no_log") and name in found}
-    faults += [f"{name} has to be a text" for name, value in secrets.items() if not isinstance(value, str)]
-    faults += [
-        f"{name} has a curly quote or a character that can't be seen: type it again"
+        # A small value is the minimum free percentage, as in the first release.
+        settings["p2p_disk_limit_percent"] = 100 - disk_limit
+    secrets = {name: settings[name] for name, option in options.items() if option.get("no_log") and name in settings}
+    errors += [f"{name} must be a string" for name, value in secrets.items() if not isinstance(value, str)]
+    errors += [
+        f"{name} contains a curly quote or an invisible character; type it again"
         for name, value in secrets.items()
         if _names.FROM_EDITORS.search(str(value))
     ]
-    if any(_TWO_ARGUMENTS.match(str(item)) for item in found.get("orchestrator_extra_args") or ()):
-        faults.append('orchestrator_extra_args has two arguments in one item: give a list, such as ["--name", "value"]')
-    return found, faults
+    if any(_TWO_ARGUMENTS.match(str(argument)) for argument in settings.get("orchestrator_extra_args") or ()):
+        errors.append('orchestrator_extra_args has two arguments in one item; split it, as in ["--name", "value"]')
+    return settings, errors
 
 
-def unclear(given: Unchecked, found: Unchecked) -> list[str]:
-    """Warnings for values that releases have read differently. `found`: what `checked` made of those `given`."""
+def unclear(raw: Unchecked, validated: Unchecked) -> list[str]:
+    """Return warnings for values that releases have interpreted differently. `validate` made `validated` from `raw`."""
     name = "p2p_disk_limit_percent"
-    used = found.get(name)
-    if not isinstance(used, (int, float)) or _names.bare(str(given[name])) in (f"{used:g}", str(used)):
+    used = validated.get(name)
+    if not isinstance(used, (int, float)) or _names.bare(str(raw[name])) in (f"{used:g}", str(used)):
         return []
-    return [f"{name}: {given[name]} is the share that has to be free. Write {used:g}, the share in use, to be clear"]
+    return [f"{name}: {raw[name]} is read as percent free. To be unambiguous, write {used:g} (percent used)"]
 
 
-def _typed(options: Options, given: Unchecked) -> tuple[dict[str, t.Any], list[str]]:
-    """The values in the types of their options, and a fault for each that has another one."""
-    found, faults = {}, []
-    for name, value in given.items():
+def _convert_types(options: Options, values: Unchecked) -> tuple[dict[str, t.Any], list[str]]:
+    """Return the values converted to the types of their options, and an error for each value that can't be."""
+    converted, errors = {}, []
+    for name, value in values.items():
         option = options[name]
         spec = {key: value for key, value in option.items() if key in ("type", "elements", "choices")}
-        # The validator would take an unclear number as one, or fail.
-        unclear = _is_number(option) and _is_unclear(value, option)
-        result = None if unclear else ArgumentSpecValidator({name: spec}).validate({name: value})
+        # Ansible's validator would either accept an ambiguous number or crash.
+        is_ambiguous = _is_number(option) and _is_ambiguous_number(value, option)
+        result = None if is_ambiguous else ArgumentSpecValidator({name: spec}).validate({name: value})
         if result is None or result.error_messages:
-            faults.append(_type_fault(name, value, option))
+            errors.append(_type_error(name, value, option))
         else:
-            found[name] = result.validated_parameters[name]
-    return found, faults
+            converted[name] = result.validated_parameters[name]
+    return converted, errors
 
 
-def _is_unclear(value: object, option: Option) -> bool:
-    """Whether this is no number for people: a boolean, an endless whole number, or 1.500, which may be 1500."""
+def _is_ambiguous_number(value: object, option: Option) -> bool:
+    """Return whether a value is unsafe as a number: a boolean, an infinite integer, or 1.500, which may mean 1500."""
     thousands = isinstance(value, str) and re.match(r"[1-9]\d{0,2}\.\d{3}\Z", value)
     return isinstance(value, bool) or bool(thousands) or (option["type"] == "int" and "inf" in str(value).lower())
 
@@ -260,21 +264,23 @@ def _is_number(option: Option) -> bool:
     return option.get("type") in ("int", "float")
 
 
-def _type_fault(name: str, value: t.Any, option: Option) -> str:
+def _type_error(name: str, value: t.Any, option: Option) -> str:
     kind = str(option.get("type"))
     if "choices" in option:
-        close = Names(option["choices"]).meant(str(value)).close
-        expected = f"one of {', '.join(option['choices'])}" + (f" ({close[0]} is probably meant)" if close else "")
+        suggestions = Names(option["choices"]).meant(str(value)).close
+        expected = f"one of {', '.join(option['choices'])}" + (
+            f" (did you mean {suggestions[0]}?)" if suggestions else ""
+        )
     elif name in DURATIONS:
         expected = f"{'milli' if name in IN_MILLISECONDS else ''}seconds, or a time such as 90s or 3m"
     else:
-        expected = _EXPECTED["dicts" if option.get("elements") == "dict" else kind]
+        expected = _TYPE_DESCRIPTIONS["dicts" if option.get("elements") == "dict" else kind]
     # The environment and the arguments of a node may hold secrets.
     hidden = kind in ("dict", "list") and name.startswith("orchestrator_")
-    return f"{name} is {'something else' if hidden else repr(value)}: give {expected}"
+    return f"{name} is {'invalid' if hidden else repr(value)}; expected {expected}"
 
 
-_EXPECTED = {
+_TYPE_DESCRIPTIONS = {
     "int": "a whole number",
     "float": "a number",
     "bool": "true or false",
@@ -284,14 +290,15 @@ _EXPECTED = {
 }
 
 
-def _meant(name: str, value: t.Any, option: Option) -> t.Any:
-    """A value as people type it after ``-e``: a list as ``a, b`` or ``["a", "b"]``, a choice with a capital, a time as
-    3m.
+def _interpret(name: str, value: t.Any, option: Option) -> t.Any:
+    """Interpret a value as people type it after `-e`.
+
+    A list may be `a, b` or `["a", "b"]`, a choice may be capitalized, and a duration may be `3m`.
     """
     kind = option.get("type")
-    if name in _OF_NAMES and isinstance(value, (str, list)):
+    if name in _NAME_LISTS and isinstance(value, (str, list)):
         items = [value] if isinstance(value, str) else value
-        parts = [part for item in items for part in _items(str(item), r"[\s,;]+")]
+        parts = [part for item in items for part in _split_list(str(item), r"[\s,;]+")]
         return [part for part in parts if part not in ("-", "and")]
     if not isinstance(value, str):
         return 0 if value is False and _is_number(option) else value
@@ -301,9 +308,9 @@ def _meant(name: str, value: t.Any, option: Option) -> t.Any:
         switch = _switch.meant(value)
         return value if switch is None else switch
     if _is_number(option):
-        return _number(name, _names.bare(value))
+        return _parse_duration(name, _names.bare(value))
     if kind == "list" and option.get("elements") == "str":
-        return _items(value, ",")
+        return _split_list(value, ",")
     if kind == "str" and not option.get("no_log"):
         return _QUOTES.sub(r"\2", value.strip())
     if value.lstrip()[:1] in ("{", "[") and kind in ("dict", "list", "raw") and not option.get("no_log"):
@@ -311,135 +318,156 @@ def _meant(name: str, value: t.Any, option: Option) -> t.Any:
             return yaml.safe_load(value)
         except yaml.YAMLError:
             return value
-    # `A=1` and `B=2` in lines of their own.
+    # Accept `A=1` and `B=2` on separate lines.
     return ",".join(value.split("\n")) if kind == "dict" else value
 
 
-def _items(text: str, separator: str) -> list[str]:
-    """The items of a list in one text; quotes around a whole item go, those within one stay: --name='a b'."""
-    bare = text.strip()
-    if bare[:1] + bare[-1:] == "[]":
-        bare = bare[1:-1]
-    parts = [_QUOTES.sub(r"\2", part.strip()) for part in re.split(separator, bare)]
+def _split_list(text: str, separator: str) -> list[str]:
+    """Split a list that is written as one string.
+
+    Quotes around a whole item are removed. Quotes inside an item are kept, as in `--name='a b'`.
+    """
+    content = text.strip()
+    if content[:1] + content[-1:] == "[]":
+        content = content[1:-1]
+    parts = [_QUOTES.sub(r"\2", part.strip()) for part in re.split(separator, content)]
     return [part for part in parts if part]
 
 
-def _number(name: str, text: str) -> t.Any:
-    """The seconds of a time such as 90s, 3 min or 1h30m; any other text as it is."""
+def _parse_duration(name: str, text: str) -> t.Any:
+    """Convert a duration such as 90s, 3 min or 1h30m to the setting's unit. Return any other text unchanged."""
     lowered = text.lower()
-    if name not in DURATIONS or not lowered or _TIME.sub("", lowered):
+    if name not in DURATIONS or not lowered or _DURATION_PART.sub("", lowered):
         return text
-    seconds = sum(float(number) * _UNITS["ms" if unit == "ms" else unit[0]] for number, unit in _TIME.findall(lowered))
+    seconds = sum(
+        float(number) * _UNITS["ms" if unit == "ms" else unit[0]] for number, unit in _DURATION_PART.findall(lowered)
+    )
     return seconds * 1000 if name in IN_MILLISECONDS else seconds
 
 
 def cut_off(extra_vars: t.Iterable[str]) -> tuple[dict[str, str], list[str]]:
-    """What Ansible ignores in `-e "NAME=a value"`, which it ends at the blank.
+    """Find what Ansible drops from `-e "NAME=a value"`, because it ends the value at the first space.
 
-    `({name: its whole value}, words that follow no name)`.
+    Return `({name: its complete value}, words that follow no name)`.
     """
     values: dict[str, list[str]] = {}
-    loose: list[str] = []
+    stray_words: list[str] = []
     for text in extra_vars:
         name = ""
-        # The others are files and YAML.
+        # Arguments that start with these characters are files or YAML.
         for word in split_args(text) if text[:1] not in ("", "@", "{", "[") else ():
             if "=" in word:
                 name, _sign, value = word.partition("=")
                 values[name] = [unquote(value)]
             else:
-                (values[name] if name else loose).append(word)
-    return {name: " ".join(words) for name, words in values.items() if len(words) > 1}, loose
+                (values[name] if name else stray_words).append(word)
+    return {name: " ".join(words) for name, words in values.items() if len(words) > 1}, stray_words
 
 
-def misspelt(given: t.Iterable[str], options: t.Collection[str]) -> dict[str, str]:
-    """``{name: the option that is meant}`` for names such as `orchestrator_restrat`.
+def misspelt(variables: t.Iterable[str], options: t.Collection[str]) -> dict[str, str]:
+    """Return `{name: the intended option}` for names such as `orchestrator_restrat`.
 
-    ``given`` may hold any variables. Those that resemble no option are ignored.
+    `variables` may have any names. Those that resemble no option are ignored.
     """
-    known: dict[str, list[str]] = {}
+    suffixes_by_prefix: dict[str, list[str]] = {}
     for option in options:
-        prefix, _underscore, own = option.partition("_")
-        known.setdefault(prefix, []).append(own)
-    names = {
-        prefix: Names(own, hints={word: name for word, name in _SHORT_NAMES.items() if name in own})
-        for prefix, own in known.items()
+        prefix, _underscore, suffix = option.partition("_")
+        suffixes_by_prefix.setdefault(prefix, []).append(suffix)
+    matchers = {
+        prefix: Names(suffixes, hints={word: name for word, name in _SHORT_NAMES.items() if name in suffixes})
+        for prefix, suffixes in suffixes_by_prefix.items()
     }
-    prefixes = Names(known)
-    parts = re.compile(rf"({'|'.join(known)}|[^_-]*)[\W_]*(.*)", re.DOTALL)
-    found = {}
-    for name in sorted(name for name in given if name not in options and name not in NOT_SETTINGS):
-        beginning, end = parts.match(_names.ordinary(name).lower()).groups()  # type: ignore[union-attr]
-        # The likeliest of each, if there is one.
-        for prefix in prefixes.missing(beginning, ())[:1]:
-            for own in names[prefix].missing(end, ())[:1]:
-                found[name] = f"{prefix}_{own}"
-    return found
+    prefix_matcher = Names(suffixes_by_prefix)
+    name_pattern = re.compile(rf"({'|'.join(suffixes_by_prefix)}|[^_-]*)[\W_]*(.*)", re.DOTALL)
+    intended = {}
+    for name in sorted(name for name in variables if name not in options and name not in NOT_SETTINGS):
+        written_prefix, written_suffix = name_pattern.match(_names.ordinary(name).lower()).groups()  # type: ignore[union-attr]
+        # Use the most likely prefix and suffix, if there are any.
+        for prefix in prefix_matcher.missing(written_prefix, ())[:1]:
+            for suffix in matchers[prefix].missing(written_suffix, ())[:1]:
+                intended[name] = f"{prefix}_{suffix}"
+    return intended
 
 
-def differing(run: t.Iterable[str], variables: t.Mapping[str, Unchecked]) -> list[str]:
-    """The options of a run that are not the same for all hosts, as in the file of one group."""
+def differing(run_options: t.Iterable[str], variables: t.Mapping[str, Unchecked]) -> list[str]:
+    """Return the options of a run that differ between hosts, for example because only one group's file sets them."""
     # A deprecated stage keeps its result as p2p_plan.
     return [
         name
-        for name in run
+        for name in run_options
         if name not in ("p2p_maintenance", "p2p_plan")
-        and len({repr(plain(own.get(name))) for own in variables.values()}) > 1
+        and len({repr(plain(host_variables.get(name))) for host_variables in variables.values()}) > 1
     ]
 
 
 class OfHosts(t.NamedTuple):
-    """What is wrong with the settings of all hosts. The run goes on after warnings."""
+    """The problems in the settings of all hosts. Warnings don't stop the run."""
 
     faults: list[str]
     warnings: list[str]
 
 
-def of_hosts(run: Options, nodes: Options, variables: t.Mapping[str, Unchecked], play: Unchecked) -> OfHosts:
-    """Every fault of the settings in the variables of all hosts, which may stand in the file of one group alone.
+def of_hosts(
+    run_options: Options, node_options: Options, variables: t.Mapping[str, Unchecked], play_variables: Unchecked
+) -> OfHosts:
+    """Validate the settings in the variables of all hosts, including those that only one group's file sets.
 
-    ``run``: the options of a run, which are the same for all hosts; ``nodes``: those of single nodes; ``variables``:
-    those of each host, and ``play`` those that the play or a role sets, not rendered.
+    - `run_options` are the same for all hosts, and `node_options` apply to single nodes.
+    - `variables` has the variables of each host, and `play_variables` those that the play or a role sets. Neither are
+      rendered.
     """
-    hosts: dict[str, list[str]] = {}
-    for host, own in variables.items():
-        for name in own:
-            hosts.setdefault(name, []).append(host)
-    # What begins with a provider's name is often the operator's own.
-    ours = {name: option for name, option in {**run, **nodes}.items() if name.startswith(("p2p_", "orchestrator_"))}
-    # The roles' defaults are there, too.
-    set_in_play = {name: play[name] for name in ours if play.get(name) not in (None, ours[name].get("default"))}
-    faults: dict[str, list[str]] = {}
+    hosts_by_variable: dict[str, list[str]] = {}
+    for host, scope in variables.items():
+        for name in scope:
+            hosts_by_variable.setdefault(name, []).append(host)
+    # A variable that starts with a provider's name is often the operator's own.
+    options = {
+        name: option
+        for name, option in {**run_options, **node_options}.items()
+        if name.startswith(("p2p_", "orchestrator_"))
+    }
+    # The play's variables also include the defaults of the roles.
+    set_in_play = {
+        name: play_variables[name]
+        for name in options
+        if play_variables.get(name) not in (None, options[name].get("default"))
+    }
+    errors: dict[str, list[str]] = {}
     warnings: dict[str, list[str]] = {}
-    for name, meant in misspelt({*play, *hosts}, ours).items():
-        places = hosts.get(name, ["the play"])
-        holders = [variables.get(place, play) for place in places]
-        if any(_is_used(name, own) for own in holders):
+    for name, intended in misspelt({*play_variables, *hosts_by_variable}, options).items():
+        places = hosts_by_variable.get(name, ["the play"])
+        scopes = [variables.get(place, play_variables) for place in places]
+        if any(_is_referenced(name, scope) for scope in scopes):
             continue
-        missing = any(meant not in {**set_in_play, **variables.get(place, {})} for place in places)
-        if missing and any(_has_effect(own[name], meant, ours[meant]) for own in holders):
-            faults[f"{name} is no setting; {meant} is meant"] = places
+        missing = any(intended not in {**set_in_play, **variables.get(place, {})} for place in places)
+        if missing and any(_has_effect(scope[name], intended, options[intended]) for scope in scopes):
+            errors[f"{name} is no setting; {intended} is meant"] = places
         else:
-            warnings[f"{name} is no setting, so it is ignored; {meant} may be meant"] = places
-    for host, own in variables.items():
-        for name in _numbers({**run, **nodes}, own):
-            text = f"{name} is a number for YAML, which reads 0123 as 83 and 1:30 as 90; put it in quotes"
+            warnings[f"{name} is no setting, so it is ignored; {intended} may be meant"] = places
+    for host, scope in variables.items():
+        for name in _unquoted_numbers({**run_options, **node_options}, scope):
+            text = f"YAML reads {name} as a number, which turns 0123 into 83 and 1:30 into 90; put it in quotes"
             warnings.setdefault(text, []).append(host)
-    known: dict[str, list[str]] = {}
-    for host, own in variables.items():
-        given = {name: own[name] for name in own if name in nodes and not re.search(r"\{[{%]", str(own[name]))}
-        values = repr(given)
-        if values not in known:
-            known[values] = checked({name: nodes[name] for name in given}, given)[1]
-        for fault in known[values]:
-            faults.setdefault(fault, []).append(host)
+    errors_by_values: dict[str, list[str]] = {}
+    for host, scope in variables.items():
+        literals = {
+            name: scope[name] for name in scope if name in node_options and not re.search(r"\{[{%]", str(scope[name]))
+        }
+        cache_key = repr(literals)
+        if cache_key not in errors_by_values:
+            errors_by_values[cache_key] = checked({name: node_options[name] for name in literals}, literals)[1]
+        for error in errors_by_values[cache_key]:
+            errors.setdefault(error, []).append(host)
     return OfHosts(
-        *([f"{text} (set for {_text.names(names)})" for text, names in found.items()] for found in (faults, warnings))
+        *(
+            [f"{text} (set for {_text.names(names)})" for text, names in messages.items()]
+            for messages in (errors, warnings)
+        )
     )
 
 
-def _numbers(options: Options, values: Unchecked) -> list[str]:
-    """The options that are a text and have a number, which may not be what was written."""
+def _unquoted_numbers(options: Options, values: Unchecked) -> list[str]:
+    """Return the string options whose values YAML has read as numbers, which may differ from what was written."""
     return [
         name
         for name, value in values.items()
@@ -447,35 +475,35 @@ def _numbers(options: Options, values: Unchecked) -> list[str]:
         and not isinstance(value, bool)
         and name in options
         and options[name].get("type") == "str"
-        # `checked` rejects this.
+        # `validate` rejects this.
         and not (name == "orchestrator_revision" and isinstance(value, float))
     ]
 
 
 def for_ansible(variables: Unchecked, extra_vars: t.Iterable[str]) -> list[str]:
-    """Return a message for each variable that seems to ask for a check or a limit, but has no effect here.
+    """Return an error for each variable that seems to request check mode or a limit, but has no effect here.
 
-    `extra_vars`: the texts after -e.
+    `extra_vars` are the arguments of -e.
     """
     command_line = {name for text in extra_vars for name in re.findall(r"(\w+)[\"']?\s*[=:]", text)}
     return [
         f"{name} is not a setting of ringrift.p2p and has no effect on its tasks. Use {option} instead."
         for name in sorted(variables)
-        for pattern, option, only_given in _FOR_ANSIBLE
+        for pattern, option, command_line_only in _ANSIBLE_OPTIONS
         if pattern.match(name)
-        and (name in command_line or not only_given)
+        and (name in command_line or not command_line_only)
         and str(variables[name]).lower() not in ("", "none", "false", "no", "0")
-        and not _is_used(name, variables)
+        and not _is_referenced(name, variables)
     ]
 
 
-def _is_used(name: str, variables: Unchecked) -> bool:
-    """Whether another variable refers to this one. Then it is the operator's own."""
+def _is_referenced(name: str, variables: Unchecked) -> bool:
+    """Return whether another variable refers to this one, which shows that it is the operator's own."""
     texts = (str(value) for other, value in variables.items() if other not in (name, "hostvars", "vars"))
     return any(re.search(rf"\{{[{{%].*\b{re.escape(name)}\b", text, re.DOTALL) for text in texts if name in text)
 
 
 def _has_effect(value: object, name: str, option: Option) -> bool:
-    """Whether a run would do something else with this value for the setting than with its default."""
-    found, faults = checked({name: option}, {name: value})
-    return not faults and found.get(name) not in (None, option.get("default"))
+    """Return whether `value` is valid for the setting and differs from its default."""
+    settings, errors = checked({name: option}, {name: value})
+    return not errors and settings.get(name) not in (None, option.get("default"))

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Settings that are false, true, or a text that says why they are on. Pure."""
+"""Parse booleans as people write them, and settings that are false, true, or the reason why they are on.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -15,18 +18,18 @@ NONE = frozenset(("", "-", "~", "none", "null", "nil", "n/a"))
 
 
 def means_none(text: str) -> bool:
-    """Whether a text such as `none` or `n/a` means that there is no value."""
+    """Return whether a text, such as `none` or `n/a`, means that there is no value."""
     return _names.bare(text).lower() in NONE
 
 
 def meant(text: str) -> bool | None:
-    """What a word such as yes, Off or "1" says; None where it is another text."""
+    """Parse a word such as yes, Off or "1" as a boolean. Return None for any other text."""
     word = _names.bare(text).lower()
     return word in _ON if word in _ON | _OFF else None
 
 
 def reason(name: str, value: object) -> str | None:
-    """Why the setting `name` is on; None if it is off. Raises ValueError."""
+    """Return why the setting `name` is on, or None if it is off. Raises ValueError."""
     if isinstance(value, (str, int)) and str(value).strip():
         switch = False if means_none(str(value)) else meant(str(value))
         value = value if switch is None else switch

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Makes text from nodes safe to show on a terminal, in a log or in a Markdown table. Pure."""
+"""Format text for messages, and make text from nodes safe for a terminal, a log or a Markdown table.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -12,14 +15,14 @@ import typing as t
 
 _LINE_BREAKS = frozenset("\n\r\v\f\x1c\x1d\x1e\x1f\x85\u2028\u2029")
 # Characters that may not be printable.
-_ODD_IN_LINE = re.compile(r"[^\t -~]")
-_ODD = re.compile(r"[^\n\t -~]")
-_ODD_BUT_COLOURS = re.compile(rf"(?!\x1b\[[0-9;]*m){_ODD.pattern}")
+_SUSPECT_IN_LINE = re.compile(r"[^\t -~]")
+_SUSPECT = re.compile(r"[^\n\t -~]")
+_SUSPECT_EXCEPT_COLOURS = re.compile(rf"(?!\x1b\[[0-9;]*m){_SUSPECT.pattern}")
 # Spans with a backslash are treated as text, because a table would read one before `|` as an escape.
 _CODE_SPAN = re.compile(r"(?<!`)(`[^`\\]+`)(?!`)")
 
 
-def _escaped(match: re.Match[str]) -> str:
+def _escape(match: re.Match[str]) -> str:
     character = match.group()
     if character.isprintable() or (character.isspace() and character not in _LINE_BREAKS):
         return character
@@ -28,21 +31,21 @@ def _escaped(match: re.Match[str]) -> str:
 
 
 def printable(text: str, *, lines: bool = True, colours: bool = False) -> str:
-    """The text with unprintable characters escaped (`\\x1b`): control characters, changes of direction, surrogates.
+    """Escape unprintable characters (as `\\x1b`): control characters, text direction marks and surrogates.
 
-    Tabs stay, newlines stay with `lines`, and the terminal's colours with `colours`.
+    Tabs are always kept. `lines` keeps newlines, and `colours` keeps the terminal's colour codes.
     """
-    odd = _ODD_BUT_COLOURS if colours else _ODD if lines else _ODD_IN_LINE
-    return odd.sub(_escaped, text)
+    pattern = _SUSPECT_EXCEPT_COLOURS if colours else _SUSPECT if lines else _SUSPECT_IN_LINE
+    return pattern.sub(_escape, text)
 
 
 def one_line(text: object) -> str:
-    """The text in one line, safe to print."""
+    """Return the text as a single line that is safe to print."""
     return " ".join(printable(str(text)).split())
 
 
 def cleaned(data: object) -> t.Any:
-    """The data with every string `printable`. Numbers that JSON lacks, such as NaN, become None."""
+    """Apply `printable` to every string in `data`. Numbers that JSON lacks, such as NaN, become None."""
     if isinstance(data, str):
         return printable(data)
     if isinstance(data, t.Mapping):
@@ -68,20 +71,20 @@ def cell(text: object) -> str:
     return "".join(parts)
 
 
-def names(items: t.Sequence[str], most: int = 6) -> str:
-    """`a, b and 3 more`."""
-    if len(items) <= most:
+def names(items: t.Sequence[str], limit: int = 6) -> str:
+    """Join names, and abbreviate a long list as `a, b and 3 more`."""
+    if len(items) <= limit:
         return ", ".join(items)
-    return f"{', '.join(items[: most - 1])} and {len(items) - most + 1} more"
+    return f"{', '.join(items[: limit - 1])} and {len(items) - limit + 1} more"
 
 
 def count(number: int, word: str) -> str:
-    """`1 node`, `2 nodes`."""
+    """Format a count as `1 node` or `2 nodes`."""
     return f"{number} {word}" if number == 1 else f"{number} {word}s"
 
 
 def duration(seconds: float) -> str:
-    """`14 s`, `3 min`, `1 h 5 min`."""
+    """Format a duration as `14 s`, `3 min` or `2 h 5 min`."""
     if seconds < 100:
         return f"{max(0.0, seconds):.0f} s"
     minutes = round(seconds / 60)

@@ -28,10 +28,10 @@ def test_control_characters_of_a_node_are_escaped():
     assert known == {**answer, "done": ["\\x1b[2Jall is well"]}
 
 
-def test_what_is_no_answer_is_a_failure():
+def test_a_result_that_is_not_a_mapping_is_a_failure():
     assert _answers.documented(["x"], ["done"])["failed"]
 
 
 @pytest.mark.parametrize("around", ["{}", "Welcome {{1}} to\nVast.ai!\n\n{}\n", "{}\nlogout {{now}}\n"])
-def test_an_answer_is_found_in_all_that_a_login_prints(around):
+def test_the_result_is_found_among_other_login_output(around):
     assert _answers.printed(around.format('{"changed": true}')) == {"changed": True}

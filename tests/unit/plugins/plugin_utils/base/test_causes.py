@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The line of ssh's, sudo's or Python's output that names the cause is found, with the remedy.
+"""The cause of a failure and its remedy are found in the output of ssh, sudo or Python.
 
-What ssh and sudo say was recorded with OpenSSH 9.2 and sudo 1.9.13, by way of ansible-core 2.21.
+The messages were recorded with OpenSSH 9.2 and sudo 1.9.13, through ansible-core 2.21.
 """
 
 import pytest
@@ -19,7 +19,7 @@ Offending ED25519 key in /root/.ssh/known_hosts:1
   ssh-keygen -f "/root/.ssh/known_hosts" -R "[192.0.2.2]:2201"
 Host key for [192.0.2.2]:2201 has changed and you have requested strict checking.
 Host key verification failed."""
-# What follows if a jump host lets nobody through.
+# ssh appends this if the connection fails at a jump host.
 NO_JUMP = "\nkex_exchange_identification: Connection closed by remote host\nConnection closed by UNKNOWN port 65535"
 NOLOGIN = (
     "System is booting up. Unprivileged users are not permitted to log in yet. Please come back later. For technical "
@@ -124,7 +124,7 @@ def test_the_cause_of_a_module_that_could_not_run_does_not_depend_on_our_message
         ("channel 0: open failed: connect failed: Connection refused\nstdio forwarding failed", "can't connect to it"),
     ],
 )
-def test_a_jump_host_in_the_way_is_named(output, meaning):
+def test_a_failure_at_a_jump_host_is_attributed_to_it(output, meaning):
     failed = {"unreachable": True, "msg": f"Failed to connect to the host via ssh: {output}{NO_JUMP}"}
     assert meaning in _changes.reason(failed)
     assert "ssh_proxy" in _changes.connection_failure(failed).cause.remedy
@@ -133,8 +133,8 @@ def test_a_jump_host_in_the_way_is_named(output, meaning):
     assert "the node rejects" in _changes.reason({"unreachable": True, "msg": behind})
 
 
-def test_what_another_connection_says_is_not_taken_for_the_nodes_own():
-    """An update asks the repository, also over SSH."""
+def test_an_error_of_another_connection_is_not_attributed_to_the_node():
+    """An update also connects to the repository over SSH."""
     said = "/srv/x: git fetch: git@192.0.2.7: Permission denied (publickey). / fatal: Could not read from remote."
     assert _changes.reason({"failed": True, "msg": said}) == said
 
@@ -142,12 +142,12 @@ def test_what_another_connection_says_is_not_taken_for_the_nodes_own():
 @pytest.mark.parametrize(
     "answer, said",
     [
-        ({"module_stdout": "", "module_stderr": "", "rc": 1}, "the login shell ended with status 1"),
+        ({"module_stdout": "", "module_stderr": "", "rc": 1}, "the login shell exited with status 1"),
         ({"module_stdout": "", "module_stderr": "what else", "rc": 1}, "what else"),
         ({"module_stdout": "Welcome {", "module_stderr": "", "rc": 0}, "prints text at login"),
     ],
 )
-def test_only_a_node_that_prints_text_is_said_to_do_so(answer, said):
+def test_login_output_is_only_blamed_if_the_node_prints_text(answer, said):
     failed = {"failed": True, "msg": "Module result deserialization failed: No start of json char found", **answer}
     assert said in _changes.reason(failed)
     assert said in _changes.reason(_answers.documented(failed, ()))
@@ -160,7 +160,7 @@ def test_only_a_node_that_prints_text_is_said_to_do_so(answer, said):
         ("[192.0.2.11]:2222", "ssh-keygen -f /root/.ssh/known_hosts -R '[192.0.2.11]:2222'"),
     ],
 )
-def test_the_old_key_of_a_machine_that_was_replaced_is_forgotten_with_one_command(host, command):
+def test_one_command_removes_the_old_host_key_of_a_replaced_machine(host, command):
     said = f"""{BANNER}
 Offending ED25519 key in /root/.ssh/known_hosts:7
 Host key for {host} has changed and you have requested strict checking.
@@ -174,6 +174,6 @@ Host key verification failed."""
     assert _changes.connection_failure({"unreachable": True, "msg": "Host key verification failed."}).command is None
 
 
-def test_lines_that_only_decorate_say_nothing():
+def test_decorative_lines_are_not_taken_for_the_error():
     assert _causes.error_line(f"what went wrong\n{BANNER}\n\n") == "what went wrong"
     assert _causes.of("anything else") is None

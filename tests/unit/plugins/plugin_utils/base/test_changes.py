@@ -52,7 +52,7 @@ def test_a_failed_restart_and_its_rollback_are_both_listed():
     }
 
 
-def test_the_audit_log_has_the_run_each_change_and_each_answer_of_the_guard():
+def test_the_audit_log_has_the_run_each_change_and_each_guard_verdict():
     restarted = did(failed=True, msg="v1 is not stopped", guard=GUARD, before={"pid": 5}, after={"pid": 5})
     acts = _changes.acts({"v1": {"p2p_restarted": restarted}})
     log = _changes.events(acts, RUN, {"connected_before": 3})
@@ -70,7 +70,7 @@ def test_a_run_that_did_nothing_has_one_event():
     assert [item["event"] for item in _changes.events(acts, RUN, {})] == ["run"]
 
 
-def test_only_new_files_and_disabled_managers_last():
+def test_only_new_files_and_disabled_watchdogs_are_lasting_changes():
     variables = {
         "v1": {"orchestrator_configured": did("wrote generation abc"), "p2p_restarted": did("restarted")},
         "v2": {"p2p_rivals_disabled": did("disabled cron"), "p2p_restarted": did("restarted")},

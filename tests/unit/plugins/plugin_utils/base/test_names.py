@@ -39,7 +39,7 @@ def test_a_typing_error_suggests_the_similar_name(written):
 
 
 @pytest.mark.parametrize("written", ["alpha-1.example.org", "root@alpha-1", "alpha-1:8770", "alpha-1 (main)", "alpha"])
-def test_a_name_beside_something_else_or_a_part_of_one_is_told_with_what_is_meant(written):
+def test_an_embedded_or_partial_name_gets_a_suggestion(written):
     assert HOSTS.meant(written) == (None, ["alpha-1"])
 
 

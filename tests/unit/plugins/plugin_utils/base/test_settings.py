@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Invalid settings are refused with all of their faults."""
+"""Invalid settings are rejected, and all validation errors are reported."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _o
 
 
 class Vaulted:
-    """As ansible-core before 2.19 hands on an inline `!vault` value: no string, but it becomes one."""
+    """An inline `!vault` value of ansible-core before 2.19, which is not a string but converts to one."""
 
     def __init__(self, text):
         self.text = text
@@ -23,11 +23,11 @@ class Vaulted:
         return self.text
 
 
-def test_every_fault_is_told_at_once():
+def test_all_validation_errors_are_reported_at_once():
     given = {"p2p_window": "soon", "p2p_batch": 0, "p2p_fail_on": "bad", "p2p_add_relays": "perhaps", "p2p_timeout": 60}
     found, faults = _settings.checked(_options.options("p2p"), given)
     assert len(faults) == 4, faults
-    for name in ("p2p_window", "p2p_batch is 0: give 1 to 100", "p2p_fail_on", "p2p_add_relays"):
+    for name in ("p2p_window", "p2p_batch is 0; expected a value from 1 to 100", "p2p_fail_on", "p2p_add_relays"):
         assert any(name in fault for fault in faults), (name, faults)
     assert found["p2p_timeout"] == 60.0
 
@@ -46,10 +46,10 @@ def test_a_vaulted_token_is_accepted_and_a_number_is_not():
     )
     assert found["orchestrator_cluster_token"] == "s3cret" and not faults
     _found, faults = _settings.checked(_options.options("orchestrator"), {"orchestrator_cluster_token": 12345678})
-    assert faults == ["orchestrator_cluster_token has to be a text"] and "12345678" not in str(faults)
+    assert faults == ["orchestrator_cluster_token must be a string"] and "12345678" not in str(faults)
 
 
-def test_a_token_with_quotes_of_an_editor_is_refused_without_showing_it():
+def test_a_token_with_curly_quotes_is_rejected_without_showing_it():
     (fault,) = _settings.checked(
         _options.options("orchestrator"), {"orchestrator_cluster_token": "\u201cs3cret\u201d"}
     )[1]
@@ -88,7 +88,7 @@ def test_a_misspelt_setting_suggests_the_right_one():
         ("orchestrator_password", "orchestrator_election_password"),
     ],
 )
-def test_a_slip_anywhere_in_a_setting_is_noticed(given, meant):
+def test_a_typo_anywhere_in_a_setting_name_is_detected(given, meant):
     assert _settings.misspelt([given], known()) == {given: meant}
 
 
@@ -172,14 +172,14 @@ def test_a_value_is_read_as_people_type_it(name):
         ("orchestrator_stop_seconds", float("inf"), "seconds"),
         ("p2p_disk_limit_percent", "0.85", "85"),
         ("p2p_disk_limit_percent", "15% free", "a number"),
-        ("p2p_busy", "restrt", "restart is probably meant"),
+        ("p2p_busy", "restrt", "did you mean restart?"),
         ("p2p_add_relays", "perhaps", "true or false"),
         ("orchestrator_port", "8770-8780", "a whole number"),
         ("p2p_gone", {"a": 1}, "a list"),
         ("p2p_pinned_seeds", "h:1", "a list of mappings"),
     ],
 )
-def test_a_value_that_could_mean_anything_is_refused_with_it(name, value, meant):
+def test_an_ambiguous_value_is_rejected_and_shown(name, value, meant):
     (fault,) = _settings.checked(_options.options(name.partition("_")[0]), {name: value})[1]
     assert fault.startswith(f"{name} is ") and str(value) in fault and meant in fault
 
@@ -190,7 +190,7 @@ def test_the_values_of_a_mapping_are_not_shown():
     assert len(faults) == 2 and "s3cret" not in str(faults)
 
 
-def test_settings_of_every_host_are_checked_and_told_together():
+def test_settings_of_all_hosts_are_validated_and_reported_together():
     run, nodes = _options.options("p2p"), _options.options("orchestrator")
     variables = {
         "a": {"p2p_window": 10},
@@ -221,9 +221,10 @@ TOKEN = "0123456789abcdef0123456789abcdef"
         ({"orchestrator_revision": "0123456"}, False),
     ],
 )
-def test_a_variable_of_ones_own_is_accepted(own, warned):
-    """Others refer to it, or it changes nothing in the place of the setting that it resembles. What may be meant in
-    another way is told.
+def test_an_operators_own_variable_is_accepted(own, warned):
+    """A variable is accepted if others refer to it, or if its value would change nothing as the setting it resembles.
+
+    If it may still be a mistake, there is a warning.
     """
     found = _settings.of_hosts(_options.options("p2p"), _options.options("orchestrator"), {"a": own}, {})
     assert found.faults == [] and bool(found.warnings) == warned
