@@ -1,16 +1,16 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The catalogue of findings: the only list of them. `docs/findings.md` is generated from it."""
+"""The catalogue of all finding codes. `docs/findings.md` is generated from it."""
 
 from __future__ import annotations
 
 import typing as t
 
-# `info` is nothing to repair: no run or script fails because of it.
+# An `info` finding needs no repair, and never fails a run or a script.
 SEVERITIES = ("critical", "high", "medium", "low", "info")
 
-# The stage of a run that acts on a finding. None means that a person has to.
+# The stages of a run that can repair a finding.
 FILE = "hosts file"
 CONFIGURE = "configure"
 RESTART = "restart"
@@ -18,8 +18,8 @@ OVERLAY = "overlay"
 LEADER = "leader"
 
 
-# The order of findings: CAUSE if others follow from it, CONSEQUENCE if it follows from others, DIFFERENCE if only files
-# or revisions differ, else FAULT.
+# The ranks that order findings of equal severity: a CAUSE leads to other findings, a CONSEQUENCE follows from others,
+# and a DIFFERENCE only concerns files or revisions. All other findings are INDEPENDENT.
 CAUSE, FAULT, CONSEQUENCE, DIFFERENCE = range(4)
 
 
@@ -41,16 +41,16 @@ class Code(t.NamedTuple):
     remedy: str
     # What it means, or what to do next, if the finding remains.
     stays: str
-    # The stage that repairs it. None: a person has to.
+    # The stage that repairs it, or None if an operator has to.
     repair: str | None = None
     rank: int = FAULT
-    # The first command to run; NODE is replaced with the nodes; the reader fills in words such as <url>.
+    # The first command to run. NODE is replaced with the nodes, and the operator fills in placeholders such as <url>.
     first: str = STABILIZE_NODE
 
 
-def on_node(words: str) -> str:
-    """The command that runs a program on the node."""
-    return f"ansible NODE -b -m command -a '{words}'"
+def on_node(command_line: str) -> str:
+    """Return the Ansible command that runs a command line on the node."""
+    return f"ansible NODE -b -m command -a '{command_line}'"
 
 
 LOG = on_node("journalctl -u ringrift-p2p -n 50")
@@ -209,7 +209,7 @@ CATALOGUE: dict[str, Code] = {
         "high",
         "The orchestrator responds, but its /status cannot be read",
         "Reduce the state that the orchestrator reports, or upgrade it. Runs do not restart a node for this.",
-        "Without /status, runs cannot see which peers the node hears. docs/reports.md lists the size limit.",
+        "Without /status, runs cannot see which heartbeats the node receives. docs/reports.md lists the size limit.",
         rank=CAUSE,
         first=on_node("curl -sS -m 10 -o /dev/null -w %{http_code},%{size_download} http://127.0.0.1:8770/status"),
     ),
@@ -703,7 +703,7 @@ CATALOGUE: dict[str, Code] = {
     "HANG_RECOVERED": Code(
         "low",
         "The keeper restarted a hung orchestrator in the last 24 hours",
-        "Nothing, if it happened once. The evidence shows what the process was doing.",
+        "No action is needed if it happened once. The evidence shows what the process was doing.",
         "Check the node for LOOP_BLOCKED, DISK_LOW and MEMORY_KILLS. If the orchestrator was only slow, raise "
         "`orchestrator_hang_seconds`.",
         first=f"{DIAGNOSE} -l NODE",

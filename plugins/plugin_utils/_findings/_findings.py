@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Findings: making, ordering and grouping what the catalogue lists. Pure."""
+"""Create and sort findings, and build the commands that they suggest.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ class KnownCause(t.TypedDict):
 
 
 class BasicFinding(t.TypedDict):
-    """What reports show of each finding about a node or the cluster."""
+    """The part of a finding about a node or the cluster that reports show."""
 
     code: t.Annotated[str, {"enum": sorted(CATALOGUE)}]
     severity: Severity
@@ -40,21 +43,21 @@ class BasicFinding(t.TypedDict):
 
 
 class _Details(t.TypedDict, total=False):
-    # The place in the hosts file, or the path of a lock.
+    # The position in the hosts file, or the path of a lock.
     line: int
     path: str | None
     # The other host with the same address.
     duplicate_of: str
-    # The command that a run repairs it with.
+    # The command with which a run repairs it.
     command: list[str]
     # The orchestrator is still starting, so there is nothing to repair yet.
     starting: bool
-    # It keeps a run from reaching its aim, although no run can repair it.
+    # The finding makes the run fail, although no run can repair it.
     missed: bool
 
 
 class Finding(BasicFinding, _Details):
-    """A finding, with what only some have."""
+    """A finding, including the keys that only some findings have."""
 
 
 class Details(_Details, total=False):
@@ -74,14 +77,14 @@ def make(
     severity: str | None = None,
     **details: t.Unpack[Details],
 ) -> Finding:
-    """A finding with the texts of the catalogue where none are given. Raises KeyError for an unknown code."""
+    """Create a finding. Texts that are not passed come from the catalogue. Raises KeyError for an unknown code."""
     entry = CATALOGUE[code]
     finding: Finding = {
         "code": code,
         "severity": severity or entry.severity,
         "node": node,
         "summary": summary or entry.summary,
-        "evidence": [str(item) for item in evidence],
+        "evidence": [str(line) for line in evidence],
         "remedy": remedy or entry.remedy,
         "repairable": entry.repair is not None,
         "repair": entry.repair,
@@ -95,54 +98,59 @@ def with_cause(finding: Finding, cause: Cause | None) -> Finding:
 
 
 def without_repair(finding: Finding) -> Finding:
-    """The finding as one that runs don't repair."""
+    """Return a copy of the finding that runs don't repair."""
     return {**finding, "repairable": False, "repair": None}
 
 
 def for_person(finding: Finding, first: str) -> Finding:
-    """The finding as one that only a person can end, with the first command for it."""
+    """Return a copy of the finding that only an operator can resolve, with `first` as the command to start with."""
     return {**without_repair(finding), "first": first, "missed": True}
 
 
 def order(findings: t.Iterable[Finding]) -> list[Finding]:
-    """The findings in the order of every output: worst first, causes before consequences, then by node."""
-    return sorted(findings, key=lambda item: (*_weight(item), item["node"] or "", item["code"], item["evidence"]))
+    """Sort findings as all output shows them: the most severe first, causes before consequences, then by node."""
+    return sorted(
+        findings, key=lambda finding: (*_priority(finding), finding["node"] or "", finding["code"], finding["evidence"])
+    )
 
 
-def _weight(finding: BasicFinding) -> tuple[int, int]:
+def _priority(finding: BasicFinding) -> tuple[int, int]:
     return SEVERITIES.index(finding["severity"]), CATALOGUE[finding["code"]].rank
 
 
 def first_command(findings: t.Sequence[BasicFinding]) -> str:
-    """The first command for equal findings, with the names of their nodes; the reader fills in words such as <url>.
+    """Return the first command for a group of equal findings, with the names of their nodes filled in.
 
-    Nodes that need another one, because their paths differ, are not in it.
+    Nodes that need a different command, for example because their paths differ, are left out. The operator fills in
+    placeholders such as <url>.
     """
-    known = next((item["first"] for item in findings if item.get("first")), None)
-    nodes = list(dict.fromkeys(item["node"] for item in findings if item["node"] and item.get("first") == known))
-    return on_nodes(known or CATALOGUE[findings[0]["code"]].first, nodes)
+    command = next((finding["first"] for finding in findings if finding.get("first")), None)
+    nodes = list(
+        dict.fromkeys(finding["node"] for finding in findings if finding["node"] and finding.get("first") == command)
+    )
+    return on_nodes(command or CATALOGUE[findings[0]["code"]].first, nodes)
 
 
 def on_nodes(command: str, nodes: t.Sequence[str]) -> str:
-    """The command with these nodes in the place of NODE; their names may come from other nodes."""
+    """Replace NODE in a command with these nodes. The names are quoted, because they may come from other nodes."""
     pattern = shlex.quote(",".join(nodes)) if nodes else "<node>"
     return re.sub(r"\bNODE\b", lambda _match: pattern, command)
 
 
 def command_on_node(argv: t.Sequence[str]) -> str:
-    """The command that runs a program on the node. Names from nodes may be in `argv`."""
+    """Return the Ansible command that runs `argv` on the node. `argv` may contain untrusted text from nodes."""
     # Ansible would render braces.
-    words = shlex.join(argv).replace("{{", "{ {").replace("{%", "{ %")
-    return f"ansible NODE -b -m command -a {shlex.quote(words)}"
+    command_line = shlex.join(argv).replace("{{", "{ {").replace("{%", "{ %")
+    return f"ansible NODE -b -m command -a {shlex.quote(command_line)}"
 
 
 def health_command(address: str | None) -> str | None:
-    """The command that shows which node answers at an address. The address may come from another node."""
+    """Return the command that shows which node responds at an address. The address may come from another node."""
     return f"curl -m 3 {shlex.quote(f'http://{address}/health')}" if address else None
 
 
 def as_markdown() -> str:
-    """The text of `docs/findings.md`."""
+    """Return the text of `docs/findings.md`."""
     lines = [
         "<!-- Generated from plugins/plugin_utils/_findings/_catalogue.py by `make docs`. -->",
         "",
@@ -154,15 +162,15 @@ def as_markdown() -> str:
         "|---|---|---|---|",
     ]
     for code, entry in sorted(CATALOGUE.items()):
-        who = "`stabilize`" if entry.repair else "you"
-        lines.append(f"| [{code}](#{code.lower()}) | {entry.summary} | {entry.severity} | {who} |")
+        fixed_by = "`stabilize`" if entry.repair else "you"
+        lines.append(f"| [{code}](#{code.lower()}) | {entry.summary} | {entry.severity} | {fixed_by} |")
     for code, entry in sorted(CATALOGUE.items()):
-        who = "`stabilize` repairs it" if entry.repair else "Runs do not repair it"
+        fixed_by = "`stabilize` repairs it" if entry.repair else "Runs do not repair it"
         lines += [
             "",
             f"## {code}",
             "",
-            f"{entry.summary}. Severity: {entry.severity}. {who}.",
+            f"{entry.summary}. Severity: {entry.severity}. {fixed_by}.",
             "",
             f"- Remedy: {entry.remedy}",
             f"- First command: `{entry.first}`",
