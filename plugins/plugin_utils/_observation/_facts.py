@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Questions about an observation that several rules of the diagnosis ask. Pure."""
+"""Read facts from observations that several rules of the plan and the diagnosis need.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -16,17 +19,17 @@ from .._hosts_file._shapes import Cluster
 
 # {node: what it reports}
 Observations = t.Mapping[str, Observation]
-# {node: its view}, None for a node that was asked and did not answer.
+# {node: its view}. The view is None if the node was queried and did not respond.
 Views = t.Mapping[str, t.Optional[View]]
-# How many voters RingRift's own software needs for an election. Its coordinator leads without any other.
+# How many voters RingRift's orchestrator needs for an election. Its coordinator leads even without other voters.
 FIELD_VOTERS_NEEDED = 2
 DOTENV = (".env.local", ".env")
-# Since February 2026, the software only reads the coordinator switch from its process environment.
+# Since February 2026, RingRift's orchestrator reads the coordinator variable only from its process environment.
 DOTENV_IGNORED_SINCE = 1769904000.0
 
 
 def answers(observation: Observation | None) -> bool:
-    """Whether the node's own orchestrator answered on the node."""
+    """Return whether the node's orchestrator responded to a local probe."""
     return bool(observation and observation["view"] and observation["view"]["answers"])
 
 
@@ -57,63 +60,69 @@ def file_mode(observation: Observation, path: str) -> str | None:
 
 
 def answering_name(observation: Observation) -> str | None:
-    """The name that the orchestrator gives itself. None if it does not answer."""
+    """Return the node ID that the orchestrator reports, or None if it does not respond."""
     health, view = observation["health"], observation["view"]
     return (health["node_id"] if health else None) or (view["other_name"] if view else None)
 
 
 def orchestrators(observation: Observation) -> list[ShownProcess]:
-    """The node's orchestrator processes, without their children."""
-    found = [item for item in observation["processes"] if item["kind"] == "orchestrator"]
-    pids = {item["pid"] for item in found}
-    return [item for item in found if item["ppid"] not in pids]
+    """Return the node's orchestrator processes, without their children."""
+    processes = [process for process in observation["processes"] if process["kind"] == "orchestrator"]
+    pids = {process["pid"] for process in processes}
+    return [process for process in processes if process["ppid"] not in pids]
 
 
 def process_age(observation: Observation) -> float | None:
-    """Seconds since the newest orchestrator process started. None if there is none."""
-    started = [item["started_at"] for item in orchestrators(observation) if item["started_at"]]
-    return max(0.0, observation["time"] - max(started)) if started else None
+    """Return the seconds since the newest orchestrator process started, or None if there is none."""
+    start_times = [process["started_at"] for process in orchestrators(observation) if process["started_at"]]
+    return max(0.0, observation["time"] - max(start_times)) if start_times else None
 
 
 def is_field(observation: Observation) -> bool:
-    """Whether the node has RingRift's own software, and not the embedded orchestrator."""
+    """Return whether the node has RingRift's orchestrator (upstream) rather than the embedded one."""
     return observation["orchestrator"]["kind"] == "field"
 
 
 def has_orchestrator(observation: Observation) -> bool:
-    """Whether an orchestrator is installed or running on the node."""
+    """Return whether an orchestrator is installed or running on the node."""
     return bool(observation["orchestrator"]["kind"] or orchestrators(observation))
 
 
 def runs_field(observations: Observations, views: Views) -> bool:
-    """Whether the cluster runs RingRift's own software, which the embedded orchestrator can't join.
+    """Return whether the cluster runs RingRift's orchestrator, which the embedded one can't join.
 
-    If none of the observed nodes has an orchestrator, the answers of the others show it: only the embedded one reports
-    whether it votes.
+    If no observed node has an orchestrator, the responses of the other nodes decide: only the embedded orchestrator
+    reports whether it votes.
     """
-    kinds = {item["orchestrator"]["kind"] for item in observations.values()} - {None}
+    kinds = {observation["orchestrator"]["kind"] for observation in observations.values()} - {None}
     if kinds:
         return "field" in kinds
     return any(view and view["answers"] and view["voting"] is None for view in views.values())
 
 
 def unknown_leader(cluster: Cluster, observations: Observations) -> str | None:
-    """The preferred leader that no hosts file lists and no node hears of: misspelt, or a machine that is off."""
+    """Return the preferred leader if it is not in the hosts file and no node sees it.
+
+    Either its name is misspelt, or the machine is off.
+    """
     name = cluster["preferred_leader"]
     if not name or name in cluster["hosts"]:
         return None
-    heard = any(name in item["unexpected"] or has_heard(item["view"], name) for item in observations.values())
-    return None if heard else name
+    is_seen = any(
+        name in observation["unexpected"] or has_heard(observation["view"], name)
+        for observation in observations.values()
+    )
+    return None if is_seen else name
 
 
 def coordinates(observation: Observation) -> list[CoordinatorSetting]:
-    """The settings that make the node a coordinator, now or after its next start."""
-    time = observation["orchestrator"]["revision_time"]
-    ignored = is_field(observation) and time is not None and time >= DOTENV_IGNORED_SINCE
+    """Return the settings that make the node a coordinator, now or after its next start."""
+    revision_time = observation["orchestrator"]["revision_time"]
+    ignores_dotenv = is_field(observation) and revision_time is not None and revision_time >= DOTENV_IGNORED_SINCE
     return [
-        item
-        for item in observation["coordinator_environment"]
-        if is_true(item["value"])
-        and item["effective"]
-        and not (ignored and item["location"].rpartition("/")[2] in DOTENV)
+        setting
+        for setting in observation["coordinator_environment"]
+        if is_true(setting["value"])
+        and setting["effective"]
+        and not (ignores_dotenv and setting["location"].rpartition("/")[2] in DOTENV)
     ]

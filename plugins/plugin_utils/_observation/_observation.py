@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks what nodes report before anything uses it. Pure.
+"""Validate what nodes report before anything uses it, and select the nodes that observe the whole cluster.
 
-The types in `module_utils/_observation/shapes.py` say what an observation looks like. Keys that they don't name are
-dropped, and every text is made printable. So code that gets an observation need not check it again.
+The types in `module_utils/_observation/shapes.py` define an observation. Unknown keys are dropped, and every string is
+made printable, so code that gets an observation need not check it again. All functions are pure.
 """
 
 from __future__ import annotations
@@ -17,101 +17,101 @@ import typing as t
 from ...module_utils._observation.shapes import Observation
 from .._base import _text
 
-# Characters in one observation. Whole numbers above 2**53 are not exact in every reader of JSON.
+# The size is in characters. Integers above 2**53 are not exact in every JSON parser.
 LIMIT = 4 * 1024 * 1024
-_LARGEST = 2**53
-# Nodes that watch the cluster besides the voters. Each reports all peers, so there should be few.
+_MAX_NUMBER = 2**53
+# How many nodes observe the whole cluster in addition to the voters. Each reports all peers, so keep this small.
 WITNESSES = 3
 
 
 class Invalid(ValueError):
-    """What a node reported is not an observation; the message names the place."""
+    """A node's response is not a valid observation. The message has the path of the invalid value."""
 
 
-# {key: its type} for the type of a record. Finding it out is slow.
+# Returns {key: its type} for a TypedDict. It is cached, because resolving type hints is slow.
 fields = functools.cache(t.get_type_hints)
 OBSERVATION = fields(Observation)
 
 
-class _Checker:
-    """Checks one observation, and counts its characters."""
+class _Validator:
+    """A validator for one observation, which also limits its total size."""
 
-    left = LIMIT
+    remaining = LIMIT
 
-    def spend(self, amount: int, place: str) -> None:
-        self.left -= amount + 2
-        if self.left < 0:
-            raise Invalid(f"{place}: the observation is larger than {LIMIT // 1048576} MiB")
+    def count_size(self, amount: int, path: str) -> None:
+        self.remaining -= amount + 2
+        if self.remaining < 0:
+            raise Invalid(f"{path}: the observation is larger than {LIMIT // 1048576} MiB")
 
-    def record(self, value: object, keys: t.Mapping[str, t.Any], place: str) -> dict[str, object]:
-        """The record with these keys, each of which has a type. Raises Invalid."""
-        mapping = self._is(value, dict, place, "a record")
+    def check_record(self, value: object, keys: t.Mapping[str, t.Any], path: str) -> dict[str, object]:
+        """Validate a TypedDict with these keys and types, and return only those keys. Raises InvalidObservation."""
+        mapping = self._require_type(value, dict, path, "a record")
         missing = [key for key in keys if key not in mapping]
         if missing:
-            raise Invalid(f"{place}: {missing[0]} is missing")
-        return {key: self._check(mapping[key], hint, f"{place}.{key}") for key, hint in keys.items()}
+            raise Invalid(f"{path}: {missing[0]} is missing")
+        return {key: self._check(mapping[key], hint, f"{path}.{key}") for key, hint in keys.items()}
 
-    def _check(self, value: object, hint: t.Any, place: str) -> object:
-        """The value, if it has the type that the hint says. Raises Invalid."""
+    def _check(self, value: object, hint: t.Any, path: str) -> object:
+        """Return the value if it matches the type hint. Raises InvalidObservation."""
         if hint in (str, int, float, bool):
-            return self._plain(value, hint, place)
+            return self._check_scalar(value, hint, path)
         if t.is_typeddict(hint):
-            return self.record(value, fields(hint), place)
+            return self.check_record(value, fields(hint), path)
         kind, arguments = t.get_origin(hint), t.get_args(hint)
         if kind is dict:
-            mapping = self._is(value, dict, place, "a mapping")
+            mapping = self._require_type(value, dict, path, "a mapping")
             return {
-                self._plain(key, str, place): self._check(item, arguments[1], f"{place}[…]")
+                self._check_scalar(key, str, path): self._check(item, arguments[1], f"{path}[…]")
                 for key, item in mapping.items()
             }
         if kind is list:
-            items = enumerate(self._is(value, list, place, "a list"))
-            return [self._check(item, arguments[0], f"{place}[{index}]") for index, item in items]
+            items = enumerate(self._require_type(value, list, path, "a list"))
+            return [self._check(item, arguments[0], f"{path}[{index}]") for index, item in items]
         if kind is t.Literal:
             if value not in arguments:
-                raise Invalid(f"{place}: it is none of {', '.join(map(str, arguments))}")
+                raise Invalid(f"{path}: expected one of {', '.join(map(str, arguments))}")
             return value
         # The only unions are those with None.
         inner, _none = arguments
-        return None if value is None else self._check(value, inner, place)
+        return None if value is None else self._check(value, inner, path)
 
-    def _plain(self, value: object, kind: type, place: str) -> object:
+    def _check_scalar(self, value: object, kind: type, path: str) -> object:
         if kind is str:
-            text = self._is(value, str, place, "a text")
-            self.spend(len(text), place)
+            text = self._require_type(value, str, path, "a string")
+            self.count_size(len(text), path)
             return _text.printable(str(text), lines=False)
-        self.spend(4, place)
+        self.count_size(4, path)
         if kind is bool:
-            return self._is(value, bool, place, "true or false")
+            return self._require_type(value, bool, path, "true or false")
         if isinstance(value, bool):
-            raise Invalid(f"{place}: a number is needed")
-        number = self._is(value, int if kind is int else (int, float), place, "a number")
-        if not math.isfinite(number) or abs(number) > _LARGEST:
-            raise Invalid(f"{place}: the number is out of range")
+            raise Invalid(f"{path}: a number is needed")
+        number = self._require_type(value, int if kind is int else (int, float), path, "a number")
+        if not math.isfinite(number) or abs(number) > _MAX_NUMBER:
+            raise Invalid(f"{path}: the number is out of range")
         return number
 
-    def _is(self, value: object, kind: t.Any, place: str, name: str) -> t.Any:
+    def _require_type(self, value: object, kind: t.Any, path: str, description: str) -> t.Any:
         if not isinstance(value, kind):
-            raise Invalid(f"{place}: {name} is needed")
+            raise Invalid(f"{path}: {description} is needed")
         if isinstance(value, (dict, list)):
-            self.spend(len(value), place)
+            self.count_size(len(value), path)
         return value
 
 
 def checked(value: object, node_id: str) -> Observation:
-    """The observation of `node_id`, without unknown keys. Raises Invalid."""
-    found = t.cast(Observation, _Checker().record(value, OBSERVATION, "observation"))
-    if found["node_id"] != _text.printable(node_id, lines=False):
+    """Validate the observation of `node_id`, and return it without unknown keys. Raises InvalidObservation."""
+    observation = t.cast(Observation, _Validator().check_record(value, OBSERVATION, "observation"))
+    if observation["node_id"] != _text.printable(node_id, lines=False):
         raise Invalid("observation.node_id: it is the observation of another node")
-    return found
+    return observation
 
 
 def watchers(names: t.Iterable[str], voters: t.Iterable[str], run: str = "") -> list[str]:
-    """The nodes that watch the cluster for the whole window: the voters, and a few others that differ by run."""
-    asked = set(names)
+    """Select the nodes that observe the cluster for the whole window: the voters, and a few others that vary by run."""
+    candidates = set(names)
 
     def weight(name: str) -> bytes:
         return hashlib.blake2b(f"{run}\0{name}".encode("utf-8", "surrogateescape"), digest_size=8).digest()
 
-    chosen = asked & set(voters)
-    return sorted(chosen) + sorted(asked - chosen, key=weight)[:WITNESSES]
+    voting = candidates & set(voters)
+    return sorted(voting) + sorted(candidates - voting, key=weight)[:WITNESSES]

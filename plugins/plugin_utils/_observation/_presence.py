@@ -14,7 +14,7 @@ from ._facts import has_heard
 
 
 class Presence(enum.Enum):
-    """What the cluster knows about a node's orchestrator."""
+    """The role of a node's orchestrator, as far as the cluster knows it."""
 
     # It responds, and acted as leader at some time during the check.
     LEADS = enum.auto()
@@ -32,9 +32,9 @@ MAY_LEAD = (Presence.LEADS, Presence.HEARD)
 
 def responding_views(observations: t.Mapping[str, Observation]) -> list[tuple[str, View]]:
     """Return each response with the name of its node, including those that one node collected from others."""
-    views = [(name, item["view"]) for name, item in observations.items()]
-    for item in observations.values():
-        views += item["others"].items()
+    views = [(name, observation["view"]) for name, observation in observations.items()]
+    for observation in observations.values():
+        views += observation["others"].items()
     return [(name, view) for name, view in views if view and view["answers"]]
 
 
@@ -45,15 +45,15 @@ def has_led(view: View) -> bool:
 
 def of(name: str, views: t.Sequence[tuple[str, View]]) -> Presence:
     """Return the presence of a node. `views` is the result of `responding_views`."""
-    own = [view for observer, view in views if observer == name]
-    if any(map(has_led, own)):
+    own_views = [view for observer, view in views if observer == name]
+    if any(map(has_led, own_views)):
         return Presence.LEADS
-    if own:
+    if own_views:
         return Presence.FOLLOWS
-    heard = any(has_heard(view, name) for _observer, view in views)
-    return Presence.HEARD if heard else Presence.SILENT
+    has_heartbeats = any(has_heard(view, name) for _observer, view in views)
+    return Presence.HEARD if has_heartbeats else Presence.SILENT
 
 
 def named_leaders(views: t.Sequence[tuple[str, View]]) -> set[str]:
-    """Return the nodes that any node named as leader during the check."""
+    """Return the nodes that any node reported as leader during the check."""
     return {name for _observer, view in views for name in (view["leader_id"], *view["leaders_seen"]) if name}

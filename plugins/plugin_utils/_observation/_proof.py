@@ -1,10 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What counts as proof that a node or an address is out of order. Pure.
+"""The failure detector, which defines what counts as proof that a node or an address has failed.
 
-A cluster that is at work answers late, so a missing answer proves nothing. `docs/design.md` lists what each act needs.
-All judgements ask the functions here, and none of them counts misses or compares times by itself.
+A busy cluster responds late, so a missing response proves nothing. `docs/design.md` lists the evidence that each action
+needs. All decisions use the functions here, and none counts failed probes or compares times by itself. All functions
+are pure.
 """
 
 from __future__ import annotations
@@ -17,82 +18,82 @@ from ...module_utils._cluster.view import State
 from ...module_utils._observation.shapes import Candidate, Observation
 from ._facts import Observations, Views, answers, orchestrators
 
-# How many nodes have to say the same of another node or of an address. One alone may have the fault itself.
+# How many nodes must report the same about another node or an address. A single node may itself be the faulty one.
 WITNESSES = 2
-# How many attempts have to fail before an address counts as dead, and how many questions before a node is silent. An
-# event loop may be blocked for seconds.
+# How many connection attempts must fail before an address counts as dead, and how many probes before a node counts as
+# unresponsive. An event loop may be blocked for seconds.
 ATTEMPTS = 3
 MISSES = 2
-# Seconds between the first and the last of the questions that a minute has room for.
+# The time between the first and the last probe of a one-minute check.
 LISTENED = 50.0
-# A disk with fewer free bytes is full. One that is merely low keeps no node out.
+# A disk with fewer free bytes is full. Low disk space alone does not keep a node from joining.
 NO_ROOM = 1024 * 1024
 
 
 def is_down(observation: Observation) -> bool:
-    """Whether the node was observed and runs no orchestrator."""
+    """Return whether the node is proven to run no orchestrator."""
     processes_known = "processes" not in (observation["errors"])
     return processes_known and not orchestrators(observation) and not answers(observation)
 
 
 def disconnected(state: State) -> set[str]:
-    """Return the nodes that are proven to take no part in the cluster.
+    """Return the nodes that are proven to be disconnected from the cluster.
 
-    A node is one of them if the others answer and have not heard it for a whole window, or if it reports that it hears
-    none of them.
+    That is the case if other nodes respond and have had no heartbeat from the node for a whole window, or if the node
+    reports that it has had none from any of them.
     """
     nodes = state["nodes"]
     responding = {name for name, node in nodes.items() if node["answers"]}
-    # {node: how many others it does not hear}
+    # {node: the number of nodes from which it receives no heartbeats}
     misses = collections.Counter(observer for node in nodes.values() for observer in node["missed_by"])
 
-    def is_out(name: str) -> bool:
+    def is_disconnected(name: str) -> bool:
         missed_by = nodes[name]["missed_by"]
         if len(missed_by) >= WITNESSES or (missed_by and responding <= {name, *missed_by}):
             return True
         return len(nodes) > 1 and misses[name] == len(nodes) - 1
 
-    return {name for name, node in nodes.items() if not node["connected"] and is_out(name)}
+    return {name for name, node in nodes.items() if not node["connected"] and is_disconnected(name)}
 
 
 class Listeners(t.NamedTuple):
-    """What the nodes that respond have heard."""
+    """The evidence about heartbeats from all nodes that respond."""
 
-    # The nodes that another one has heard.
-    heard: set[str]
-    # The nodes that have listened for a minute.
-    patient: set[str]
+    # The nodes whose heartbeats another node has received.
+    senders: set[str]
+    # The nodes that have waited for heartbeats for a minute.
+    witnesses: set[str]
 
 
 def listeners(views: Views) -> Listeners:
-    """Return what the views prove about all nodes at once."""
-    listening = {name: view for name, view in views.items() if view and view["answers"]}
-    heard: set[str] = set()
-    for observer, view in listening.items():
-        heard.update(name for name, peer in view["peers"].items() if peer["moved"] and name != observer)
-    return Listeners(heard, {name for name, view in listening.items() if view["window"] >= LISTENED})
+    """Collect the evidence about heartbeats for all nodes in one pass over the views."""
+    responding = {name: view for name, view in views.items() if view and view["answers"]}
+    senders: set[str] = set()
+    for observer, view in responding.items():
+        senders.update(name for name, peer in view["peers"].items() if peer["moved"] and name != observer)
+    return Listeners(senders, {name for name, view in responding.items() if view["window"] >= LISTENED})
 
 
-def is_hung(name: str, observation: Observation, others: Listeners) -> bool:
-    """Whether a node left all questions of a minute unanswered, while enough others listened and did not hear it.
+def is_hung(name: str, observation: Observation, evidence: Listeners) -> bool:
+    """Return whether a node failed every probe for a minute, while enough other nodes received no heartbeat from it.
 
-    A machine with too much to do needs more time.
+    An overloaded machine needs more time, so it never counts as hung here.
     """
-    own = observation["view"]
-    mute = own is not None and own["failures"] == own["samples"] and own["window"] >= LISTENED
-    if not mute or (observation["resources"]["load_per_core"] or 0.0) > STARVED:
+    view = observation["view"]
+    never_responded = view is not None and view["failures"] == view["samples"] and view["window"] >= LISTENED
+    if not never_responded or (observation["resources"]["load_per_core"] or 0.0) > STARVED:
         return False
-    return name not in others.heard and len(others.patient) - (name in others.patient) >= WITNESSES
+    return name not in evidence.senders and len(evidence.witnesses) - (name in evidence.witnesses) >= WITNESSES
 
 
 def has_full_disk(observation: Observation) -> bool:
-    """Whether the node's disk is full. Then its orchestrator does not join, however often it is restarted."""
+    """Return whether the node's disk is full, in which case no restart makes its orchestrator join."""
     free = observation["disk"]["free_bytes"]
     return free is not None and free < NO_ROOM
 
 
 def is_silent(observation: Observation) -> bool:
-    """Whether the node's orchestrator left most questions unanswered."""
+    """Return whether the node's orchestrator failed most probes."""
     view = observation["view"]
     if view is None or not view["samples"]:
         return True
@@ -100,22 +101,23 @@ def is_silent(observation: Observation) -> bool:
 
 
 def working(state: State, observations: Observations) -> list[str]:
-    """The nodes that are connected, or neither down nor proven to be out."""
-    out = disconnected(state)
+    """Return the nodes that are connected, or neither down nor proven to be disconnected."""
+    disconnected_ids = disconnected(state)
     return [
         name
         for name, node in state["nodes"].items()
-        if node["connected"] or not (name in out or (name in observations and is_down(observations[name])))
+        if node["connected"] or not (name in disconnected_ids or (name in observations and is_down(observations[name])))
     ]
 
 
 def is_dead_address(results: t.Collection[Candidate], witnesses: int, owner_works: bool) -> bool:
-    """Whether an address can't be dialled, by the results of all nodes that tried it.
+    """Return whether an address is proven unreachable by the results of all nodes that tried it.
 
-    `witnesses`: how many nodes could have tried. If the node behind it works, only refusals count.
+    `witnesses` is the number of nodes that could have tried. If the node behind the address works, only refused
+    connections count.
     """
-    if any(item["health"] for item in results) or len(results) < min(WITNESSES, witnesses):
+    if any(result["health"] for result in results) or len(results) < min(WITNESSES, witnesses):
         return False
-    if owner_works and not all(item["refused"] for item in results):
+    if owner_works and not all(result["refused"] for result in results):
         return False
-    return sum(item["tries"] or 1 for item in results) >= ATTEMPTS
+    return sum(result["tries"] or 1 for result in results) >= ATTEMPTS

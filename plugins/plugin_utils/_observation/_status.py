@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Classify nodes and quorum as ok, failed or unknown. Pure.
+"""Classify nodes and quorum as ok, failed or unknown.
 
-Something has failed only if `_proof` has evidence for that. A probe that got no response makes it unknown. Headlines,
-reports and alerts all use this classification.
+Something has only failed if `_failure_detector` has evidence for that. A probe without a response makes it unknown.
+Headlines, reports and alerts all use this classification. All functions are pure.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ Status = t.Literal["ok", "failed", "unknown"]
 
 def of_nodes(state: State, observations: Observations, views: Views) -> dict[str, Status]:
     """Return for each node whether it is connected, proven to be disconnected, or neither."""
-    disconnected, listeners = _proof.disconnected(state), _proof.listeners(views)
+    disconnected, evidence = _proof.disconnected(state), _proof.listeners(views)
 
     def status(name: str) -> Status:
         if state["nodes"][name]["connected"]:
@@ -30,7 +30,7 @@ def of_nodes(state: State, observations: Observations, views: Views) -> dict[str
         if name in disconnected:
             return "failed"
         observation = observations.get(name)
-        if observation and (_proof.is_down(observation) or _proof.is_hung(name, observation, listeners)):
+        if observation and (_proof.is_down(observation) or _proof.is_hung(name, observation, evidence)):
             return "failed"
         return "unknown"
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node whose heartbeats are rare takes part as long as it is in touch and the others count on it."""
+"""A node whose heartbeats are rare is connected while it reaches another node and the others consider it alive."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ WORKER, VOTER, VOTERS = "nebius-6", "vultr-1", ["hetzner-0", "vultr-1", "nebius-
 
 @pytest.fixture
 def observed():
-    """Nobody has heard the worker for 400 s. It answers, and so does a seed that it tries."""
+    """Return a cluster whose worker sent its last heartbeat 400 s ago, but responds and reaches a seed."""
     found = healthy.unheard(healthy.cluster(healthy.hosts_file(9)), WORKER)
     for item in found.values():
         item["observation"]["view"]["peers"][WORKER] = {"moved": False, "silent": False, "quiet_for": 400.0}
@@ -33,7 +33,7 @@ def is_connected(observed, name=WORKER, voters=None):
     ]["connected"]
 
 
-def test_it_is_connected(observed):
+def test_a_node_with_rare_heartbeats_is_connected(observed):
     assert is_connected(observed)
 
 
@@ -54,18 +54,18 @@ def restarted(seen):
 
 
 @pytest.mark.parametrize("fault", [cut_off, only_itself, hung, restarted])
-def test_without_contact_it_is_not(observed, fault):
+def test_a_node_that_reaches_no_other_node_is_not_connected(observed, fault):
     fault(observed[WORKER]["observation"])
     assert not is_connected(observed)
 
 
-def test_not_if_the_others_have_given_it_up(observed):
+def test_a_node_that_the_others_consider_dead_is_not_connected(observed):
     for item in observed.values():
         item["observation"]["view"]["peers"][WORKER]["quiet_for"] = None
     assert not is_connected(observed)
 
 
-def test_a_voter_has_to_be_heard_more_often(observed):
+def test_a_voter_needs_more_frequent_heartbeats(observed):
     voters = [*VOTERS, WORKER]
     assert not is_connected(observed, voters=voters)
     for item in observed.values():
@@ -73,7 +73,7 @@ def test_a_voter_has_to_be_heard_more_often(observed):
     assert is_connected(observed, voters=voters)
 
 
-def test_the_views_of_nodes_that_were_asked_over_the_network_count_as_well(observed):
+def test_views_that_were_queried_over_the_network_also_count(observed):
     asked = observed["hetzner-0"]["observation"]["view"]
     observed = {WORKER: observed[WORKER]}
     observed[WORKER]["observation"]["others"] = {"hetzner-0": asked}

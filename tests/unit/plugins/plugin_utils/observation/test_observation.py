@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which observations are accepted, and that no accepted one breaks a plan or diagnosis."""
+"""Observations are validated, and no valid one breaks a plan or a diagnosis."""
 
 from __future__ import annotations
 
@@ -97,7 +97,7 @@ def test_unknown_keys_are_dropped() -> None:
         ({"addresses": ["x"] * _observation.LIMIT}, "observation.addresses"),
     ],
 )
-def test_an_invalid_observation_is_refused_with_the_place(change: dict[str, t.Any], place: str) -> None:
+def test_an_invalid_observation_is_rejected_with_the_path_of_the_error(change: dict[str, t.Any], place: str) -> None:
     with pytest.raises(_observation.Invalid) as caught:
         _observation.checked({**observation("a"), **change}, "a")
     assert str(caught.value).startswith(place)

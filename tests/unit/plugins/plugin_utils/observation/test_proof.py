@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What counts as evidence that a node or an address is out of order, at the edge of each rule."""
+"""The failure detector's rules for nodes and addresses, each tested at its threshold."""
 
 from __future__ import annotations
 

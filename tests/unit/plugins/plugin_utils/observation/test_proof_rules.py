@@ -23,7 +23,7 @@ def test_in_a_cluster_of_two_a_node_that_misses_the_other_is_disconnected():
 
 
 def test_a_nodes_record_of_itself_is_no_heartbeat():
-    assert _proof.listeners({"a": view(a=True, b=True)}).heard == {"b"}
+    assert _proof.listeners({"a": view(a=True, b=True)}).senders == {"b"}
 
 
 @pytest.mark.parametrize(("own_view", "hung"), [({"failures": 3, "samples": 3, "window": 60.0}, True), (None, False)])
