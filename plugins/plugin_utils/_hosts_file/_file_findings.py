@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds contradictions in the hosts file. They don't stop a run; every finding names its line. Pure."""
+"""Find contradictions in the hosts file. They don't stop a run, and each finding has its line number.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -20,57 +23,67 @@ from ._spelling import Correction
 from ._values import EXCLUDING_STATUS
 from ._yaml_lines import Fault
 
-_AS_WRITTEN = "Runs read it as it is written, like RingRift. Correct it, or mute the finding if it is your own."
+_AS_WRITTEN = "Runs use it as written, as RingRift does. Correct it, or mute the finding if it is intended."
 _GONE_WORDS = re.compile(r"\b(terminated|destroyed|decommissioned|retired|deleted)\b", re.IGNORECASE)
 
 
 class _Contradiction(t.NamedTuple):
-    """What is wrong in a host's entry."""
+    """A problem in a host's entry."""
 
-    # The key whose line is named. None: that of the host's name.
+    # The key whose line is reported. None means the line with the host's name.
     key: str | None
     summary: str
     remedy: str | None = None
     evidence: tuple[str, ...] = ()
     code: str = "FILE_CONTRADICTION"
-    # If it is not that of the code.
+    # None means the default severity of the code.
     severity: str | None = None
 
 
 def find(
     cluster: Cluster, lines: t.Mapping[str, int], voter_lines: t.Mapping[str, int], gpu_role: _gpu_roles.GpuRole
 ) -> list[Finding]:
-    """All findings about the file. `lines`: those of the keys at its top level."""
+    """Return all findings about the file. `lines` has the line number of each top-level key."""
     hosts, source = cluster["hosts"], cluster["source"]
-    found = _voter_findings(cluster, lines, voter_lines) + _coordinator_findings(cluster, lines)
+    findings = _voter_findings(cluster, lines, voter_lines) + _coordinator_findings(cluster, lines)
     for name, host in hosts.items():
-        for item in (*_contradictions(host, hosts), *_kept_from_training(host, gpu_role)):
-            line = host["lines"].get(item.key or "", host["line"])
-            path = f"hosts.{name}.{item.key}" if item.key else f"hosts.{name}"
-            found.append(
-                _finding(source, item.code, name, line, path, item.summary, item.evidence, item.remedy, item.severity)
+        for problem in (*_contradictions(host, hosts), *_gpu_contradictions(host, gpu_role)):
+            line = host["lines"].get(problem.key or "", host["line"])
+            path = f"hosts.{name}.{problem.key}" if problem.key else f"hosts.{name}"
+            findings.append(
+                _finding(
+                    source,
+                    problem.code,
+                    name,
+                    line,
+                    path,
+                    problem.summary,
+                    problem.evidence,
+                    problem.remedy,
+                    problem.severity,
+                )
             )
-    return found + _shared_address_findings(cluster)
+    return findings + _shared_address_findings(cluster)
 
 
 def misspelt(corrections: t.Iterable[Correction], source: str) -> list[Finding]:
-    """A finding for each misspelt name, key or value."""
-    found = []
-    for item in corrections:
-        summary = f"{_names.quoted(item.before)} is written where {_values.shown(item.after)} is meant"
-        found.append(_finding(source, "FILE_MISSPELT", None, item.line, item.path, summary))
-    return found
+    """Return a finding for each misspelt name, key or value."""
+    findings = []
+    for correction in corrections:
+        summary = f"{_names.quoted(correction.before)} should be {_values.shown(correction.after)}"
+        findings.append(_finding(source, "FILE_MISSPELT", None, correction.line, correction.path, summary))
+    return findings
 
 
-def accepted(faults: t.Iterable[Fault], source: str) -> list[Finding]:
-    """A finding for each place where something else may be meant. Runs don't change it."""
+def accepted(errors: t.Iterable[Fault], source: str) -> list[Finding]:
+    """Return a finding for each value that may be a mistake, but that runs use as written and don't correct."""
     return [
         _findings.without_repair(
             _finding(
-                source, "FILE_MISSPELT", None, fault.line, fault.path, fault.message, remedy=_AS_WRITTEN, severity="low"
+                source, "FILE_MISSPELT", None, error.line, error.path, error.message, remedy=_AS_WRITTEN, severity="low"
             )
         )
-        for fault in faults
+        for error in errors
     ]
 
 
@@ -88,7 +101,7 @@ def repeated_names(repeated: t.Mapping[str, t.Mapping[str, int]], source: str) -
 
 
 def by_hand(blocked: t.Mapping[str, t.Sequence[str]], edits: Edits) -> list[Finding]:
-    """A finding for each host of which the entry can't be edited. `blocked`: the reasons for each of these hosts."""
+    """Return a finding for each host whose entry can't be edited. `blocked` has the reasons for each such host."""
     return [
         _findings.make(
             "FILE_BY_HAND", name, [*(f"{key}: {_values.shown(value)}" for key, value in edits[name].items()), *problems]
@@ -108,18 +121,18 @@ def _finding(
     remedy: str | None = None,
     severity: str | None = None,
 ) -> Finding:
-    shown = [f"{source}, line {line}: {path}", *evidence]
-    return _findings.make(code, node, shown, summary=summary, remedy=remedy, severity=severity, line=line, path=path)
+    lines = [f"{source}, line {line}: {path}", *evidence]
+    return _findings.make(code, node, lines, summary=summary, remedy=remedy, severity=severity, line=line, path=path)
 
 
 def _contradictions(host: Host, hosts: t.Mapping[str, Host]) -> t.Iterator[_Contradiction]:
-    """What contradicts itself in a host's entry."""
-    yield from _provider(host)
-    yield from _status(host)
-    yield from _surprises(host)
-    yield from _addresses(host)
-    yield from _nat(host)
-    yield from _relays(host, hosts)
+    """Yield the contradictions in a host's entry."""
+    yield from _provider_contradictions(host)
+    yield from _status_contradictions(host)
+    yield from _inventory_differences(host)
+    yield from _address_contradictions(host)
+    yield from _nat_contradictions(host)
+    yield from _relay_contradictions(host, hosts)
     role, proxy = host["role"], host["ssh_proxy"]
     if role and "training" in role and host["training_enabled"] is False:
         yield _Contradiction("training_enabled", f"The role is {role}, but training_enabled is false")
@@ -129,7 +142,7 @@ def _contradictions(host: Host, hosts: t.Mapping[str, Host]) -> t.Iterator[_Cont
         yield _Contradiction("ssh_proxy", f"The proxy {proxy!r} is not in this file")
 
 
-def _provider(host: Host) -> t.Iterator[_Contradiction]:
+def _provider_contradictions(host: Host) -> t.Iterator[_Contradiction]:
     provider, source = host["provider"], host["provider_evidence"]
     others = [f"{key} says {other}" for key, other in _providers.of_ids(host["entry"]).items() if other != provider]
     by_name = _providers.of_name(host["name"])
@@ -137,20 +150,20 @@ def _provider(host: Host) -> t.Iterator[_Contradiction]:
         others.append(f"the name says {by_name}")
     if others:
         summary = f"The provider is {provider} ({source}), but {', '.join(others)}"
-        yield _Contradiction(None, summary, "Keep the key that is right, or set the key provider.")
+        yield _Contradiction(None, summary, "Keep only the correct key, or set `provider`.")
 
 
 def warnings(cluster: Cluster) -> list[str]:
-    """Return what every user of the inventory should know, also one who never reads a report."""
+    """Return warnings for all users of the inventory, including those who never read a report."""
     return [
-        f"{cluster['source']}: {name}: {item.summary}. {item.remedy}"
+        f"{cluster['source']}: {name}: {difference.summary}. {difference.remedy}"
         for name, host in cluster["hosts"].items()
-        for item in _surprises(host)
+        for difference in _inventory_differences(host)
     ]
 
 
-def _surprises(host: Host) -> t.Iterator[_Contradiction]:
-    """Yield the places where the inventory differs from what the entry says or from what RingRift's software reads."""
+def _inventory_differences(host: Host) -> t.Iterator[_Contradiction]:
+    """Yield the places where the inventory differs from the entry, or from how RingRift's orchestrator reads it."""
     status = host["status"] or ""
     if status.lower() in _values.GONE_STATUS:
         summary = f"The node is excluded for its status {status!r}, which RingRift's software does not know"
@@ -165,7 +178,7 @@ def _surprises(host: Host) -> t.Iterator[_Contradiction]:
         yield _Contradiction("ssh_host", summary, remedy)
 
 
-def _status(host: Host) -> t.Iterator[_Contradiction]:
+def _status_contradictions(host: Host) -> t.Iterator[_Contradiction]:
     status, note = host["status"], host["entry"].get("note")
     if status is None:
         return
@@ -184,15 +197,15 @@ def _status(host: Host) -> t.Iterator[_Contradiction]:
         yield _Contradiction("status", summary, evidence=(f"note: {note}",))
 
 
-def _addresses(host: Host) -> t.Iterator[_Contradiction]:
+def _address_contradictions(host: Host) -> t.Iterator[_Contradiction]:
     entry = host["entry"]
     if host["lacks_address"]:
-        others = [key for key, value in entry.items() if addresses.is_number(addresses.split(str(value))[1])]
-        read = "Write it as ssh_host." if others else "Give it one in ssh_host."
-        summary = f"The node is left out, because {host['excluded_reason']}"
-        summary += f"; {others[0]} is not read" if others else ""
-        remedy = f"{read} If it is to stay out, set a status that says so."
-        yield _Contradiction(others[0] if others else None, summary, remedy, severity="medium")
+        address_keys = [key for key, value in entry.items() if addresses.is_number(addresses.split(str(value))[1])]
+        advice = "Write it as ssh_host." if address_keys else "Set its address in ssh_host."
+        summary = f"The node is excluded, because {host['excluded_reason']}"
+        summary += f"; {address_keys[0]} is not read" if address_keys else ""
+        remedy = f"{advice} To exclude it on purpose, set a status such as offline."
+        yield _Contradiction(address_keys[0] if address_keys else None, summary, remedy, severity="medium")
     target = str(entry.get("ssh_host") or "")
     command = _values.pasted(target)
     user, _host, port = addresses.split(command.target if command else target)
@@ -201,7 +214,7 @@ def _addresses(host: Host) -> t.Iterator[_Contradiction]:
         ("ssh_port", "port", port, host["ssh_port"]),
     ):
         if in_host and entry.get(key) and in_host != used:
-            yield _Contradiction(key, f"ssh_host has the {part} {in_host}, but {key} is {used}; {key} counts")
+            yield _Contradiction(key, f"ssh_host has the {part} {in_host}, but {key} is {used}; {key} takes precedence")
     for key, kind, meaning in (
         ("tailscale_ip", addresses.OVERLAY, "a Tailscale address (100.64.0.0/10 or fd7a:115c:a1e0::/48)"),
         ("p2p_public_host", addresses.PUBLIC, "a public address"),
@@ -211,7 +224,7 @@ def _addresses(host: Host) -> t.Iterator[_Contradiction]:
             yield _Contradiction(key, f"{value} is not {meaning}, so it is not used")
 
 
-def _nat(host: Host) -> t.Iterator[_Contradiction]:
+def _nat_contradictions(host: Host) -> t.Iterator[_Contradiction]:
     if host["nat_blocked"] and host["entry"].get("force_relay_mode") is False:
         remedy = "Set force_relay_mode: true, or remove it. The node gets relays either way."
         yield _Contradiction("force_relay_mode", "nat_blocked is true, but force_relay_mode is false", remedy)
@@ -223,7 +236,7 @@ def _nat(host: Host) -> t.Iterator[_Contradiction]:
         yield _Contradiction("relay_capable", summary)
 
 
-def _relays(host: Host, hosts: t.Mapping[str, Host]) -> t.Iterator[_Contradiction]:
+def _relay_contradictions(host: Host, hosts: t.Mapping[str, Host]) -> t.Iterator[_Contradiction]:
     for key in _values.RELAY_KEYS:
         relay = str(host["entry"].get(key) or "").strip()
         other = hosts.get(relay)
@@ -239,13 +252,13 @@ def _relays(host: Host, hosts: t.Mapping[str, Host]) -> t.Iterator[_Contradictio
             yield _Contradiction(key, f"The relay {relay} is itself behind NAT")
 
 
-def _kept_from_training(host: Host, gpu_role: _gpu_roles.GpuRole) -> t.Iterator[_Contradiction]:
+def _gpu_contradictions(host: Host, gpu_role: _gpu_roles.GpuRole) -> t.Iterator[_Contradiction]:
     reason = _gpu_roles.kept_from_training(host)
     if reason:
         role = _gpu_roles.role_for(host["gpu_vram_gb"], gpu_role)
         yield _Contradiction(
             "role" if host["role"] == "coordinator" else "training_enabled",
-            f"A GPU node ({host['gpu'] or 'GPU without a name'}) is kept from training: {reason}",
+            f"A GPU node ({host['gpu'] or 'unknown model'}) is kept from training: {reason}",
             evidence=(
                 f"wanted: role: {role}, training_enabled: true",
                 "it is not a coordinator by preferred_leader, coordinator_nodes or elo_sync.coordinator",
@@ -255,26 +268,26 @@ def _kept_from_training(host: Host, gpu_role: _gpu_roles.GpuRole) -> t.Iterator[
 
 
 def unfit_reasons(host: Host) -> list[str]:
-    """Why a host can't be a voter."""
-    found = []
+    """Return the reasons why a host can't be a voter."""
+    reasons = []
     if not host["belongs"]:
-        found.append(f"it is not part of the cluster: {host['excluded_reason']}")
+        reasons.append(f"it is not part of the cluster: {host['excluded_reason']}")
     if host["nat_blocked"]:
-        found.append("it is marked nat_blocked, and voters must accept connections")
+        reasons.append("it is marked nat_blocked, and voters must accept connections")
     if host["container"]:
-        found.append("it is a container, which may be stopped or moved at any time")
+        reasons.append("it is a container, which may be stopped or moved at any time")
     if host["ephemeral"]:
-        found.append("is_ephemeral is true")
+        reasons.append("is_ephemeral is true")
     if host["gateway_only"]:
-        found.append("only its SSH gateway is known, no address of its own")
+        reasons.append("it has no address of its own, only an SSH gateway")
     if host["ssh_host"] is not None and addresses.kind(host["ssh_host"] or "") == addresses.LOOPBACK:
-        found.append("its ssh_host is this machine itself, which the other voters can't reach by that name")
-    return found
+        reasons.append("its ssh_host is this machine itself, which the other voters can't reach by that name")
+    return reasons
 
 
 def _voter_findings(cluster: Cluster, lines: t.Mapping[str, int], voter_lines: t.Mapping[str, int]) -> list[Finding]:
     source, hosts = cluster["source"], cluster["hosts"]
-    found = []
+    findings = []
     for name, line in voter_lines.items():
         host, path = hosts.get(name), "p2p_voters"
         unfit = unfit_reasons(host) if host else []
@@ -282,7 +295,7 @@ def _voter_findings(cluster: Cluster, lines: t.Mapping[str, int], voter_lines: t
             summary = f"The node can't be a voter: {unfit[0]}" if unfit else f"The voter {name!r} is not in this file"
             if host and line >= host["line"] and "p2p_voter" in host["entry"]:
                 path = f"hosts.{name}.p2p_voter"
-            found.append(_finding(source, "VOTER_UNFIT", name, line, path, summary, unfit))
+            findings.append(_finding(source, "VOTER_UNFIT", name, line, path, summary, unfit))
     has_members = any(host["belongs"] for host in hosts.values())
     count = len(voter_lines)
     problem = None
@@ -296,16 +309,16 @@ def _voter_findings(cluster: Cluster, lines: t.Mapping[str, int], voter_lines: t
     if problem:
         line = lines.get("p2p_voters", hosts_line)
         remedy = "List three or five voters in p2p_voters, at different providers, that the other nodes can reach."
-        found.append(_finding(source, "FILE_CONTRADICTION", None, line, "p2p_voters", problem, remedy=remedy))
+        findings.append(_finding(source, "FILE_CONTRADICTION", None, line, "p2p_voters", problem, remedy=remedy))
     if hosts and not has_members:
         summary = "No host in this file is part of the cluster"
-        found.append(_finding(source, "FILE_CONTRADICTION", None, hosts_line, "hosts", summary))
-    return found
+        findings.append(_finding(source, "FILE_CONTRADICTION", None, hosts_line, "hosts", summary))
+    return findings
 
 
 def _coordinator_findings(cluster: Cluster, lines: t.Mapping[str, int]) -> list[Finding]:
     section = next((key for key in ("elo_sync", "coordinator_nodes") if key in lines), "hosts")
-    found = []
+    findings = []
     for name in cluster["coordinators"]:
         host = cluster["hosts"].get(name)
         # The preferred leader may be a machine that this file does not list.
@@ -315,12 +328,14 @@ def _coordinator_findings(cluster: Cluster, lines: t.Mapping[str, int]) -> list[
         if problem:
             remedy = "Correct preferred_leader, coordinator_nodes or elo_sync.coordinator."
             summary, line = f"The coordinator {name!r} {problem}", lines.get(section, 1)
-            found.append(_finding(cluster["source"], "FILE_CONTRADICTION", None, line, section, summary, remedy=remedy))
-    return found
+            findings.append(
+                _finding(cluster["source"], "FILE_CONTRADICTION", None, line, section, summary, remedy=remedy)
+            )
+    return findings
 
 
 def _used_addresses(host: Host) -> t.Iterator[tuple[str, tuple[str, int, str]]]:
-    """The host's addresses, each with its key in the entry: where its orchestrator and where its SSH listens."""
+    """Yield the addresses of the host's orchestrator and SSH server, each with its key in the entry."""
     if host["public_address"]:
         key = "p2p_public_host" if "p2p_public_host" in host["entry"] else "ssh_host"
         yield key, (host["public_address"], host["public_port"], "")
@@ -332,20 +347,20 @@ def _used_addresses(host: Host) -> t.Iterator[tuple[str, tuple[str, int, str]]]:
 
 
 def _shared_address_findings(cluster: Cluster) -> list[Finding]:
-    """Nodes of the cluster that have the address of another one. A run would work on the same machine twice."""
+    """Return a finding for each member with another member's address. A run would work on the same machine twice."""
     source, hosts = cluster["source"], cluster["hosts"]
-    first: dict[tuple[str, int, str], str] = {}
-    found: list[Finding] = []
+    first_owner: dict[tuple[str, int, str], str] = {}
+    findings: list[Finding] = []
     for name, host in hosts.items():
         if not host["belongs"]:
             continue
         for key, address in _used_addresses(host):
-            other = first.setdefault(address, name)
-            if other == name or (found and found[-1]["node"] == name and found[-1]["duplicate_of"] == other):
+            other = first_owner.setdefault(address, name)
+            if other == name or (findings and findings[-1]["node"] == name and findings[-1]["duplicate_of"] == other):
                 continue
             line = host["lines"].get(key, host["line"])
             summary = f"{address[0]}:{address[1]} is also the address of {other}"
             evidence = [f"{other}: line {hosts[other]['line']}"]
             finding = _finding(source, "FILE_CONTRADICTION", name, line, f"hosts.{name}.{key}", summary, evidence)
-            found.append({**finding, "duplicate_of": other})
-    return found
+            findings.append({**finding, "duplicate_of": other})
+    return findings

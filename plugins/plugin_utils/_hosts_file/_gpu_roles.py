@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds GPU nodes that the hosts file keeps from training by mistake, and corrects their entries. Pure."""
+"""Find GPU nodes that the hosts file keeps from training by mistake, and correct their entries.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +30,7 @@ _GPU = re.compile(r"\d|\b(gpus?|nvidia|geforce|rtx|tesla|quadro|titan|radeon|ins
 
 
 def is_discrete(gpu: str | None, vram_gb: float | None) -> bool:
-    """Whether a host has a discrete GPU, by its name or, if the name does not tell, by its video memory."""
+    """Return whether a host has a discrete GPU, by the GPU's name or, if that is inconclusive, by its video memory."""
     if gpu is None:
         return bool(vram_gb)
     name, switch = _names.bare(gpu), _switch.meant(gpu)
@@ -39,63 +42,61 @@ def is_discrete(gpu: str | None, vram_gb: float | None) -> bool:
 
 
 def role_faults(gpu_role: object) -> list[str]:
-    """What is wrong with the option `p2p_gpu_role`."""
+    """Return the validation errors of the setting `p2p_gpu_role`."""
     if isinstance(gpu_role, str):
         if gpu_role.strip() and _names.folded(gpu_role) != "coordinator":
             return []
         return [f"p2p_gpu_role is {gpu_role!r}; expected a role other than coordinator"]
     if not isinstance(gpu_role, dict) or not gpu_role:
-        return [
-            f"p2p_gpu_role is {gpu_role!r}; expected a role, or a mapping of the least video memory in GB to a role"
-        ]
-    faults = []
+        return [f"p2p_gpu_role is {gpu_role!r}; expected a role, or a mapping of minimum video memory in GB to a role"]
+    errors = []
     for minimum, role in gpu_role.items():
         try:
             float(minimum)
         except (TypeError, ValueError):
-            faults.append(f"p2p_gpu_role has the key {minimum!r}; expected a number, the least video memory in GB")
+            errors.append(f"p2p_gpu_role has the key {minimum!r}; expected a number, the minimum video memory in GB")
         if not isinstance(role, str) or not role.strip() or _names.folded(role) == "coordinator":
-            faults.append(f"p2p_gpu_role[{minimum!r}] is {role!r}; expected a role other than coordinator")
-    return faults
+            errors.append(f"p2p_gpu_role[{minimum!r}] is {role!r}; expected a role other than coordinator")
+    return errors
 
 
 def role_for(vram_gb: float | None, gpu_role: GpuRole = DEFAULT_ROLE) -> str:
-    """The role of a GPU node with this much video memory.
+    """Return the role of a GPU node with this much video memory.
 
-    A node that has less than every minimum, or of which the memory is not known, gets the role of the lowest one.
+    If the memory is unknown or below every minimum, the node gets the role with the lowest minimum.
     """
     if isinstance(gpu_role, str):
         return gpu_role
-    steps = sorted((float(minimum), role) for minimum, role in gpu_role.items())
-    reached = [role for minimum, role in steps if vram_gb is not None and minimum <= vram_gb]
-    return reached[-1] if reached else steps[0][1]
+    tiers = sorted((float(minimum), role) for minimum, role in gpu_role.items())
+    reached = [role for minimum, role in tiers if vram_gb is not None and minimum <= vram_gb]
+    return reached[-1] if reached else tiers[0][1]
 
 
 def kept_from_training(host: Host) -> str | None:
-    """The setting that keeps a GPU node from training by mistake. None if there is none.
+    """Return the setting that keeps a GPU node from training by mistake, or None if there is none.
 
-    On declared coordinators, machines without a discrete GPU and hosts outside the cluster it is no mistake.
+    It is not a mistake on declared coordinators, machines without a discrete GPU, and hosts outside the cluster.
     """
     if not host["belongs"] or not host["discrete_gpu"] or host["coordinator"]:
         return None
     if host["role"] == "coordinator":
         return "role: coordinator"
-    # Other roles, such as standby_coordinator, say what else the machine is for.
-    works = host["role"] is None or any(word in host["role"] for word in ("training", "selfplay"))
-    if works and host["training_enabled"] is False and host["selfplay_enabled"] is False:
+    # Other roles, such as standby_coordinator, show that the machine has another purpose.
+    has_worker_role = host["role"] is None or any(word in host["role"] for word in ("training", "selfplay"))
+    if has_worker_role and host["training_enabled"] is False and host["selfplay_enabled"] is False:
         return "training_enabled: false together with selfplay_enabled: false"
     return None
 
 
 def should_work(host: Host) -> bool:
-    """Whether a GPU node should train or play, once its entry is corrected."""
-    off = host["training_enabled"] is False and host["selfplay_enabled"] is False
-    coordinates = host["coordinator"] or "coordinator" in (host["role"] or "")
-    return host["discrete_gpu"] and (bool(kept_from_training(host)) or not (off or coordinates))
+    """Return whether a GPU node should run training or self-play once its entry is corrected."""
+    is_disabled = host["training_enabled"] is False and host["selfplay_enabled"] is False
+    is_coordinator = host["coordinator"] or "coordinator" in (host["role"] or "")
+    return host["discrete_gpu"] and (bool(kept_from_training(host)) or not (is_disabled or is_coordinator))
 
 
 def edits(hosts: t.Mapping[str, Host], gpu_role: GpuRole = DEFAULT_ROLE) -> Edits:
-    """The corrections for GPU nodes that are kept from training by mistake. `selfplay_enabled` is left as it is."""
+    """Return the corrections for GPU nodes that are kept from training by mistake. `selfplay_enabled` is kept."""
     return {
         name: {"role": role_for(host["gpu_vram_gb"], gpu_role), "training_enabled": True}
         for name, host in hosts.items()

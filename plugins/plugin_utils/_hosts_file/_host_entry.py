@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads one host's entry in the hosts file. Pure."""
+"""Parse and validate one host's entry in the hosts file.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -67,7 +70,7 @@ class Values(t.TypedDict, total=False):
 
 
 class Entry:
-    """An entry with its values converted. `faults` has those that can't be read; they count as missing."""
+    """An entry with converted values. Invalid values are reported in `errors` and count as missing."""
 
     def __init__(self, name: str, line: int, node: Node, patterns: t.Iterable[tuple[re.Pattern[str], str]]) -> None:
         self.name, self.line, self.node = name, line, node
@@ -79,17 +82,17 @@ class Entry:
                     values[key] = _values.read(_values.KINDS[key], value)
                 except ValueError as exc:
                     values[key] = None
-                    self._add_fault(key, str(exc))
+                    self._add_error(key, str(exc))
         self.values = t.cast(Values, values)
         self.provider, self.provider_evidence = _providers.decide(name, values, patterns)
 
-    def _add_fault(self, key: str, message: str, line_of: str | None = None, accepted: bool = False) -> None:
-        """`line_of`: the key that has the faulty value, if it is another one."""
+    def _add_error(self, key: str, message: str, line_of: str | None = None, accepted: bool = False) -> None:
+        """Record a validation error. Pass `line_of` if the invalid value is under a key other than `key`."""
         line = self.node.lines.get(line_of or key, self.line)
         self.faults.append(Fault(f"hosts.{self.name}.{key}", line, 1, message, accepted))
 
     def host(self, voter: bool, coordinator: bool) -> Host:
-        """The host. `voter`, `coordinator`: whether the file names it as one, here or elsewhere."""
+        """Build the host. `voter` and `coordinator` are true if any part of the file gives it that role."""
         values = self.values
         ssh = self._ssh_target()
         self._check_paths()
@@ -152,12 +155,12 @@ class Entry:
         }
 
     def _ssh_target(self) -> _SshTarget:
-        """Where SSH connects to. `ssh_host` may include a user and a port; their own keys override them."""
+        """Return the SSH destination. `ssh_host` may include a user and a port, which their own keys override."""
         host, user, port = self.values.get("ssh_host"), self.values.get("ssh_user"), self.values.get("ssh_port")
         kind = addresses.PLACEHOLDER
         if host is not None and re.match(r"\s*ssh\s", host):
             keys = "ssh_user, ssh_port, ssh_key and ssh_proxy"
-            self._add_fault("ssh_host", f"{host!r} is more than an address; write the rest as {keys}")
+            self._add_error("ssh_host", f"{host!r} is more than an address; write the rest as {keys}")
             host = None
         if host is not None:
             host = re.sub(r"\Assh://(.*?)/?\Z", r"\1", host)
@@ -165,39 +168,39 @@ class Entry:
                 user_in_host, host, port_in_host = addresses.split(host)
                 user, port = user or user_in_host, port or port_in_host
                 if port_in_host is not None and not 0 < port_in_host < 65536:
-                    self._add_fault("ssh_host", f"the port {port_in_host} is not a number from 1 to 65535")
+                    self._add_error("ssh_host", f"the port {port_in_host} is not a number from 1 to 65535")
             kind = addresses.kind(host)
             if kind == addresses.INVALID:
                 octal = "; SSH reads a part with a leading 0 as an octal number" if re.search(r"\b0\d", host) else ""
-                self._add_fault("ssh_host", f"{host!r} is neither an address nor a host name{octal}")
+                self._add_error("ssh_host", f"{host!r} is neither an address nor a host name{octal}")
         if user is not None and not _SSH_USER.match(user):
             line_of = "ssh_user" if self.values.get("ssh_user") else "ssh_host"
-            self._add_fault("ssh_user", f"{user!r} can't be a user's name", line_of)
+            self._add_error("ssh_user", f"{user!r} is not a valid user name", line_of)
         return _SshTarget(None if kind == addresses.PLACEHOLDER else host, user, port, kind)
 
     def _check_paths(self) -> None:
         ssh_key = self.values.get("ssh_key")
         if ssh_key and not ssh_key.isprintable():
-            self._add_fault("ssh_key", "a path can't contain control characters")
+            self._add_error("ssh_key", "a path can't contain control characters")
         elif ssh_key and re.search(r"\A-|\Assh-\S+ |\.(pub|ppk)\Z", ssh_key):
             # With a public key, SSH needs an agent that has the private one.
             message = "expected the path of a private key in OpenSSH's format"
-            self._add_fault("ssh_key", message, accepted=not ssh_key.startswith("-"))
+            self._add_error("ssh_key", message, accepted=not ssh_key.startswith("-"))
         path = self.values.get("ringrift_path")
         if path and re.match(r"[\w.-][\w./-]*\Z", path):
-            # As with SSH, it begins in the user's folder.
+            # As with SSH, a relative path starts in the user's home directory.
             self.values["ringrift_path"] = path = f"~/{path}"
-        fault = path_fault(path)
-        if fault:
-            self._add_fault("ringrift_path", fault)
+        error = path_fault(path)
+        if error:
+            self._add_error("ringrift_path", error)
 
     def _public_address(self, ssh: _SshTarget, behind_gateway: bool) -> str | None:
-        """Where everybody can reach the node: `p2p_public_host`, or its SSH address if that is public."""
+        """Return the address at which every node can reach this one: `p2p_public_host`, or a public SSH address."""
         address = self.values.get("p2p_public_host")
         kind = None if address is None else addresses.kind(address)
         if kind == addresses.INVALID:
             message = f"{address!r} is neither an address nor a host name"
-            self._add_fault("p2p_public_host", message, accepted=" " not in str(address))
+            self._add_error("p2p_public_host", message, accepted=" " not in str(address))
         if kind == addresses.PUBLIC:
             return address
         return ssh.host if ssh.kind == addresses.PUBLIC and not behind_gateway else None
@@ -222,7 +225,7 @@ class Entry:
 
 
 def path_fault(path: str | None) -> str | None:
-    """Why a path can't be used in units, shell scripts and command lines."""
+    """Return why a path can't be used in units, shell scripts and command lines, or None if it can."""
     if path is None:
         return None
     if not path.isprintable():
@@ -233,5 +236,7 @@ def path_fault(path: str | None) -> str | None:
         return f"{path!r} is not a path that begins with / or ~"
     special = sorted(set(re.sub(r"\A\$(HOME\b|\{HOME\})", "", path)) & set("%$\"'`\\"))
     if special:
-        return f"{path!r} contains {' '.join(special)}, which has a meaning in units and shells; rename the folder"
+        return (
+            f"{path!r} contains {' '.join(special)}, which has a special meaning in units and shells; rename the folder"
+        )
     return None

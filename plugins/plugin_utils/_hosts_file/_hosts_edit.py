@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Edits host entries, the voters and the preferred leader, and keeps every other byte of the file. Pure.
+"""Edit host entries, the voters and the preferred leader, and keep every other byte of the file.
 
-The parser gives the position of each value, and only these characters are replaced. The result is parsed again. It must
-differ from the original by exactly the wanted keys, or the edit is refused.
+The parser provides the position of each value, and only those characters are replaced. The result is parsed again. It
+must differ from the original in exactly the requested keys, or the edit is rejected. All functions are pure.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from .._base import _settings
 from . import _yaml_lines
 from ._yaml_lines import LINE_BREAK, Node, Scalar
 
-# Half a character, which no file can hold.
+# A lone surrogate can't be encoded in any file.
 _SURROGATE = re.compile("[\ud800-\udfff]")
 # The new values of each host's keys. None removes the key.
 Edits = t.Dict[str, t.Dict[str, Scalar]]
@@ -34,22 +34,24 @@ class HostsEditError(Exception):
 
     def __init__(self, source: str, problems: t.Sequence[str]):
         self.problems = list(problems)
-        super().__init__("\n".join([f"{source} was left as it is:", *(f"  {problem}" for problem in self.problems)]))
+        super().__init__("\n".join([f"{source} was not changed:", *(f"  {problem}" for problem in self.problems)]))
 
 
 class Change(t.TypedDict):
     """One changed key."""
 
-    # None: a key at the top level of the file.
+    # None for a key at the top level of the file.
     host: str | None
     key: str
     line: int
-    # None: the key is missing.
+    # None means that the key is missing.
     before: object
     after: object
 
 
 class Edited(t.NamedTuple):
+    """The edited file, and the changes that were made."""
+
     content: bytes
     changes: list[Change]
 
@@ -58,7 +60,7 @@ def edit(
     content: bytes, edits: Edits, source: str, voters: t.Sequence[str] | None = None, leader: str | None = None
 ) -> Edited:
     """Return the file with these edits, and with new `p2p_voters` and `preferred_leader`. Raises HostsEditError."""
-    problems = _argument_faults(edits)
+    problems = _argument_errors(edits)
     if problems:
         raise HostsEditError(source, problems)
     try:
@@ -66,7 +68,7 @@ def edit(
         tree = _yaml_lines.load(text)
     except _yaml_lines.YamlError as exc:
         raise HostsEditError(
-            source, [f"line {fault.line}, column {fault.column}: {fault.message}" for fault in exc.faults]
+            source, [f"line {error.line}, column {error.column}: {error.message}" for error in exc.faults]
         ) from exc
     if not isinstance(tree.root, dict) or not isinstance(tree.root.get("hosts"), dict):
         raise HostsEditError(source, ["it has no mapping `hosts`"])
@@ -86,7 +88,7 @@ def edit(
 
 
 def possible(content: bytes, edits: Edits, source: str) -> tuple[Edits, dict[str, list[str]]]:
-    """The edits that can be made, and for each other host why its edits can't."""
+    """Return the edits that can be made, and for each remaining host the reasons why its edits can't."""
     blocked = _blocked(content, list(edits.items()), source)
     return {name: values for name, values in edits.items() if name not in blocked}, blocked
 
@@ -105,20 +107,20 @@ def _blocked(content: bytes, edits: list[tuple[str, dict[str, Scalar]]], source:
     return {}
 
 
-def _argument_faults(edits: object) -> list[str]:
+def _argument_errors(edits: object) -> list[str]:
     if not isinstance(edits, dict):
         return ["edits: expected a mapping of hosts to keys and values"]
-    faults = []
+    errors = []
     for name, values in edits.items():
         if not isinstance(values, dict):
-            faults.append(f"edits.{name}: expected a mapping of keys to values")
+            errors.append(f"edits.{name}: expected a mapping of keys to values")
             continue
-        faults += [
+        errors += [
             f"edits.{name}.{key}: only text, numbers, booleans and null (which removes the key) can be written"
             for key, value in values.items()
             if not isinstance(key, str) or not _is_writable(value)
         ]
-    return faults
+    return errors
 
 
 def _is_writable(value: object) -> bool:
@@ -128,27 +130,27 @@ def _is_writable(value: object) -> bool:
 
 
 def same(left: object, right: object) -> bool:
-    """Whether two YAML values are equal. Other than in Python, true, 1 and 1.0 are different."""
+    """Return whether two YAML values are equal. Unlike in Python, true, 1 and 1.0 all differ."""
     return json.dumps(left, sort_keys=True) == json.dumps(right, sort_keys=True)
 
 
 class _Editor:
-    """Collects the edits of one file, and why some can't be made."""
+    """An editor that collects the edits of one file, and the reasons why some can't be made."""
 
     def __init__(self, text: str, tree: _yaml_lines.Tree) -> None:
         self.tree = tree
-        # A last line without a line break gets one for the time of the edits.
-        found = LINE_BREAK.search(text)
-        self.added_end = "" if LINE_BREAK.match(text[-1:]) else found.group() if found else "\n"
-        self.text = text + self.added_end
+        # A last line without a line break gets a temporary one.
+        line_break = LINE_BREAK.search(text)
+        self.added_line_break = "" if LINE_BREAK.match(text[-1:]) else line_break.group() if line_break else "\n"
+        self.text = text + self.added_line_break
         self.sections: dict[str, Node] = {key.text: value for key, value in tree.node.pairs} if tree.node else {}
-        # What the edited file has to contain.
+        # The data that the edited file must contain.
         self.hosts: dict[str, t.Any] = dict(tree.root["hosts"])
-        self.wanted: dict[str, t.Any] = {**tree.root, "hosts": self.hosts}
+        self.expected: dict[str, t.Any] = {**tree.root, "hosts": self.hosts}
         self.splices: list[Splice] = []
         self.changes: list[Change] = []
         self.problems = [
-            f"line {fault.line}: {fault.path}: {fault.message}" for fault in tree.duplicates if "." not in fault.path
+            f"line {error.line}: {error.path}: {error.message}" for error in tree.duplicates if "." not in error.path
         ]
 
     @functools.cached_property
@@ -163,9 +165,9 @@ class _Editor:
             self.problems.append(f"hosts.{name}: {problem}")
             return
         self.problems += [
-            f"line {fault.line}: {fault.path}: {fault.message}"
-            for fault in self.tree.duplicates
-            if f"{fault.path}.".startswith(f"hosts.{name}.")
+            f"line {error.line}: {error.path}: {error.message}"
+            for error in self.tree.duplicates
+            if f"{error.path}.".startswith(f"hosts.{name}.")
         ]
         values = {
             key: value
@@ -192,32 +194,32 @@ class _Editor:
         last, last_value = entry.pairs[-1]
         added = {}
         for key, value in values.items():
-            place, old = written.get(key, (name, None))
-            reason = self._obstacle(entry, last if old is None else place, old, value)
+            key_node, old = written.get(key, (name, None))
+            reason = self._why_not_editable(entry, last if old is None else key_node, old, value)
             if reason:
-                self.problems.append(f"line {place.line}: hosts.{name.text}.{key}: {reason}")
+                self.problems.append(f"line {key_node.line}: hosts.{name.text}.{key}: {reason}")
             elif old is None:
                 added[key] = value
             elif value is None:
-                self._remove_lines(place, old)
+                self._remove_lines(key_node, old)
             else:
                 # The position of an empty value is right after the colon.
                 space = " " if old.start == old.end else ""
                 self.splices.append((old.start, old.end, space + render(value, old.style)))
             self.changes.append(
-                {"host": name.text, "key": key, "line": place.line, "before": before.get(key), "after": value}
+                {"host": name.text, "key": key, "line": key_node.line, "before": before.get(key), "after": value}
             )
         if entry.style:
             # If the last key has quotes, as in JSON, the new ones get them, too.
             keys = [f", {render(key, last.style)}: {render(value, last.style)}" for key, value in added.items()]
             self.splices.append((last_value.end, last_value.end, "".join(keys)))
         else:
-            start = self._before(last)
+            start = self._line_prefix(last)
             self._add_lines(last_value, [f"{start}{render(key)}: {render(value)}" for key, value in added.items()])
 
-    def _obstacle(self, entry: Node, key: Node, old: Node | None, value: Scalar) -> str | None:
-        """Why a key can't get this value. `key`: the one to change, or after which it is added."""
-        own_line = not entry.style and not self._before(key).strip(" ")
+    def _why_not_editable(self, entry: Node, key: Node, old: Node | None, value: Scalar) -> str | None:
+        """Return why a key can't get this value. `key` is the one to change, or the one after which a key is added."""
+        own_line = not entry.style and not self._line_prefix(key).strip(" ")
         if old is None:
             is_possible = own_line or entry.style
             return None if is_possible else "the entry's last key is not on a line of its own; add the key by hand"
@@ -230,14 +232,14 @@ class _Editor:
         before = self.tree.root.get("p2p_voters")
         if same(before, names):
             return
-        self.wanted["p2p_voters"] = names
+        self.expected["p2p_voters"] = names
         line = self.tree.node.lines.get("p2p_voters", 1) if self.tree.node else 1
         self.changes.append({"host": None, "key": "p2p_voters", "line": line, "before": before, "after": names})
         voters = self.sections.get("p2p_voters")
         items = voters.items if voters and voters.style != "*" else ()
         if voters and voters.style == "{" and names:
             self.splices.append((voters.start, voters.end, render(names)))
-        elif not items or not names or any(self._before(item).strip(" ") != "-" for item in items):
+        elif not items or not names or any(self._line_prefix(item).strip(" ") != "-" for item in items):
             self.problems.append(
                 f"line {line}: p2p_voters: the list can't be edited as it is written; change it to {names}"
             )
@@ -245,9 +247,9 @@ class _Editor:
             for item in items:
                 if item.text not in names:
                     self._remove_lines(item, item)
-            known = {item.text for item in items}
-            start = self._before(items[-1])
-            self._add_lines(items[-1], [f"{start}{render(name)}" for name in names if name not in known])
+            existing = {item.text for item in items}
+            start = self._line_prefix(items[-1])
+            self._add_lines(items[-1], [f"{start}{render(name)}" for name in names if name not in existing])
 
     def edit_leader(self, name: str) -> None:
         """Set `preferred_leader`. If the key is missing, add it at the end of the file."""
@@ -255,7 +257,7 @@ class _Editor:
         before, old = self.tree.root.get(key), self.sections.get(key)
         if same(before, name):
             return
-        self.wanted[key] = name
+        self.expected[key] = name
         line = root.lines.get(key) or len(LINE_BREAK.findall(self.text)) + 1
         self.changes.append({"host": None, "key": key, "line": line, "before": before, "after": name})
         first = root.pairs[0][0]
@@ -268,53 +270,53 @@ class _Editor:
             )
         else:
             end, line_break = len(self.text), self._line_end(first).group()
-            self.splices.append((end, end, f"{self._before(first)}{key}: {render(name)}{line_break}"))
+            self.splices.append((end, end, f"{self._line_prefix(first)}{key}: {render(name)}{line_break}"))
 
-    def _before(self, node: Node) -> str:
-        """What stands before a value in its line."""
+    def _line_prefix(self, node: Node) -> str:
+        """Return the text before a value on its line."""
         return self.text[node.start - node.column + 1 : node.start]
 
     def _line_end(self, node: Node) -> re.Match[str]:
-        """The line break after a value."""
+        """Return the line break after a value."""
         return t.cast("re.Match[str]", LINE_BREAK.search(self.text, node.end))
 
     def _remove_lines(self, first: Node, last: Node) -> None:
         self.splices.append((first.start - first.column + 1, self._line_end(last).end(), ""))
 
     def _add_lines(self, last: Node, lines: t.Iterable[str]) -> None:
-        found = self._line_end(last)
-        self.splices.append((found.end(), found.end(), "".join(line + found.group() for line in lines)))
+        line_break = self._line_end(last)
+        self.splices.append((line_break.end(), line_break.end(), "".join(line + line_break.group() for line in lines)))
 
     def result(self) -> str:
-        """The edited text. It is read again: if it differs by more than the wanted edits, that is a problem."""
+        """Return the edited text. It is parsed again, and any difference beyond the requested edits is a problem."""
         if self.problems:
             return ""
         result = spliced(self.text, self.splices)
-        result = result[: len(result) - len(self.added_end)]
+        result = result[: len(result) - len(self.added_line_break)]
         try:
-            where = _first_difference(_yaml_lines.load(result).root, self.wanted)
+            path = _first_difference(_yaml_lines.load(result).root, self.expected)
         except _yaml_lines.YamlError as exc:
             self.problems.append(f"the edits would have made it unreadable: {exc}")
             return result
-        if where is not None:
+        if path is not None:
             cause = "if that is because of an anchor (&), write its values out"
-            self.problems.append(f"{where}: the edits would also have changed this; {cause}")
+            self.problems.append(f"{path}: the edits would also have changed this; {cause}")
         return result
 
 
 def render(value: object, style: str = "") -> str:
-    """The value as YAML on one line. `style`: the preferred quotes. Without them, a text only gets quotes if needed."""
+    """Format a value as one line of YAML. `style` has the preferred quotes. By default, quotes are added if needed."""
     quotes = style if isinstance(value, str) and style in ("'", '"') else None
     if isinstance(value, str) and not value.isprintable():
         quotes = '"'
-    # In a list with brackets, everything gets quotes that needs them anywhere.
+    # Inside a flow sequence, the dumper quotes everything that would need quotes in any context.
     listed = [_settings.plain(value)]
     text = yaml.safe_dump(listed, default_flow_style=True, default_style=quotes, allow_unicode=True, width=math.inf)
     return text.strip()[1:-1]
 
 
 def spliced(text: str, splices: t.Iterable[Splice]) -> str:
-    """The text with these replacements."""
+    """Apply the replacements to the text."""
     parts = []
     position = 0
     # Text that is inserted at the same place keeps its order.
@@ -325,14 +327,14 @@ def spliced(text: str, splices: t.Iterable[Splice]) -> str:
 
 
 def _first_difference(left: object, right: object) -> str | None:
-    """The path of the first key that differs. None if there is no difference."""
+    """Return the path of the first key that differs, or None if there is no difference."""
     if same(left, right):
         return None
     if isinstance(left, dict) and isinstance(right, dict):
         for key in [*left, *right]:
             if key not in left or key not in right:
                 return str(key)
-            where = _first_difference(left[key], right[key])
-            if where is not None:
-                return f"{key}.{where}" if where else key
+            path = _first_difference(left[key], right[key])
+            if path is not None:
+                return f"{key}.{path}" if path else key
     return ""

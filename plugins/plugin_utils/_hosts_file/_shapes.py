@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The type of what `_cluster_file.py` reads from the hosts file."""
+"""The type of a parsed hosts file."""
 
 from __future__ import annotations
 
@@ -13,19 +13,21 @@ from ._hosts_edit import Edits
 
 
 class Cluster(t.TypedDict):
+    """The cluster as the hosts file describes it."""
+
     # The path of the hosts file, and its digest.
     source: str
     digest: str
     hosts: dict[str, Host]
     voters: list[str]
-    # Hosts that the file names as coordinators. The one that counts most comes first.
+    # The hosts that the file declares as coordinators, in order of precedence.
     coordinators: list[str]
-    # The same without `preferred_leader`, unless another key names it, too.
+    # The same without `preferred_leader`, unless another key also lists that host.
     declared_coordinators: list[str]
     preferred_leader: str | None
     # The section `protocols` as it is written.
     protocols: dict[str, object]
     # {host: {key: value}}: corrections for GPU nodes that the file keeps from training by mistake.
     gpu_edits: Edits
-    # What is wrong in the file.
+    # The findings about the file.
     findings: list[Finding]

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the command that a provider shows for copying, such as `ssh root@host -p 2222 -i ~/.ssh/id`. Pure."""
+"""Parse an SSH command as providers show it for copying, such as `ssh root@host -p 2222 -i ~/.ssh/id`.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -19,32 +22,34 @@ _APPLIED_SETTINGS = {"port": "-p", "user": "-l", "identityfile": "-i"}
 
 
 class SshCommand(t.NamedTuple):
+    """The parts of an SSH command."""
+
     # `[user@]host[:port]`
     target: str
     port: str | None
     # The path of the private key.
     key: str | None
-    # The port is only a word after the host.
+    # Whether the port is a separate word after the host, without `-p`.
     port_follows: bool
     # The options that are not applied, such as `-J` or `-o ProxyCommand`. Their values may be secret, and are left out.
     ignored_options: tuple[str, ...]
 
 
 def parse(text: str) -> SshCommand | None:
-    """Parse the command, or the part of it that somebody copied. Return None if it does not name one destination."""
+    """Parse the command, or the part of it that was copied. Return None unless it has exactly one destination."""
     lexer = shlex.shlex(text, posix=True)
     lexer.whitespace_split, lexer.commenters, lexer.escape = True, "", ""
     try:
         words = list(lexer)
-        options, others = getopt.gnu_getopt(words[words[:1] == ["ssh"] :], _OPTIONS)
+        options, operands = getopt.gnu_getopt(words[words[:1] == ["ssh"] :], _OPTIONS)
     except (ValueError, getopt.GetoptError):
         return None
     applied, ignored = _split_options(options)
-    ports = [item for item in (applied.get("-p"), *others[1:]) if item is not None]
-    if not 1 <= len(others) <= 2 or len(set(ports)) > 1 or not all(item.isdecimal() for item in ports):
+    ports = [port for port in (applied.get("-p"), *operands[1:]) if port is not None]
+    if not 1 <= len(operands) <= 2 or len(set(ports)) > 1 or not all(port.isdecimal() for port in ports):
         return None
-    user = f"{applied['-l']}@" if "-l" in applied and "@" not in others[0] else ""
-    return SshCommand(user + others[0], next(iter(ports), None), applied.get("-i"), len(others) > 1, ignored)
+    user = f"{applied['-l']}@" if "-l" in applied and "@" not in operands[0] else ""
+    return SshCommand(user + operands[0], next(iter(ports), None), applied.get("-i"), len(operands) > 1, ignored)
 
 
 def _split_options(options: t.Iterable[tuple[str, str]]) -> tuple[dict[str, str], tuple[str, ...]]:

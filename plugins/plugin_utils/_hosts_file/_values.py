@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The values that each key of a host's entry accepts, and what people mean when they write them differently. Pure."""
+"""Define the values that each key of a host's entry accepts, and parse the different ways in which people write them.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,7 @@ from .._base import _names, _switch
 from . import _hosts_edit, _ssh_command, _yaml_lines
 from ._yaml_lines import Node, Scalar
 
-# The statuses that take a host out of the cluster, and what they say about it.
+# The statuses that exclude a host from the cluster, with their meanings.
 EXCLUDING_STATUS = {
     "offline": "is off",
     "retired": "is retired",
@@ -27,31 +30,31 @@ EXCLUDING_STATUS = {
     "pending_setup": "is not set up yet",
     "setup": "is not set up yet",
     "needs_setup": "is not set up yet",
-    "needs_tailscale_auth": "still has to be let into the overlay",
+    "needs_tailscale_auth": "is waiting for its Tailscale login",
     "ssh_key_rejected": "rejects the SSH key",
     "stopped": "is stopped",
     "archived": "is archived",
     "suspended": "is suspended",
 }
-# Statuses that RingRift's software does not know, but that can only mean that the machine is gone. They exclude a host,
-# too, because its address may belong to somebody else by now. Words such as `down` and `broken` don't.
+# Statuses that RingRift's orchestrator does not know, but that can only mean that the machine is gone. They also
+# exclude a host, because its address may belong to someone else by now. Words such as `down` and `broken` don't.
 GONE_STATUS = tuple(
     "decommissioned deleted removed gone sold returned deprovisioned scrapped disposed cancelled canceled".split()
 )
-# Three digits after a point may be thousands.
+# Three digits after a period are not accepted, because the period may be a thousands separator.
 _AMOUNT = re.compile(r"(\d+(?:\.\d\d?)?|\.\d\d?)\s*(?:(tb?|tib)|(gb?|gib)|(mb?|mib))?\Z", re.IGNORECASE)
 # No machine has more video memory. A larger number must be megabytes.
 _MAX_GIGABYTES = 4096
-_AROUND = " \t\n\u00a0\u200b,;\"'`\u201c\u201d\u2018\u2019<>"
+_SURROUNDING_CHARACTERS = " \t\n\u00a0\u200b,;\"'`\u201c\u201d\u2018\u2019<>"
 _SCHEME = re.compile(r"(ssh|tcp|https?)://([^/]*).*", re.IGNORECASE)
 
 
 class Kind(t.NamedTuple):
-    """What a key accepts."""
+    """The type of value that a key accepts."""
 
     expected: str
-    # The value that people mean by a text, which is neither empty nor null. Raises ValueError if that is not clear.
-    meant: t.Callable[[str, Node], Scalar]
+    # Parses a text that is neither empty nor null. Raises ValueError if it is ambiguous.
+    parse: t.Callable[[str, Node], Scalar]
 
 
 def _text(text: str, node: Node) -> str:
@@ -61,35 +64,35 @@ def _text(text: str, node: Node) -> str:
 
 
 def _word(text: str, node: Node) -> str | None:
-    bare = _text(text, node).strip(_AROUND)
+    word = _text(text, node).strip(_SURROUNDING_CHARACTERS)
     # `<user>` is a placeholder.
-    return text if text.startswith("<") else None if bare.lower() in _switch.NONE else bare
+    return text if text.startswith("<") else None if word.lower() in _switch.NONE else word
 
 
 def _gpu(text: str, _node: Node) -> str:
-    # Also `gpu: no`, which YAML reads as a boolean.
+    # This also accepts `gpu: no`, which YAML reads as a boolean.
     return text
 
 
 def _port(text: str, _node: Node) -> int | None:
     if _switch.means_none(text):
         return None
-    found = re.match(r"0*(\d{1,5})(\.0)?\Z", _names.bare(text), re.ASCII)
-    if not found or not 0 < int(found.group(1)) < 65536:
+    match = re.match(r"0*(\d{1,5})(\.0)?\Z", _names.bare(text), re.ASCII)
+    if not match or not 0 < int(match.group(1)) < 65536:
         raise ValueError
-    return int(found.group(1))
+    return int(match.group(1))
 
 
 def _gigabytes(text: str, node: Node) -> int | float | None:
-    """The gigabytes of an amount such as 96, 96G or 81920 MiB."""
+    """Convert an amount such as 96, 96G or 81920 MiB to gigabytes."""
     if _switch.means_none(text):
         return None
     if node.tag == "float":
         return float(node.data)
-    found = _AMOUNT.match(_names.bare(text))
-    if not found:
+    match = _AMOUNT.match(_names.bare(text))
+    if not match:
         raise ValueError
-    number = float(found.group(1)) * (1024 if found.group(2) else 1) / (1024 if found.group(4) else 1)
+    number = float(match.group(1)) * (1024 if match.group(2) else 1) / (1024 if match.group(4) else 1)
     if number > _MAX_GIGABYTES:
         number /= 1024
     if number > _MAX_GIGABYTES:
@@ -115,16 +118,16 @@ def _flag_or_reason(text: str, node: Node) -> bool | str | None:
 
 
 def _address(text: str, node: Node, host_only: bool) -> str:
-    """`[user@]host[:port]`, or only the host, from text copied from a browser, a terminal or a network's settings."""
+    """Extract `[user@]host[:port]`, or only the host, from text copied from a browser, a terminal or a dialog."""
     command = pasted(_text(text, node))
     if not command:
         return text
     scheme = _SCHEME.match(command.target)
     user, host, port = addresses.split(scheme.group(2) if scheme else command.target)
-    ports = {int(item) for item in (command.port, port) if item is not None}
+    ports = {int(number) for number in (command.port, port) if number is not None}
     # `gpu 22` may be the host gpu-22.
-    unclear = command.port_follows and "." not in host
-    if unclear or len(ports) > 1 or not all(0 < item < 65536 for item in ports):
+    is_ambiguous = command.port_follows and "." not in host
+    if is_ambiguous or len(ports) > 1 or not all(0 < number < 65536 for number in ports):
         return text
     port = ports.pop() if ports else None
     host = _without_prefix_length(host)
@@ -132,9 +135,11 @@ def _address(text: str, node: Node, host_only: bool) -> str:
         host = host.rstrip(".")
     elif addresses.kind(text.strip()) == addresses.PLACEHOLDER:
         return text
-    # Another port than RingRift's own belongs in a key of its own. A web port is not for SSH.
-    other = port and (port != 8770 if host_only else bool(scheme and scheme.group(1).lower().startswith("http")))
-    if addresses.kind(host) in (addresses.INVALID, addresses.PLACEHOLDER) or other:
+    # A port other than RingRift's default belongs in its own key. The port of an HTTP URL is not an SSH port.
+    has_wrong_port = port and (
+        port != 8770 if host_only else bool(scheme and scheme.group(1).lower().startswith("http"))
+    )
+    if addresses.kind(host) in (addresses.INVALID, addresses.PLACEHOLDER) or has_wrong_port:
         return text
     if host_only:
         return host
@@ -142,8 +147,8 @@ def _address(text: str, node: Node, host_only: bool) -> str:
 
 
 def pasted(text: str) -> _ssh_command.SshCommand | None:
-    """The SSH command that a text is, or a part of one. None if it is something else."""
-    return _ssh_command.parse(_names.ordinary(text).strip(_AROUND))
+    """Parse a text as an SSH command or a part of one. Return None if it is something else."""
+    return _ssh_command.parse(_names.ordinary(text).strip(_SURROUNDING_CHARACTERS))
 
 
 def ignored_ssh_options(value: object) -> tuple[str, ...]:
@@ -153,11 +158,11 @@ def ignored_ssh_options(value: object) -> tuple[str, ...]:
 
 
 def _without_prefix_length(host: str) -> str:
-    """`192.0.2.5` for `192.0.2.5/24`. A whole network, such as `192.0.2.0/24`, stays as it is."""
+    """Return `192.0.2.5` for `192.0.2.5/24`. A network address, such as `192.0.2.0/24`, is returned unchanged."""
     with contextlib.suppress(ValueError):
-        own = ipaddress.ip_interface(host if "/" in host else "")
-        if own.network.num_addresses == 1 or own.ip != own.network.network_address:
-            return str(own.ip)
+        interface = ipaddress.ip_interface(host if "/" in host else "")
+        if interface.network.num_addresses == 1 or interface.ip != interface.network.network_address:
+            return str(interface.ip)
     return host
 
 
@@ -187,59 +192,59 @@ KINDS = {
 
 
 def read(kind: Kind, node: Node) -> Scalar:
-    """The value that people mean. Raises ValueError if that is not clear.
+    """Return the intended value. Raises ValueError if it is ambiguous.
 
-    It depends on the text: YAML reads 02222 as an octal number and 22:22 as a number to the base of sixty.
+    The value is parsed from its text, because YAML reads 02222 as an octal number and 22:22 as a base-60 number.
     """
     if kind in (HOST, SSH_TARGET) and len(node.items) == 1 and addresses.is_number(node.items[0].text):
-        # The brackets around an IPv6 address make a list of it.
+        # YAML reads an IPv6 address in brackets as a list.
         node = node.items[0]
     text = node.text.strip(" \t\n")
     try:
         if isinstance(node.data, (dict, list)):
             raise ValueError
-        return None if node.tag == "null" or not text else kind.meant(text, node)
+        return None if node.tag == "null" or not text else kind.parse(text, node)
     except ValueError as exc:
         raise ValueError(str(exc) or f"expected {kind.expected}, found {described(node)}") from None
 
 
-def is_misread(kind: Kind, node: Node, meant: Scalar) -> bool:
-    """Whether RingRift's software reads something else than what is meant."""
-    if isinstance(meant, bool):
+def is_misread(kind: Kind, node: Node, intended: Scalar) -> bool:
+    """Return whether RingRift's orchestrator would read something other than the intended value."""
+    if isinstance(intended, bool):
         # It reads any quoted word as true.
         return node.tag != "bool"
-    if meant is None:
+    if intended is None:
         # Where no text is expected, it reads an empty one as false.
         return node.tag != "null" and (node.text != "" or kind.expected != "text")
-    # 80.0 is also a number of gigabytes, but 22.0 is no port.
-    return node.text.strip(" \t\n") != str(meant) and (kind == PORT or node.data != meant)
+    # 80.0 is a valid number of gigabytes, but 22.0 is not a valid port.
+    return node.text.strip(" \t\n") != str(intended) and (kind == PORT or node.data != intended)
 
 
 def fault(key: str, value: object) -> str | None:
-    """Why a key of an entry can't be set to this value. None if it can, or if the key is unknown."""
+    """Return why a key of an entry can't be set to this value. Return None if it can, or if the key is unknown."""
     if key not in KINDS:
         return None
     try:
         node = t.cast(Node, _yaml_lines.load(_hosts_edit.render(value)).node)
-        meant = read(KINDS[key], node)
+        intended = read(KINDS[key], node)
     except (ValueError, _yaml_lines.YamlError) as exc:
         return str(exc)
-    if not is_misread(KINDS[key], node, meant):
+    if not is_misread(KINDS[key], node, intended):
         return None
-    if isinstance(meant, bool):
+    if isinstance(intended, bool):
         return "expected true or false without quotes (the cluster's software reads any quoted word as true)"
-    return f"expected {KINDS[key].expected}, found {described(node)}" if meant is None else None
+    return f"expected {KINDS[key].expected}, found {described(node)}" if intended is None else None
 
 
 def shown(value: object) -> str:
-    """The value as it is written in the file, without quotes."""
+    """Format a value as it appears in the file, without quotes."""
     if isinstance(value, bool):
         return "true" if value else "false"
     return ", ".join(map(str, value)) if isinstance(value, list) else "none" if value is None else str(value)
 
 
 def described(node: Node) -> str:
-    """The value in words, for messages about a wrong type."""
+    """Describe a value for a message about a wrong type."""
     if node.tag in ("null", "map", "seq"):
         return {"null": "nothing", "map": "a mapping", "seq": "a list"}[node.tag]
     if node.tag == "bool":

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds the usual mistakes in a file that is not valid YAML. Pure.
+"""Recognize common mistakes in a file that is not valid YAML.
 
-The parser only reports where it gave up, which is often some lines after the mistake.
+The parser only reports where it gave up, which is often several lines after the mistake. All functions are pure.
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ _QUOTED_TEXT = {'"': re.compile(r'"(?:[^"\\]|\\.)*"(.*)'), "'": re.compile(r"'(?
 _LIKE_SPACE = re.compile("[ \t]*[\u00a0\u2000-\u200b\u202f\u3000\ufeff]")
 # Nothing, or a comment.
 _END_OF_LINE = re.compile(r"\s*(\s#.*)?$")
-# What a faulty line looks like, and what is wrong with it. The first match counts.
-_TYPICAL_FAULTS = (
+# The pattern of each mistake, and its message. The first match is used.
+_COMMON_MISTAKES = (
     (
         re.compile(r".*(&(?:nbsp|quot|amp|lt|gt);|<br ?/?>)"),
         "{} comes from a web page; copy the text without formatting",
@@ -40,7 +40,7 @@ _TYPICAL_FAULTS = (
     ),
     (
         re.compile(rf"{_ITEM}({_KEY}):\s+(?:[@`%*&!|>]|[-?](?:\s|$))"),
-        "the value of {} starts with a character that has a meaning in YAML; put it in quotes",
+        "the value of {} starts with a character that is special in YAML; put it in quotes",
     ),
     (re.compile(r".*[\[{{,]\s*(,)"), "there is nothing before a {}; remove it"),
     (re.compile(rf"\s*({_KEY})(?:\s+[^\s#:][^:]*)?$"), "a colon is missing after {}"),
@@ -52,9 +52,9 @@ _TYPICAL_FAULTS = (
 
 
 def find(lines: t.Sequence[str], line: int, bracket_line: int | None) -> tuple[int, str] | None:
-    """The line of the mistake and how to correct it. None if it is not a usual one. Line numbers start at 1.
+    """Return the line of the mistake and how to correct it, or None if it is not a common one. Lines start at 1.
 
-    `line`: where the parser gave up. `bracket_line`: where the brackets open that it was in, if any.
+    `line` is where the parser gave up. If it was inside brackets, `bracket_line` is where they open.
     """
     for number, text in enumerate(lines, 1):
         if _MERGE_MARK.match(text):
@@ -74,15 +74,15 @@ def find(lines: t.Sequence[str], line: int, bracket_line: int | None) -> tuple[i
             return number, problem
     if bracket_line is not None:
         return bracket_line, "a bracket that opens here is not closed"
-    # This line, then the last line before it that is neither empty nor a comment.
+    # Check this line, and then the last line before it that is neither empty nor a comment.
     earlier = [
         number for number in range(1, line) if lines[number - 1].strip(" \t") and not _is_comment(lines[number - 1])
     ]
     for number in (line, *earlier[-1:]):
-        for pattern, problem in _TYPICAL_FAULTS if number <= len(lines) else ():
-            found = pattern.match(lines[number - 1])
-            if found:
-                return number, problem.format(found.group(1))
+        for pattern, problem in _COMMON_MISTAKES if number <= len(lines) else ():
+            match = pattern.match(lines[number - 1])
+            if match:
+                return number, problem.format(match.group(1))
     if _KEY_LINE.match(faulty_line):
         return line, "its indentation matches no line above; indent it like its neighbours"
     return None
@@ -101,5 +101,5 @@ def _quote_problem(text: str, following: str) -> str | None:
         rest = closed.group(1)
         more_text = not _END_OF_LINE.match(rest) and not re.match(r"\s*:(\s|$)", rest)
         return "there is text after the closing quote; use the other kind of quotes around it" if more_text else None
-    # A text in quotes may continue in the next line. That line would hardly look like a key.
+    # A quoted string may continue on the next line, but that line is unlikely to look like a key.
     return "a quote that opens here is not closed" if not following or _KEY_LINE.match(following) else None

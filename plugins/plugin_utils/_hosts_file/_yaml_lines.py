@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads YAML and keeps the place of every value, so that messages can name it and edits can replace it. Pure.
+"""Parse YAML into a tree with the position of every value, so that messages can point to it and edits can replace it.
 
-The values are those of `yaml.safe_load`, except that everything can be written as JSON: timestamps, `.inf` and `.nan`
-stay text, and so do keys that YAML reads as a number, boolean or null.
+The values are those of `yaml.safe_load`, except that all of them can be written as JSON: timestamps, `.inf` and `.nan`
+remain strings, and so do keys that YAML reads as a number, a boolean or null. All functions are pure.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ from . import _yaml_causes
 
 Loader: type[yaml.SafeLoader] = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
-# Deeper than any file that people write, and not so deep that the parser runs out of stack.
+# This is deeper than any hand-written file, but not so deep that the parser overflows its stack.
 MAX_DEPTH = 64
-# With all aliases replaced by their values, a file may have this many values for each one in its text.
+# With all aliases expanded, a file may have this many values for each one in its text.
 MAX_ALIAS_FACTOR = 100
 
 Scalar = t.Union[str, int, float, bool, None]
@@ -39,7 +39,7 @@ _BLANKS = " \t\r\n\x85\u2028\u2029"
 
 
 class Fault(t.NamedTuple):
-    """What is wrong at one place of the file."""
+    """A validation error at one position in the file."""
 
     # Such as `hosts.node-1.role`. Empty for the whole file.
     path: str
@@ -47,7 +47,7 @@ class Fault(t.NamedTuple):
     line: int
     column: int
     message: str
-    # Whether runs go on with what is written there. Then it becomes a finding.
+    # Whether runs continue with the value as written. In that case, the error becomes a finding.
     accepted: bool = False
 
 
@@ -61,15 +61,15 @@ class YamlError(Exception):
 
 @dataclasses.dataclass(frozen=True)
 class Node:
-    """A value, and how it is written."""
+    """A YAML value, with its style and its position in the text."""
 
-    # In Python's types.
+    # The value as a Python object.
     data: t.Any
     # Such as str, null or map.
     tag: str
     # The text of a scalar, without its quotes.
     text: str
-    # Its quotes, { for brackets of any kind, | or > for a block of text, * for an alias, or nothing.
+    # The quote character, { for any flow collection, | or > for a block scalar, * for an alias, or empty.
     style: str
     # The positions of its first character, and of the one after its last.
     start: int
@@ -79,33 +79,33 @@ class Node:
     column: int
     # The items of a list.
     items: t.Sequence[Node] = ()
-    # The keys and values of a mapping as they are written, and by name with those that come from an anchor (<<).
+    # The keys and values of a mapping as written, and by name including those merged from an anchor (<<).
     pairs: t.Sequence[tuple[Node, Node]] = ()
     members: t.Mapping[str, tuple[Node, Node]] = dataclasses.field(default_factory=dict)
-    # The number of values in it, with aliases replaced.
+    # The number of values in it, with aliases expanded.
     size: int = 1
 
     @property
     def lines(self) -> dict[str, int]:
-        """The line of each key of a mapping."""
+        """The line number of each key of a mapping."""
         return {name: key.line for name, (key, _value) in self.members.items()}
 
 
 class Tree(t.NamedTuple):
-    """One document."""
+    """A parsed YAML document."""
 
-    # Its value, and how it is written. Both are None if the document is empty.
+    # Its value and its root node. Both are None if the document is empty.
     root: t.Any
     node: Node | None
-    # Keys that a mapping has twice. The later value counts, as in every YAML reader.
+    # Keys that appear twice in a mapping. The later value wins, as in every YAML parser.
     duplicates: list[Fault]
-    # Texts for which RingRift's software refuses the whole file, because it takes them for something else, such as
-    # 2026-02-30 for a date. Each with its path.
+    # Scalars that make RingRift's orchestrator reject the whole file, each with its path. For example, it takes
+    # 2026-02-30 for a date.
     misread: list[tuple[str, Node]]
 
 
 def decode(content: bytes) -> tuple[str, bool]:
-    """The text without byte order mark, and whether it had one. Raises YamlError if it is not UTF-8."""
+    """Return the text without its byte order mark, and whether it had one. Raises YamlError if it is not UTF-8."""
     if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         raise YamlError(
             [Fault("", 1, 1, "the file is UTF-16, which the cluster's software can't read; save it as UTF-8")]
@@ -113,7 +113,7 @@ def decode(content: bytes) -> tuple[str, bool]:
     try:
         return content.decode("utf-8-sig"), content.startswith(codecs.BOM_UTF8)
     except UnicodeDecodeError as exc:
-        # Without the byte order mark.
+        # The exception's text and position exclude the byte order mark.
         text, start = exc.object, int(exc.start)
         lines = text[:start].split(b"\n")
         message = f"byte 0x{text[start]:02x} is not UTF-8; save the file as UTF-8"
@@ -121,14 +121,14 @@ def decode(content: bytes) -> tuple[str, bool]:
 
 
 def check_syntax(content: bytes) -> None:
-    """Raises YamlError if the content is not valid YAML, or only a text. Any tags and values are accepted."""
+    """Raise YamlError if the content is invalid YAML or a single string. Any tags and values are accepted."""
     text = decode(content)[0]
     try:
         nodes = [event for event in yaml.parse(text, Loader=Loader) if isinstance(event, NodeEvent)]
     except yaml.YAMLError as exc:
         raise YamlError([syntax_fault(text, exc)]) from exc
     first: t.Any = nodes[0] if nodes else None
-    # An encrypted file is read with its password.
+    # An encrypted file is decrypted later, with its vault password.
     if getattr(first, "value", "") and first.tag is None and not text.startswith("$ANSIBLE_VAULT"):
         line = first.start_mark.line + 1
         cause = _yaml_causes.find(LINE_BREAK.split(text), line, None) or (line, "expected a key, a colon and a value")
@@ -136,7 +136,7 @@ def check_syntax(content: bytes) -> None:
 
 
 def syntax_fault(text: str, exc: yaml.YAMLError) -> Fault:
-    """The parser's error as a fault, with the usual cause if it has one."""
+    """Convert the parser's exception to a validation error, with the likely mistake if it is a common one."""
     if isinstance(exc, yaml.MarkedYAMLError):
         mark, context = exc.problem_mark or exc.context_mark, exc.context_mark
         line, column = (mark.line + 1, mark.column + 1) if mark else (1, 1)
@@ -147,14 +147,14 @@ def syntax_fault(text: str, exc: yaml.YAMLError) -> Fault:
         problem = exc.problem or exc.context or "it can't be read"
         about = f" ({exc.context})" if exc.context and exc.problem else ""
         return Fault("", line, column, f"not valid YAML: {problem}{about}")
-    found = _FORBIDDEN.search(text)
-    if found:
-        before = LINE_BREAK.split(text[: found.start()])
+    forbidden = _FORBIDDEN.search(text)
+    if forbidden:
+        before = LINE_BREAK.split(text[: forbidden.start()])
         return Fault(
             "",
             len(before),
             len(before[-1]) + 1,
-            f"the control character U+{ord(found.group()):04X} is not allowed in YAML; remove it",
+            f"the control character U+{ord(forbidden.group()):04X} is not allowed in YAML; remove it",
         )
     return Fault("", 1, 1, f"not valid YAML: {exc}")
 
@@ -164,7 +164,7 @@ _CONSTRUCTOR: t.Any = yaml.SafeLoader("")
 
 
 def _scalar_value(tag: str, text: str) -> Scalar:
-    """The value of a text with one of YAML's own tags. Raises ValueError or LookupError if they don't fit."""
+    """Convert a text with one of YAML's standard tags. Raises ValueError or LookupError if it does not fit the tag."""
     if tag in ("str", "timestamp", "merge", "value"):
         return text
     if tag not in ("null", "bool", "int", "float"):
@@ -173,8 +173,8 @@ def _scalar_value(tag: str, text: str) -> Scalar:
     return text if isinstance(value, float) and not math.isfinite(value) else value
 
 
-def _is_refused(tag: str, text: str) -> bool:
-    """Whether `yaml.safe_load` can't make a value of a text that it gives this tag."""
+def _is_rejected(tag: str, text: str) -> bool:
+    """Return whether `yaml.safe_load` fails to construct a value from a text to which it gives this tag."""
     if tag not in ("int", "float", "timestamp"):
         return tag == "value"
     try:
@@ -185,9 +185,9 @@ def _is_refused(tag: str, text: str) -> bool:
 
 
 def refused_tabs(text: str) -> list[int]:
-    """The positions of all tabs that `yaml.safe_load` refuses, although they only separate words, as a space does.
+    """Return the positions of tabs that `yaml.safe_load` rejects, although they only separate words as a space would.
 
-    The parser here, libyaml, accepts them. Those in quotes, in blocks of text and in comments are no problem. Raises
+    libyaml, which this module uses, accepts them. Tabs in quotes, block scalars and comments are harmless. Raises
     YamlError.
     """
     if "\t" not in text or load(text).node is None:
@@ -196,15 +196,15 @@ def refused_tabs(text: str) -> list[int]:
     kept = [(event.start_mark.index, event.end_mark.index) for event in events if getattr(event, "style", None)]
     tabs, position = [], 0
     for start, end in [*kept, (len(text), len(text))]:
-        found = re.finditer(r"(?<!\S)#.*|\t", text[position:start])
-        tabs += [position + item.start() for item in found if item.group() == "\t"]
+        matches = re.finditer(r"(?<!\S)#.*|\t", text[position:start])
+        tabs += [position + match.start() for match in matches if match.group() == "\t"]
         position = end
     return tabs
 
 
 @functools.lru_cache(maxsize=4)
 def check_readable(text: str) -> None:
-    """Raises YamlError if RingRift's software, which uses `yaml.safe_load`, can't read a text that `load` accepts."""
+    """Raise YamlError if `yaml.safe_load`, which RingRift's orchestrator uses, rejects a text that `load` accepts."""
     try:
         yaml.safe_load(text)
     except yaml.YAMLError as exc:
@@ -213,7 +213,7 @@ def check_readable(text: str) -> None:
 
 @functools.lru_cache(maxsize=4)
 def load(text: str) -> Tree:
-    """Reads one YAML document. Callers share the result, so they must not change it. Raises YamlError."""
+    """Parse one YAML document. Callers share the result, so they must not change it. Raises YamlError."""
     reader = _Reader(text)
     try:
         node = reader.document()
@@ -227,9 +227,9 @@ def _fail(event: t.Any, message: str, path: str = "") -> t.NoReturn:
 
 
 class _Reader:
-    """Makes nodes of the parser's events.
+    """A reader that builds nodes from the parser's events.
 
-    An alias and its anchor share one value, so aliases take no memory until the values are written as text.
+    An alias shares the value of its anchor, so aliases take no memory until the values are serialized.
     """
 
     def __init__(self, text: str) -> None:
@@ -255,7 +255,7 @@ class _Reader:
         if isinstance(event, AliasEvent):
             if anchor not in self.anchors:
                 _fail(event, f"the alias *{anchor} is used before the value of its anchor &{anchor} ends", path)
-            return dataclasses.replace(self.anchors[anchor], style="*", **_place(event, event))
+            return dataclasses.replace(self.anchors[anchor], style="*", **_position(event, event))
         if depth > MAX_DEPTH:
             _fail(event, f"nested deeper than {MAX_DEPTH} levels")
         self.node_count += 1
@@ -266,9 +266,9 @@ class _Reader:
         else:
             node = (self._mapping if isinstance(event, MappingStartEvent) else self._list)(event, path, depth)
         if node.size > MAX_ALIAS_FACTOR * (1000 + self.node_count):
-            _fail(event, "the aliases stand for too much data; write the values out", path)
+            _fail(event, "the aliases expand to too much data; write the values out", path)
         if anchor in self.anchors:
-            _fail(event, f"the anchor &{anchor} is there twice; rename one of them", path)
+            _fail(event, f"the anchor &{anchor} is defined twice; rename one of them", path)
         if anchor:
             self.anchors[anchor] = node
         return node
@@ -287,11 +287,11 @@ class _Reader:
                 )
             # It looks like a number or a date but is not one, so it is text.
             data = text
-        place = _place(event, event)
-        # For the parser, the blank lines after a text belong to it.
-        place["end"] = place["start"] + len(self.text[place["start"] : place["end"]].rstrip(_BLANKS))
-        node = Node(data, tag, text, event.style or "", **place)
-        if _is_refused(tag, text):
+        position = _position(event, event)
+        # The parser includes the blank lines after a scalar in its range.
+        position["end"] = position["start"] + len(self.text[position["start"] : position["end"]].rstrip(_BLANKS))
+        node = Node(data, tag, text, event.style or "", **position)
+        if _is_rejected(tag, text):
             self.misread.append((path, node))
         return node
 
@@ -303,17 +303,17 @@ class _Reader:
 
     def _mapping(self, start: t.Any, path: str, depth: int) -> Node:
         pairs: list[tuple[Node, Node]] = []
-        own: dict[str, tuple[Node, Node]] = {}
+        written: dict[str, tuple[Node, Node]] = {}
         merged: dict[str, tuple[Node, Node]] = {}
         while not isinstance(event := next(self.events), CollectionEndEvent):
             if not isinstance(event, ScalarEvent):
                 kind = "an alias" if isinstance(event, AliasEvent) else "a mapping or a list"
                 _fail(event, f"{kind} cannot be a key; write the key as text", path)
             key = self._scalar(event, path)
-            name, place = key.text, f"{path}.{key.text}" if path else key.text
+            name, key_path = key.text, f"{path}.{key.text}" if path else key.text
             if not key.style and name[:1].isspace():
                 _fail(event, "the line starts with a character that looks like a space; replace it by spaces", path)
-            value = self._node(next(self.events), place, depth + 1)
+            value = self._node(next(self.events), key_path, depth + 1)
             pairs.append((key, value))
             if key.tag == "merge":
                 sources = value.items or [value]
@@ -322,33 +322,33 @@ class _Reader:
                 for source in reversed(sources):
                     merged.update(source.members)
                 continue
-            if name in own:
-                message = f"the key {name!r} is there twice, first in line {own[name][0].line}; keep one of them"
-                self.duplicates.append(Fault(place, key.line, key.column, message))
-            own[name] = key, value
-        members = {**merged, **own}
+            if name in written:
+                message = f"the key {name!r} appears twice, first on line {written[name][0].line}; keep one of them"
+                self.duplicates.append(Fault(key_path, key.line, key.column, message))
+            written[name] = key, value
+        members = {**merged, **written}
         data = {name: value.data for name, (_key, value) in members.items()}
         return _collection(data, start, event, [value for _key, value in pairs], pairs=pairs, members=members)
 
 
-def _place(first: t.Any, last: t.Any) -> dict[str, t.Any]:
-    """Where a value is written, by its first and its last event."""
+def _position(first: t.Any, last: t.Any) -> dict[str, t.Any]:
+    """Return the position of a value, from its first and its last event."""
     start = first.start_mark
     return {"start": start.index, "end": last.end_mark.index, "line": start.line + 1, "column": start.column + 1}
 
 
-def _collection(data: object, start: t.Any, end: t.Any, inside: t.Sequence[Node], **content: t.Any) -> Node:
-    """A mapping or a list. `start`, `end`: its events. `inside`: the values in it."""
-    place = _place(start, end)
+def _collection(data: object, start: t.Any, end: t.Any, children: t.Sequence[Node], **content: t.Any) -> Node:
+    """Build the node of a mapping or a list. `start` and `end` are its events, and `children` are its values."""
+    position = _position(start, end)
     if not start.flow_style:
-        # For the parser, it also includes the comments after it.
-        place["end"] = inside[-1].end
+        # The parser also includes the comments after a block collection in its range.
+        position["end"] = children[-1].end
     return Node(
         data,
         "map" if isinstance(data, dict) else "seq",
         "",
         "{" if start.flow_style else "",
-        **place,
+        **position,
         **content,
-        size=1 + sum(value.size for value in inside),
+        size=1 + sum(value.size for value in children),
     )

@@ -408,7 +408,7 @@ def test_invalid_host_names_are_refused_with_their_line(name):
         ("- a\n", "", 1, "found a list"),
         ("text", "", 1, "expected a mapping"),
         ("$ANSIBLE_VAULT;1.1;AES256\n6162\n", "", 1, "encrypted"),
-        ("host: {}\n", "host", 1, "hosts is probably meant"),
+        ("host: {}\n", "host", 1, "Did you mean hosts?"),
         ("other: {}\n", "hosts", 1, "the key is missing"),
         ("x: 1\nhosts: [a, b]\n", "hosts", 2, "expected a mapping, found a list"),
         ("hosts:\n  a:\n", "hosts.a", 2, "found nothing"),
@@ -426,9 +426,9 @@ def test_invalid_host_names_are_refused_with_their_line(name):
             "hosts:\n  a: {ssh_host: 203.0.113.1}\n  b: {ssh_host: 203.0.113.2}\n  a: {ssh_host: 203.0.113.3}\n",
             "hosts.a",
             4,
-            "first in line 2",
+            "first on line 2",
         ),
-        ("hosts:\n  a:\n    role: x\n    role: y\n", "hosts.a.role", 4, "first in line 3"),
+        ("hosts:\n  a:\n    role: x\n    role: y\n", "hosts.a.role", 4, "first on line 3"),
         ("hosts: {}\nhosts: {}\n", "hosts", 2, "twice"),
         ("hosts:\n\ta: 1\n", "", 2, "tabs"),
         ("hosts: {}\n---\nhosts: {}\n", "", 2, "second document"),
@@ -436,7 +436,7 @@ def test_invalid_host_names_are_refused_with_their_line(name):
         ("hosts: {}\n".encode("utf-16"), "", 1, "UTF-16"),
     ],
 )
-def test_a_fault_of_the_file_is_reported_with_its_line(text, path, line, expected):
+def test_an_error_in_the_file_is_reported_with_its_line(text, path, line, expected):
     (fault,) = faults(text)
     assert (fault.path, fault.line) == (path, line)
     assert expected in fault.message
@@ -463,8 +463,8 @@ def test_a_fault_of_the_file_is_reported_with_its_line(text, path, line, expecte
         ("ssh_host: '-oProxyCommand=reboot'", "neither an address"),
         ("ssh_host: 300.1.1.1", "neither an address"),
         ("ssh_host: 203.0.113.1:70000", "70000"),
-        ("ssh_user: 'a b'", "user's name"),
-        ("ssh_user: -oX", "user's name"),
+        ("ssh_user: 'a b'", "not a valid user name"),
+        ("ssh_user: -oX", "not a valid user name"),
         ("gpu_vram_gb: lots", "gigabytes, found 'lots'"),
         ("gpu_vram_gb: -1", "gigabytes"),
         ("p2p_public_host: a b", "neither an address"),
@@ -474,7 +474,7 @@ def test_a_fault_of_the_file_is_reported_with_its_line(text, path, line, expecte
         ("p2p_maintenance: {until: 2026}", "found a mapping"),
     ],
 )
-def test_a_fault_of_a_key_is_reported_with_its_line(line, expected):
+def test_an_invalid_key_is_reported_with_its_line(line, expected):
     (fault,) = entry_faults(("" if line.startswith("ssh_host") else "ssh_host: 203.0.113.1\n") + line)
     key = line.partition(":")[0]
     assert fault.path == f"hosts.node-1.{key}"
@@ -482,7 +482,7 @@ def test_a_fault_of_a_key_is_reported_with_its_line(line, expected):
     assert expected in fault.message
 
 
-def test_all_faults_are_reported_at_once_in_the_order_of_the_file():
+def test_all_errors_are_reported_at_once_in_the_order_of_the_file():
     found = faults(
         "p2p_voters: x\nhosts:\n  a:\n    ssh_port: x\n    nat_blocked: x\n  b: []\n  c:\n"
         "    ssh_host: a b\n  'd e': {}\n"
@@ -497,15 +497,15 @@ def test_all_faults_are_reported_at_once_in_the_order_of_the_file():
     ]
 
 
-def test_the_error_names_file_line_key_and_cause():
+def test_the_error_shows_file_line_key_and_cause():
     with pytest.raises(_cluster_file.ClusterFileError) as caught:
         parse("hosts:\n  a:\n    ssh_host: 203.0.113.1\n    ssh_port: x\n")
     first, second = str(caught.value).splitlines()
-    assert first.startswith("hosts.yaml ") and "1 fault." in first
+    assert first.startswith("hosts.yaml ") and "1 error." in first
     assert second.startswith("  line 4, column 1: hosts.a.ssh_port: ") and second.endswith("found 'x'")
 
 
-def test_the_error_shows_only_the_first_of_a_thousand_faults():
+def test_the_message_shows_only_the_first_of_a_thousand_errors():
     with pytest.raises(_cluster_file.ClusterFileError) as caught:
         parse("hosts:\n" + "".join(f"  h{number}: []\n" for number in range(1000)))
     assert len(caught.value.faults) == 1000
@@ -530,7 +530,7 @@ def test_a_proxy_can_have_a_proxy(proxies, chain):
         ({"a": "b", "b": "c", "c": "b"}, "a -> b -> c -> b"),
     ],
 )
-def test_proxies_in_a_circle_are_a_fault(proxies, circle):
+def test_a_cycle_of_proxies_is_an_error(proxies, circle):
     text = "hosts:\n" + "".join(
         f"  {name}:\n    ssh_host: 203.0.113.{number}\n    ssh_proxy: {proxies[name]}\n"
         for number, name in enumerate(proxies, 1)
@@ -538,7 +538,7 @@ def test_proxies_in_a_circle_are_a_fault(proxies, circle):
     assert circle in faults(text)[0].message
 
 
-def test_a_proxy_without_an_address_is_a_fault():
+def test_a_proxy_without_an_address_is_an_error():
     (fault,) = faults("hosts:\n  a: {ssh_host: 203.0.113.1, ssh_proxy: b}\n  b: {ssh_host: <public-ip>}\n")
     assert "no usable ssh_host" in fault.message
 

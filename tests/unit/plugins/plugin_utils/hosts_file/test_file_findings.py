@@ -84,7 +84,7 @@ def test_a_contradiction_in_an_entry_is_reported_with_its_line(body, key, summar
         ("ssh_user: root", "hosts.lambda-1", "it has no address"),
     ],
 )
-def test_a_host_that_is_left_out_for_want_of_an_address_is_named(body, path, summary):
+def test_a_host_that_is_excluded_for_a_missing_address_is_reported(body, path, summary):
     (finding,) = about(body)
     assert (finding["node"], finding["path"]) == ("lambda-1", path) and summary in finding["summary"]
     # A run shows those of low severity only by their number.

@@ -387,7 +387,7 @@ def documents(draw):
     ),
 )
 @settings(derandomize=True, max_examples=250, deadline=None)
-def test_an_edit_of_a_random_file_changes_the_wanted_keys_and_no_other_line(text, edits):
+def test_an_edit_of_a_random_file_changes_the_requested_keys_and_no_other_line(text, edits):
     try:
         before = _yaml_lines.load(text).root
     except _yaml_lines.YamlError:

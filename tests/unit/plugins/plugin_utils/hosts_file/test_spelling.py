@@ -281,7 +281,7 @@ def reported(text):
         ("p2p_enabled: true\n    P2P_Enabled: false", "hosts.beta-1.P2P_Enabled", "p2p_enabled"),
     ],
 )
-def test_what_may_be_misspelt_is_reported_and_read_as_it_is_written(written, path, meant):
+def test_a_possible_misspelling_is_reported_and_read_as_written(written, path, meant):
     cluster, findings = reported(f"{HOSTS}    {written}\n")
     assert list(findings) == [path] and meant in findings[path]
     assert list(cluster["hosts"]) == ["alpha-1", "beta-1"] and cluster["hosts"]["beta-1"]["belongs"]
@@ -304,7 +304,7 @@ def test_what_may_be_misspelt_is_reported_and_read_as_it_is_written(written, pat
         ("note: x", "primary: true"),
     ],
 )
-def test_a_key_of_ones_own_is_left_alone(right, own):
+def test_an_operators_own_key_is_not_changed(right, own):
     assert reported(f"{HOSTS}    {right}\n    {own}\n")[1] == {}
 
 
@@ -325,9 +325,9 @@ def test_a_key_of_ones_own_is_left_alone(right, own):
 def test_a_host_named_by_domain_or_address_is_reported_with_its_right_name(written, meant):
     for place in ("preferred_leader: {}", "coordinator_nodes:\n- {}", "p2p_voters: [alpha-1, beta-1, {}]"):
         (summary,) = reported(f"{place.format(written)}\n{HOSTS}")[1].values()
-        assert f"{meant} is probably meant" in summary
+        assert f"Did you mean {meant}?" in summary
     # A run would vote it out.
-    with pytest.raises(_cluster_file.ClusterFileError, match=f"{meant} is probably meant"):
+    with pytest.raises(_cluster_file.ClusterFileError, match=f"Did you mean {meant}?"):
         parse(f"p2p_voters: [{written}]\n{HOSTS}")
 
 
@@ -347,7 +347,7 @@ def test_unknown_keys_and_roles_stay_as_they_are(line):
         "gpu 22",
     ],
 )
-def test_an_unclear_ssh_address_is_refused_with_its_line(written):
+def test_an_ambiguous_ssh_address_is_rejected_with_its_line(written):
     with pytest.raises(_cluster_file.ClusterFileError) as caught:
         parse(f"hosts:\n  beta-1:\n    ssh_host: {written}\n")
     (fault,) = caught.value.faults

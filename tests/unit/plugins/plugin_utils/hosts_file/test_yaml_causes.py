@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Faults in a file that is not valid YAML name the line to correct."""
+"""The error for a file that is not valid YAML shows the line to correct."""
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _yaml_lines
@@ -44,7 +44,7 @@ ENTRY = "hosts:\n  a:\n    gpu: none\n"
         ("p2p_voters: [a]\nhosts:\u00a0\n  a:\n    gpu: none\n", 2, "looks like a space"),
     ],
 )
-def test_a_fault_names_the_line_to_correct_and_the_cause(text, line, word):
+def test_an_error_shows_the_line_to_correct_and_the_cause(text, line, word):
     with pytest.raises(_yaml_lines.YamlError) as caught:
         _yaml_lines.load(text)
     (fault,) = caught.value.faults
