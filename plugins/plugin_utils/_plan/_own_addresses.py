@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds addresses in the overlay that nodes report and the hosts file lacks. Pure."""
+"""Find Tailscale addresses that nodes report but the hosts file lacks.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -17,26 +20,34 @@ ADDRESS, USERSPACE = "tailscale_ip", "needs_userspace_tailscale"
 
 
 def missing(hosts: t.Mapping[str, Host], observations: t.Mapping[str, Observation]) -> Edits:
-    """The corrections of the hosts file. An address that two hosts have, as copies of one machine do, is no node's."""
-    said = {name: _reported(item) for name, item in observations.items()}
-    known = collections.Counter([*said.values(), *(host["tailscale_address"] for host in hosts.values())])
-    found: Edits = {}
-    for name, own in said.items():
+    """Return the edits that add the missing addresses to the hosts file.
+
+    An address that two hosts share, as clones of one machine do, is not added for either.
+    """
+    reported = {name: _reported_address(observation) for name, observation in observations.items()}
+    occurrences = collections.Counter([*reported.values(), *(host["tailscale_address"] for host in hosts.values())])
+    edits: Edits = {}
+    for name, address in reported.items():
         host = hosts[name]
-        # Other text than a placeholder is the operator's own.
-        free = addresses.kind(str(host["entry"].get(ADDRESS) or "-")) == addresses.PLACEHOLDER
-        if own and free and not host["overlay"] and known[own] == 1:
-            found[name] = {ADDRESS: own}
+        # Any value other than a placeholder is the operator's own, and is kept.
+        is_unset = addresses.kind(str(host["entry"].get(ADDRESS) or "-")) == addresses.PLACEHOLDER
+        if address and is_unset and not host["overlay"] and occurrences[address] == 1:
+            edits[name] = {ADDRESS: address}
             if observations[name]["overlay"]["userspace"] and not host["userspace_tailscale"]:
-                found[name][USERSPACE] = True
-    return found
+                edits[name][USERSPACE] = True
+    return edits
 
 
-def _reported(observation: Observation) -> str | None:
-    """The address at which the node is in the overlay now."""
-    overlay = observation["overlay"]
-    if not overlay["daemon"] or overlay["state"] != "Running" or overlay["expired"]:
+def _reported_address(observation: Observation) -> str | None:
+    """Return the node's current Tailscale address, or None if it is not on Tailscale."""
+    tailscale = observation["overlay"]
+    if not tailscale["daemon"] or tailscale["state"] != "Running" or tailscale["expired"]:
         return None
     return next(
-        (item for item in overlay["addresses"] if addresses.is_number(item) and addresses.is_overlay(item)), None
+        (
+            address
+            for address in tailscale["addresses"]
+            if addresses.is_number(address) and addresses.is_overlay(address)
+        ),
+        None,
     )

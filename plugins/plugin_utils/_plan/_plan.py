@@ -1,9 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Plans the cluster: seeds, relays, the coordinator, and corrections of the hosts file. Pure.
+"""Plan the cluster: its seeds, relays and coordinator, and the corrections of the hosts file.
 
-`docs/seeds.md` says how seeds and relays are chosen. `_shapes.ClusterPlan` describes the result.
+`docs/seeds.md` explains how seeds and relays are chosen. `_types.ClusterPlan` describes the result. All functions are
+pure.
 """
 
 from __future__ import annotations
@@ -29,9 +30,10 @@ from ._reach import Verdict
 from ._shapes import ClusterPlan, Pin
 
 DEFAULT_SEEDS_MINIMUM = 3
-# A node keeps its seeds if live ones of this many providers are among them.
+# A node keeps its seeds if the live ones among them belong to this many providers.
 SEED_PROVIDERS = 2
-# Addresses that a node tries in one call of `node_info`. It tries all at once, so that the call takes two seconds.
+# How many addresses a node probes in one call of `node_info`. It probes them in parallel, so the call takes two
+# seconds.
 CANDIDATES_LIMIT = 64
 RELAYS_CHECKED = 16
 # Keys of a hosts file's entry that don't matter to the running process.
@@ -39,7 +41,7 @@ _NOT_IN_DIGEST = ("p2p_maintenance", "p2p_voter", "force_relay_mode", *RELAY_KEY
 
 
 class PlanError(ValueError):
-    """The settings of the plan are wrong. `faults` has one sentence for each fault."""
+    """The settings of the plan are invalid. `errors` has one message for each problem."""
 
     def __init__(self, faults: t.Sequence[str]) -> None:
         self.faults = list(faults)
@@ -47,7 +49,7 @@ class PlanError(ValueError):
 
 
 class Options(t.TypedDict, total=False):
-    """What a caller may set. `_Settings` describes the options, and `checked_settings` has the defaults."""
+    """The options of the plan. `_Settings` describes them, and `validate_options` has the defaults."""
 
     pinned_seeds: t.Sequence[PinnedSeed]
     seeds_minimum: int
@@ -62,45 +64,47 @@ class Options(t.TypedDict, total=False):
 
 
 class _Settings(t.NamedTuple):
+    """The validated options, with their defaults."""
+
     pins: list[Pin]
     seeds_minimum: int
     seeds_count: int
     # How many clients a relay serves.
     relay_capacity: int
     add_relays: bool
-    # Nodes that the run may change. None: all.
+    # Nodes that the run may change. None means all.
     touch: t.Collection[str] | None
-    # Nodes that can't be reached, but were seen not long ago.
+    # Nodes that are unreachable, but were seen recently.
     away: t.Collection[str]
-    # Nodes that are in the cluster, as far as anybody can tell.
+    # Nodes that are connected, or not proven to be disconnected.
     working: t.Collection[str]
-    # Whether the run leaves out voters, whose settings it can't know.
+    # Whether the limit excludes voters, whose settings are then unknown.
     limited: bool
     # Voters outside the limit that do not respond. The run will not repair them, so no node may depend on them.
     unresponsive: t.Collection[str]
 
 
 def checked_settings(settings: Options) -> _Settings:
-    """The settings with their defaults. Their types are right already. Raises PlanError."""
-    faults: list[str] = []
+    """Validate the options and apply their defaults. Their types are already correct. Raises PlanError."""
+    errors: list[str] = []
     pins: list[Pin] = []
-    for index, item in enumerate(settings.get("pinned_seeds") or ()):
+    for index, seed in enumerate(settings.get("pinned_seeds") or ()):
         try:
-            address = join_host_port(*split_host_port(str(item.get("address"))))
-            pins.append({"address": address, "node": item.get("node")})
+            address = join_host_port(*split_host_port(str(seed.get("address"))))
+            pins.append({"address": address, "node": seed.get("node")})
         except ValueError as exc:
-            faults.append(f"pinned_seeds[{index}].address: {exc}")
+            errors.append(f"pinned_seeds[{index}].address: {exc}")
     count, capacity = settings.get("seeds_count", _seeds.SEEDS_TRIED), settings.get("relay_capacity")
     limits = (
         ("seeds_count", count, _seeds.SEEDS_TRIED),
         ("seeds_minimum", settings.get("seeds_minimum", 1), count),
         ("relay_capacity", 1 if capacity is None else capacity, 1000000),
     )
-    for name, value, most in limits:
-        if not 1 <= value <= most:
-            faults.append(f"{name}: a whole number from 1 to {most} is needed, not {value!r}")
-    if faults:
-        raise PlanError(faults)
+    for name, value, maximum in limits:
+        if not 1 <= value <= maximum:
+            errors.append(f"{name}: expected a whole number from 1 to {maximum}, not {value!r}")
+    if errors:
+        raise PlanError(errors)
     return _Settings(
         pins=pins,
         seeds_minimum=settings.get("seeds_minimum", min(DEFAULT_SEEDS_MINIMUM, count)),
@@ -118,43 +122,48 @@ def checked_settings(settings: Options) -> _Settings:
 def plan(
     cluster: Cluster, observations: t.Mapping[str, Observation] | None = None, settings: Options | None = None
 ) -> ClusterPlan:
-    """The plan for a cluster. The same input always gives the same plan.
-
-    Raises PlanError.
-    """
+    """Compute the plan for a cluster. The same input always gives the same plan. Raises PlanError."""
     return _Planner(cluster, observations or {}, checked_settings(settings or {})).result()
 
 
 class _Planner:
-    """The parts of the plan. Each uses those before it."""
+    """The computation of the plan. Each part uses the parts before it."""
 
     def __init__(self, cluster: Cluster, observations: t.Mapping[str, Observation], settings: _Settings) -> None:
         self.cluster, self.settings = cluster, settings
         self.members = {name: host for name, host in cluster["hosts"].items() if host["belongs"]}
-        self.declared = cluster["declared_coordinators"]
+        self.declared_coordinators = cluster["declared_coordinators"]
         self.unmanaged = [name for name, host in cluster["hosts"].items() if host["provider"] in _providers.UNMANAGED]
-        self.observations = {name: item for name, item in observations.items() if name in self.members}
-        self.is_field = _facts.runs_field(self.observations, {})
+        self.observations = {name: observations[name] for name in observations if name in self.members}
+        self.is_upstream = _facts.runs_field(self.observations, {})
         # The nodes that are coordinators now.
-        self.present = sorted(name for name, item in self.observations.items() if _facts.coordinates(item))
+        self.current_coordinators = sorted(name for name in self.observations if _facts.coordinates(observations[name]))
         self.working = set(settings.working)
-        self.touched: t.Collection[str] = self.members if settings.touch is None else set(settings.touch)
+        self.changeable: t.Collection[str] = self.members if settings.touch is None else set(settings.touch)
         # A pinned address with a node's name only counts in clusters that have this node.
-        self.pins = [item for item in settings.pins if item["node"] in (None, *cluster["hosts"])]
+        self.pins = [pin for pin in settings.pins if pin["node"] in (None, *cluster["hosts"])]
         self.reach = _reach.Reach(self.members, self.observations, settings.away, self.working, settings.unresponsive)
         self.ranked = _seeds.ranked_hosts(self.members, self.reach.blocked)
         self.seeds = {
-            kind: _seeds.SeedPlan(
-                kind, self.reach, cluster["hosts"], self.ranked, self.pins, settings.seeds_count, settings.seeds_minimum
+            node_class: _seeds.SeedPlan(
+                node_class,
+                self.reach,
+                cluster["hosts"],
+                self.ranked,
+                self.pins,
+                settings.seeds_count,
+                settings.seeds_minimum,
             )
-            for kind in _reach.CLASSES
+            for node_class in _reach.CLASSES
         }
-        self.kept = self._kept_lists()
-        may_change = [name for name in self.members if name in self.touched and not self._continues(name)]
-        self.relays = _relays.RelayPlan(self.reach, settings.relay_capacity, settings.add_relays, may_change, self.kept)
+        self.kept_lists = self._kept_lists()
+        may_change = [name for name in self.members if name in self.changeable and not self._keeps_relays(name)]
+        self.relays = _relays.RelayPlan(
+            self.reach, settings.relay_capacity, settings.add_relays, may_change, self.kept_lists
+        )
         self.edits = self._edits()
         self.views = _presence.responding_views(self.observations)
-        views = (item["view"] for item in self.observations.values())
+        views = (observation["view"] for observation in self.observations.values())
         self.followers = collections.Counter(view["leader_id"] for view in views if view)
         self.coordinator = self._coordinator()
         self.leader = self._leader()
@@ -164,9 +173,9 @@ class _Planner:
         if self.leader and self.leader == self.cluster["preferred_leader"]:
             for name in _succession.former_leaders(self.leader, self.observations):
                 nodes[name]["steps_down"] = True
-        changeable = {name: item for name, item in self.observations.items() if name in self.touched}
+        changeable = {name: observation for name, observation in self.observations.items() if name in self.changeable}
         return {
-            "seeds": {kind: item.result() for kind, item in self.seeds.items()},
+            "seeds": {node_class: seed_plan.result() for node_class, seed_plan in self.seeds.items()},
             "relays": self.relays.result(),
             "nat": self.reach.nat,
             "candidates": self._candidates(),
@@ -178,35 +187,38 @@ class _Planner:
         }
 
     def _kept_lists(self) -> dict[str, PeerLists]:
-        """The lists of working nodes that are good enough to stay."""
+        """Return the seed and relay lists of working nodes that are good enough to keep."""
         minimum = min(self.settings.seeds_minimum, len(self.members) - 1)
-        found = {}
+        kept = {}
         for name in sorted(self.working & self.observations.keys()):
             lists = _lists_in_use(self.observations[name])
-            if self._are_good(lists, _reach.node_class(self.members[name]), minimum):
-                found[name] = lists
-        return found
+            if self._are_lists_usable(lists, _reach.node_class(self.members[name]), minimum):
+                kept[name] = lists
+        return kept
 
-    def _continues(self, name: str) -> bool:
-        """Whether a node works with the relays that it has, and none of them is gone for long. Then it keeps them."""
+    def _keeps_relays(self, name: str) -> bool:
+        """Return whether a node keeps its relays: it works with them, and none has been unreachable for long."""
         relays = set(self.members[name]["relays"])
-        present = all(relay in self.working or relay in self.settings.away for relay in relays)
-        stay = present and not relays.isdisjoint(self.working)
-        return name in self.working and len(relays) > 1 and stay
+        all_available = all(relay in self.working or relay in self.settings.away for relay in relays)
+        are_usable = all_available and not relays.isdisjoint(self.working)
+        return name in self.working and len(relays) > 1 and are_usable
 
-    def _are_good(self, lists: PeerLists, kind: NodeClass, minimum: int) -> bool:
-        """Whether enough seeds of two providers answer or are only away, and a relay answers, if there are relays."""
-        verdicts = {address: self.reach.verdict(address, kind) for address in lists["peers"]}
+    def _are_lists_usable(self, lists: PeerLists, node_class: NodeClass, minimum: int) -> bool:
+        """Return whether enough seeds of two providers are live or only briefly away, and at least one relay is live.
+
+        A node without relays needs no live relay.
+        """
+        verdicts = {address: self.reach.verdict(address, node_class) for address in lists["peers"]}
         live = {address for address, verdict in verdicts.items() if verdict in _reach.LIVE}
-        good = live | {address for address, verdict in verdicts.items() if verdict == Verdict.AWAY}
-        owners = {self.reach.owner(address) for address in good}
+        usable = live | {address for address, verdict in verdicts.items() if verdict == Verdict.AWAY}
+        owners = {self.reach.owner(address) for address in usable}
         providers = {self.members[owner]["provider"] for owner in owners if owner and owner in self.members}
-        if not live or len(good) < minimum or len(providers) < min(SEED_PROVIDERS, minimum):
+        if not live or len(usable) < minimum or len(providers) < min(SEED_PROVIDERS, minimum):
             return False
         return not lists["relay_peers"] or not live.isdisjoint(lists["relay_peers"])
 
     def _edits(self) -> Edits:
-        """The corrections of the hosts file, for nodes that the run may change."""
+        """Return the corrections of the hosts file for the nodes that the run may change."""
         hosts, blocked = self.cluster["hosts"], sorted(self.reach.blocked)
         edits: Edits = {}
         corrections: list[Edits] = [
@@ -216,63 +228,63 @@ class _Planner:
             {name: {"relay_capable": True} for name in self.relays.added if self.settings.add_relays},
             _own_addresses.missing(hosts, self.observations),
         ]
-        for wanted in corrections:
-            for name, values in wanted.items():
+        for correction in corrections:
+            for name, values in correction.items():
                 changed = {key: value for key, value in values.items() if hosts[name]["entry"].get(key) != value}
-                if changed and name in self.touched:
+                if changed and name in self.changeable:
                     edits.setdefault(name, {}).update(changed)
         return edits
 
     def _coordinator(self) -> str | None:
-        """The only node that may start elections: two of them mean two leaders, and none means no leader."""
+        """Choose the only node that may start elections. Two would mean two leaders, and none means no leader."""
         return min(filter(self._is_managed, self._possible_coordinators()), default=None, key=self._drawbacks)
 
     def _leader(self) -> str | None:
         """Return the node that should lead RingRift's orchestrators. None if it is down and the run cannot start it."""
         name = self.coordinator or self.cluster["preferred_leader"]
-        if not (self.is_field and name):
+        if not (self.is_upstream and name):
             return None
         return name if self._can_lead(name) or self._may_lead_now(name) else None
 
     def _may_lead_now(self, name: str) -> bool:
-        """Return whether a node leads, or is an unmanaged one that is alive and cannot be asked about its role."""
+        """Return whether a node leads, or is an unmanaged node that is alive but can't be queried for its role."""
         presence = _presence.of(name, self.views)
         if presence is _presence.Presence.HEARD and self._is_managed(name):
             return name in _presence.named_leaders(self.views)
         return presence in _presence.MAY_LEAD
 
     def _drawbacks(self, name: str) -> tuple[int, ...]:
-        """What speaks against a node as the coordinator, in the order in which it counts."""
-        named, host = self.cluster["coordinators"], self.members[name]
+        """Return the sort key of a candidate for coordinator. The most important drawback comes first."""
+        listed, host = self.cluster["coordinators"], self.members[name]
         return (
-            self.is_field and not self._can_lead(name),
+            self.is_upstream and not self._can_lead(name),
             # Other nodes can't connect to it.
             name in self.reach.blocked or host["gateway_only"],
             # Its place among `preferred_leader`, `coordinator_nodes` and `elo_sync.coordinator`.
-            named.index(name) if name in named else len(named),
-            name not in self.present,
-            # Fewer nodes follow it than another of the present coordinators.
-            -self.followers[name] if self.is_field and name in self.present else 0,
-            # It waits for votes.
+            listed.index(name) if name in listed else len(listed),
+            name not in self.current_coordinators,
+            # Fewer nodes follow it than another current coordinator.
+            -self.followers[name] if self.is_upstream and name in self.current_coordinators else 0,
+            # Without the forced-leader flag, it has to wait for votes.
             not (name in self.observations and self.observations[name]["forced_leader"]),
             # Its GPU has other work.
             host["discrete_gpu"],
-            # Decides between equals, always in the same way.
+            # A stable tie-breaker.
             _reach.weight("coordinator", name),
         )
 
     def _possible_coordinators(self) -> t.Sequence[str]:
-        """The nodes of which one becomes the coordinator. If none of them is managed, no managed node does."""
+        """Return the candidates for coordinator. If none of them is managed, no managed node becomes coordinator."""
         preferred, voters = self.cluster["preferred_leader"], self.cluster["voters"]
         if _facts.unknown_leader(self.cluster, self.observations):
-            # It may be a machine that is off. Until it is back, the present coordinator stays.
-            return self.present
+            # The preferred leader may be a machine that is off. The current coordinator stays until it is back.
+            return self.current_coordinators
         if preferred:
-            # It makes itself leader, so there is no other coordinator. While it cannot lead, the present one stays.
-            leads = not self.is_field or self._can_lead(preferred) or self._may_lead_now(preferred)
-            return [preferred] if leads else self.present or [preferred]
-        unobserved = self._unobserved_leader() if self.is_field else None
-        if self.is_field and not {*self.present} & {*voters} and (unobserved or self.settings.limited):
+            # It makes itself leader, so no other node may be coordinator. While it can't lead, the current one stays.
+            leads = not self.is_upstream or self._can_lead(preferred) or self._may_lead_now(preferred)
+            return [preferred] if leads else self.current_coordinators or [preferred]
+        unobserved = self._unobserved_leader() if self.is_upstream else None
+        if self.is_upstream and not {*self.current_coordinators} & {*voters} and (unobserved or self.settings.limited):
             # The coordinator may be a node that could not be observed. With a new one, there would be two leaders.
             return [unobserved] if unobserved else []
         return voters
@@ -281,43 +293,43 @@ class _Planner:
         return name in self.members and _providers.managed(self.members[name])
 
     def _can_lead(self, name: str) -> bool:
-        """Whether a node runs, even if it answers too late, or the run can start it."""
-        item = self.observations.get(name)
-        runs = _reach.is_up(item) or name in self.working
-        return bool(item and (runs or (name in self.touched and _facts.has_orchestrator(item))))
+        """Return whether a node's orchestrator runs, even if it responds too late, or the run can start it."""
+        observation = self.observations.get(name)
+        runs = _reach.is_up(observation) or name in self.working
+        return bool(observation and (runs or (name in self.changeable and _facts.has_orchestrator(observation))))
 
     def _unobserved_leader(self) -> str | None:
-        """The leader that nodes name and whose heartbeat they see, if it could not be observed itself."""
-        views = [item["view"] for item in self.observations.values() if item["view"]]
+        """Return the leader that nodes report and receive heartbeats from, if it could not be observed itself."""
+        views = [observation["view"] for observation in self.observations.values() if observation["view"]]
         alive = {view["leader_id"] for view in views if view["leader_id"] and _facts.has_heard(view, view["leader_id"])}
         return min(alive - set(self.observations), default=None)
 
     def _candidates(self) -> list[str]:
-        """The addresses that every node tries: seeds, relays, then nodes that may be behind NAT, as many as fit."""
+        """Return the addresses that every node probes, up to the limit: seeds, relays, then possible NAT nodes."""
         relays = {name for pair in self.relays.assignments.values() for name in pair if name in self.members}
         serving = sorted(relays, key=lambda name: _reach.weight("checked", name))
-        checked = [*serving[:RELAYS_CHECKED], *self.relays.spare[:RELAYS_CHECKED]]
+        checked_relays = [*serving[:RELAYS_CHECKED], *self.relays.spare[:RELAYS_CHECKED]]
         # If one machine of a provider is behind NAT, its others probably are, too.
-        suspect = {host["provider"] for host in self.members.values() if host["nat_blocked"]}
+        nat_providers = {host["provider"] for host in self.members.values() if host["nat_blocked"]}
         others = sorted(
             (host for name, host in self.members.items() if name not in self.relays.assignments),
-            key=lambda host: (host["provider"] not in suspect, _reach.weight("nat", host["name"])),
+            key=lambda host: (host["provider"] not in nat_providers, _reach.weight("nat", host["name"])),
         )
         addresses = [
             *_seeds.addresses_to_check(self.ranked, self.pins),
-            *(_reach.public_address(self.members[name]) for name in checked),
+            *(_reach.public_address(self.members[name]) for name in checked_relays),
             *(address for host in others[: 2 * CANDIDATES_LIMIT] for address in _reach.addresses(host)),
         ]
         return list(dict.fromkeys(filter(None, addresses)))[:CANDIDATES_LIMIT]
 
     def _node(self, name: str, host: Host) -> NodePlan:
-        kind = _reach.node_class(host)
+        node_class = _reach.node_class(host)
         assigned = self.relays.assignments.get(name, [])
         relay_peers = self.relays.addresses(name)
         voters, entry = self.cluster["voters"], {**host["entry"], **self.edits.get(name, {})}
         advertised = self._advertised(host, entry, self._coordinators_for(name))
         return {
-            "class": kind,
+            "class": node_class,
             "peers": self._peers(name, host, relay_peers),
             "relay_peers": relay_peers,
             "relays": list(assigned),
@@ -328,10 +340,10 @@ class _Planner:
             "advertise_port": advertised["advertise_port"],
             "coordinator": name == self.coordinator,
             "voters": voters if name in voters or name == self.coordinator else [],
-            "kept": self.kept.get(name),
-            "seeds_refused": self.seeds[kind].refused,
+            "kept": self.kept_lists.get(name),
+            "seeds_refused": self.seeds[node_class].refused,
             "hosts_digest": advertised["hosts_digest"],
-            "before_overlay": self._before_overlay(host, entry, self._coordinators_for(name)),
+            "before_overlay": self._before_tailscale(host, entry, self._coordinators_for(name)),
             "before_failover": self._before_failover(host, entry),
             "without_raft": False,
             "steps_down": False,
@@ -339,69 +351,71 @@ class _Planner:
 
     def _coordinators_for(self, name: str) -> list[str]:
         """Return the coordinators that a node's process depends on. A new preferred leader restarts no other node."""
-        if not self.is_field or name == self.cluster["preferred_leader"]:
+        if not self.is_upstream or name == self.cluster["preferred_leader"]:
             return self.cluster["coordinators"]
-        return self.declared
+        return self.declared_coordinators
 
     def _before_failover(self, host: Host, entry: t.Mapping[str, object]) -> list[Advertised]:
-        """Return what earlier releases may have started a node with. They included the preferred leader."""
+        """Return the values that earlier releases may have started a node with. They covered the preferred leader."""
         name, preferred = host["name"], self.cluster["preferred_leader"]
-        has_our_files = name in self.observations and self.observations[name]["written"]["generation"]
-        if not (self.is_field and has_our_files and preferred) or name == preferred:
+        has_managed_files = name in self.observations and self.observations[name]["written"]["generation"]
+        if not (self.is_upstream and has_managed_files and preferred) or name == preferred:
             return []
         variants = []
         for leader in dict.fromkeys([preferred, *self.unmanaged, *self.cluster["voters"]]):
             if leader != name:
-                coordinators = list(dict.fromkeys([leader, *self.declared]))
+                coordinators = list(dict.fromkeys([leader, *self.declared_coordinators]))
                 variants += [
                     self._advertised(host, entry, coordinators),
-                    *self._before_overlay(host, entry, coordinators),
+                    *self._before_tailscale(host, entry, coordinators),
                 ]
         return variants
 
     def _advertised(self, host: Host, entry: t.Mapping[str, object], coordinators: list[str]) -> Advertised:
-        name, public, overlay = host["name"], host["public_address"], host["tailscale_address"]
-        prefer_public = overlay is None or (public is not None and name not in self.relays.assignments)
-        # The port that others dial, by the hosts file or the provider's mapping.
+        name, public, tailscale = host["name"], host["public_address"], host["tailscale_address"]
+        prefer_public = tailscale is None or (public is not None and name not in self.relays.assignments)
+        # The port that other nodes dial comes from the hosts file, or else from the provider's port mapping.
         mapped = self.observations[name]["mapped_port"]["port"] if name in self.observations else None
         ports = [port for port in (host["public_port"], mapped) if port and port != host["port"]]
         return {
             "prefer_public": prefer_public,
-            "advertise_host": public if prefer_public else overlay,
+            "advertise_host": public if prefer_public else tailscale,
             "advertise_port": ports[0] if ports and prefer_public else None,
             "hosts_digest": self._hosts_digest(entry, coordinators),
         }
 
-    def _before_overlay(self, host: Host, entry: t.Mapping[str, object], coordinators: list[str]) -> list[Advertised]:
-        """What a node that has run since before the hosts file had its overlay address was started with."""
+    def _before_tailscale(self, host: Host, entry: t.Mapping[str, object], coordinators: list[str]) -> list[Advertised]:
+        """Return the values with which a node was started before the hosts file had its Tailscale address."""
         if _own_addresses.ADDRESS not in entry:
             return []
         ssh_host = host["ssh_host"]
-        before: Host = {**host, "tailscale_address": ssh_host if is_overlay(ssh_host or "") else None}
-        added = (_own_addresses.ADDRESS,), (_own_addresses.ADDRESS, _own_addresses.USERSPACE)
+        previous_host: Host = {**host, "tailscale_address": ssh_host if is_overlay(ssh_host or "") else None}
+        added_keys = (_own_addresses.ADDRESS,), (_own_addresses.ADDRESS, _own_addresses.USERSPACE)
         return [
-            self._advertised(before, {key: value for key, value in entry.items() if key not in keys}, coordinators)
-            for keys in added
+            self._advertised(
+                previous_host, {key: value for key, value in entry.items() if key not in keys}, coordinators
+            )
+            for keys in added_keys
         ]
 
     def _peers(self, name: str, host: Host, relay_peers: list[str]) -> list[str]:
-        """The seeds of one node, without its own addresses."""
+        """Return the seeds of one node, without its own addresses."""
         seeds = self.seeds[_reach.node_class(host)]
-        own = set(_reach.addresses(host))
+        own_addresses = set(_reach.addresses(host))
         peers = [seed.address for seed in seeds.seeds]
-        if any(seed.node == name for seed in seeds.seeds) or not own.isdisjoint(peers):
-            peers = [seed.address for seed in seeds.seeds_for(name) if seed.address not in own]
+        if any(seed.node == name for seed in seeds.seeds) or not own_addresses.isdisjoint(peers):
+            peers = [seed.address for seed in seeds.seeds_for(name) if seed.address not in own_addresses]
         if not relay_peers:
             return peers
-        # Relays come first. The first peer that answers ends the round, and only relays let this node in.
+        # Relays come first, because the first peer that responds ends the round, and only relays can admit this node.
         assigned = self.relays.assignments.get(name, [])
-        rest = [
+        other_seeds = [
             address for address in peers if address not in relay_peers and self.reach.owner(address) not in assigned
         ]
-        return (relay_peers + rest)[: self.settings.seeds_count]
+        return (relay_peers + other_seeds)[: self.settings.seeds_count]
 
     def _hosts_digest(self, entry: t.Mapping[str, object], coordinators: list[str]) -> str:
-        """The digest of the parts of the hosts file that matter to the node's process."""
+        """Return the digest of the parts of the hosts file that matter to the node's process."""
         content = {
             "entry": {key: value for key, value in entry.items() if value is not None and key not in _NOT_IN_DIGEST},
             "elo_sync": coordinators,
@@ -412,21 +426,25 @@ class _Planner:
 
 
 def _lists_in_use(observation: Observation) -> PeerLists:
-    """The lists with which the node's service would start, or else those of the running process.
+    """Return the lists with which the node's service would start, or else those of the running process.
 
-    New lists are written without a restart, so the process may have older ones.
+    New lists are written without a restart, so the process may still have older ones.
     """
-    starts = [item for item in observation["start_mechanisms"] if item["active"] and item["arguments"]]
-    own = [item["arguments"] for item in starts if item["name"] in (SERVICE, f"{SERVICE}.service")]
-    argv = [str(word) for word in (own or [observation["running"]["argv"]])[0] or ()]
-    return {"peers": _addresses_of(argv, "--peers"), "relay_peers": _addresses_of(argv, "--relay-peers")}
+    starts = [
+        mechanism for mechanism in observation["start_mechanisms"] if mechanism["active"] and mechanism["arguments"]
+    ]
+    service_arguments = [
+        mechanism["arguments"] for mechanism in starts if mechanism["name"] in (SERVICE, f"{SERVICE}.service")
+    ]
+    argv = [str(word) for word in (service_arguments or [observation["running"]["argv"]])[0] or ()]
+    return {"peers": _option_addresses(argv, "--peers"), "relay_peers": _option_addresses(argv, "--relay-peers")}
 
 
-def _addresses_of(argv: t.Sequence[str], option: str) -> list[str]:
-    """The addresses in an option of the orchestrator's command line."""
+def _option_addresses(argv: t.Sequence[str], option: str) -> list[str]:
+    """Return the addresses in an option of the orchestrator's command line."""
     for index, word in enumerate(argv):
         name, equals, value = word.partition("=")
         if name == option:
             text = value if equals else argv[index + 1] if index + 1 < len(argv) else ""
-            return [item.strip() for item in text.split(",") if item.strip()]
+            return [address.strip() for address in text.split(",") if address.strip()]
     return []

@@ -38,37 +38,39 @@ def to_switch_off(
     voters: t.Sequence[str],
     leader: str | None,
     observations: t.Mapping[str, Observation],
-    able: t.Container[str],
+    restartable: t.Container[str],
     leader_agreed: bool,
     restarting: t.Container[str | None] = (),
 ) -> list[str]:
-    """Return the voters on which to switch off Raft so that it elects no leader. Empty if that is not possible.
+    """Return the voters on which to disable Raft so that it elects no leader. Empty if that is not possible.
 
-    Raft needs a quorum of its members, so it is switched off on just enough voters to leave it none. Its leader comes
-    and goes, so one check with an agreed leader proves nothing. If Raft has no quorum of today's voters and still
-    elects, it counts an older list of members, and is switched off everywhere.
+    Raft needs a quorum of its members, so it is disabled on just enough voters to deny it one. Its leader comes and
+    goes, so one check with an agreed leader proves nothing. If Raft has no quorum among the current voters and still
+    elects, it is using an older list of members, and is disabled everywhere.
 
-    `leader` is the node that should lead. Without one Raft stays on, because it provides the only leader. `able` are
-    the nodes that the run may restart, and `restarting` those that it restarts anyway.
+    `leader` is the node that should lead. Without one, Raft stays on, because it provides the only leader.
+    `restartable` are the nodes that the run may restart, and `restarting` those that it restarts anyway.
     """
-    running, harmless = raft_voters(voters, observations), view.majority(voters) - 1
-    named = _presence.named_leaders(_presence.responding_views(observations))
-    elected = {name for name in running if name in named and name != leader and not _is_forced(name, observations)}
+    running, max_without_quorum = raft_voters(voters, observations), view.majority(voters) - 1
+    reported_leaders = _presence.named_leaders(_presence.responding_views(observations))
+    elected = {
+        name for name in running if name in reported_leaders and name != leader and not _is_forced(name, observations)
+    }
     elects = bool(elected) and not leader_agreed
     if not elects:
         running = [name for name in running if name in observations]
-    needed = len(running) if elects and len(running) <= harmless else len(running) - harmless
+    needed = len(running) if elects and len(running) <= max_without_quorum else len(running) - max_without_quorum
 
     def cost(name: str) -> tuple[bool, ...]:
-        free = name in restarting or _proof.is_down(observations[name])
+        restarts_anyway = name in restarting or _proof.is_down(observations[name])
         has_jobs = any(observations[name]["jobs"].values())
-        return not free, name == leader, has_jobs, name not in elected
+        return not restarts_anyway, name == leader, has_jobs, name not in elected
 
-    ranked = sorted((name for name in running if name in observations and name in able), key=cost)
+    ranked = sorted((name for name in running if name in observations and name in restartable), key=cost)
     return ranked[: max(0, needed)] if leader and len(ranked) >= needed else []
 
 
 def _is_forced(name: str, observations: t.Mapping[str, Observation]) -> bool:
-    """Return whether a node leads for another reason than Raft."""
+    """Return whether a node leads for a reason other than Raft."""
     observation = observations.get(name)
     return bool(observation and (observation["forced_leader"] or _facts.coordinates(observation)))

@@ -14,10 +14,10 @@ LeftOutCause = t.Literal["unreached", "not_member", "unfit", "overlay_only", "su
 
 
 class Pin(t.TypedDict):
-    """A seed that the operator gives."""
+    """A seed that the operator has set in `p2p_pinned_seeds`."""
 
     address: str
-    # The host behind the address, if the operator names it.
+    # The host behind the address, if the operator has specified it.
     node: str | None
 
 
@@ -42,7 +42,7 @@ class Seeds(t.TypedDict):
 
 
 class Shortage(t.TypedDict):
-    """Why there are too few relays."""
+    """The reason why there are too few relays."""
 
     missing: int
     # Nodes that could serve as relays, the best first.
@@ -51,12 +51,14 @@ class Shortage(t.TypedDict):
 
 
 class Relays(t.TypedDict):
+    """The relays of all clients."""
+
     # {client: its relays}, the primary one first.
     assignments: dict[str, list[str]]
-    # The same by the hosts file.
+    # The same according to the hosts file.
     previous: dict[str, list[str]]
     shortage: Shortage | None
-    # {relay: its clients}, now and after the worst loss of another relay.
+    # {relay: its number of clients}, now and after the worst-case failure of another relay.
     load: dict[str, int]
     worst_load: dict[str, int]
     # Clients that get other relays although theirs work.
@@ -64,9 +66,9 @@ class Relays(t.TypedDict):
 
 
 class Nat(t.TypedDict):
-    """Whether other nodes can dial a node."""
+    """The evidence on whether other nodes can dial a node."""
 
-    # Whether it is behind NAT by the hosts file, and by what was observed. None: too little was observed.
+    # Whether it is behind NAT according to the hosts file, and according to the probes. None means too little evidence.
     declared: bool
     observed: bool | None
     # How many nodes tried, and how many got through.
@@ -74,15 +76,17 @@ class Nat(t.TypedDict):
     reached: int
     # The public address in the hosts file is not the node's.
     moved: bool
-    # Tables of the node's own firewall that may be what keeps others out.
+    # Chains of the node's own firewall that may be blocking other nodes.
     closed_by: list[str]
 
 
 class ClusterPlan(t.TypedDict):
+    """The plan for the whole cluster."""
+
     seeds: dict[NodeClass, Seeds]
     relays: Relays
     nat: dict[str, Nat]
-    # The addresses that every node tries.
+    # The addresses that every node probes.
     candidates: list[str]
     nodes: dict[str, NodePlan]
     edits: Edits

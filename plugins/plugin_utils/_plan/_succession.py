@@ -23,12 +23,12 @@ def _acts_as_leader(observation: Observation) -> bool:
 
 
 def has_taken_over(observation: Observation) -> bool:
-    """Return whether a node leads because it was configured to, and not only for a term of Raft."""
+    """Return whether a node leads because it was configured to, and not only for one Raft term."""
     return _acts_as_leader(observation) and bool(observation["forced_leader"] or not _raft.runs_raft(observation))
 
 
 def names_itself(name: str, observation: Observation) -> bool:
-    """Return whether a node's own copy of the hosts file names it as the preferred leader."""
+    """Return whether a node's own copy of the hosts file has it as the preferred leader."""
     return observation["hosts_file"]["preferred_leader"] == name
 
 
@@ -36,10 +36,10 @@ def former_leaders(leader: str, observations: t.Mapping[str, Observation]) -> li
     """Return the nodes other than `leader` that are still configured to lead."""
     return [
         name
-        for name, item in observations.items()
+        for name, observation in observations.items()
         if name != leader
-        and _facts.is_field(item)
-        and (names_itself(name, item) or (_acts_as_leader(item) and item["forced_leader"]))
+        and _facts.is_field(observation)
+        and (names_itself(name, observation) or (_acts_as_leader(observation) and observation["forced_leader"]))
     ]
 
 
@@ -51,7 +51,7 @@ def standby(cluster: Cluster, candidates: t.Mapping[str, Observation], blocked: 
         return (
             not _facts.answers(candidates[name]),
             name not in cluster["voters"],
-            # Its restart would end them.
+            # A restart would kill its jobs.
             any(candidates[name]["jobs"].values()),
             declared.index(name) if name in declared else len(declared),
             # A coordinator takes no work.
@@ -61,9 +61,9 @@ def standby(cluster: Cluster, candidates: t.Mapping[str, Observation], blocked: 
 
     suitable = [
         name
-        for name, item in candidates.items()
+        for name, observation in candidates.items()
         if name != cluster["preferred_leader"]
-        and _facts.is_field(item)
+        and _facts.is_field(observation)
         and _providers.managed(hosts[name])
         and not (name in blocked or hosts[name]["gateway_only"] or hosts[name]["ephemeral"])
     ]

@@ -1,10 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Changes of the list of voters: whether a run may make them, and which nodes can replace a voter. Pure.
+"""Decide whether a run may change the voter list, and which nodes can replace a voter.
 
-The embedded orchestrator moves to the new list by itself, one voter at a time, without restarts. RingRift's own
-software reads the list when it starts, so its voters restart one by one. The guard asks for a majority of both lists.
+The embedded orchestrator moves to the new list by itself, one voter at a time and without restarts. RingRift's
+orchestrator reads the list when it starts, so its voters restart one by one. The guard requires a quorum of both lists.
+All functions are pure.
 """
 
 from __future__ import annotations
@@ -25,24 +26,24 @@ Names = t.Sequence[str]
 
 
 class Change(t.NamedTuple):
-    """A change from the list in force to that of the hosts file."""
+    """A change from the active voter list to the one in the hosts file."""
 
     former: list[str]
     wanted: list[str]
 
     @property
     def new(self) -> list[str]:
-        """Nodes that become voters."""
+        """The nodes that become voters."""
         return [name for name in self.wanted if name not in self.former]
 
 
 def has_own_voters(observation: Observation) -> bool:
-    """Whether the node's own environment sets the voters, which overrides the hosts file."""
+    """Return whether the node's own environment sets the voters, which overrides the hosts file."""
     return bool(observation["running"]["environment"].get(VOTERS))
 
 
 def current_voters(views: Views, listed: Names) -> list[str]:
-    """The list that most of its voters use. If no voter reports one, the `listed` voters of the hosts file."""
+    """Return the list that most voters use, or the `listed` voters of the hosts file if no voter reports one."""
     reported = [
         tuple(sorted(view["voter_node_ids"]))
         for name, view in views.items()
@@ -52,71 +53,71 @@ def current_voters(views: Views, listed: Names) -> list[str]:
 
 
 def _most_used(lists: t.Iterable[tuple[str, ...]], preferred: list[str]) -> list[str]:
-    """The list that is there most often. `preferred`: that of the hosts file, which decides between equals."""
+    """Return the most frequent list. `preferred` is the list of the hosts file, which wins a tie."""
     counts = collections.Counter(lists)
     most_used: tuple[str, ...] = max(counts, key=lambda names: (counts[names], names == tuple(preferred), names))
     return list(most_used)
 
 
 def requested_change(cluster: Cluster, views: Views, observations: Observations) -> Change | None:
-    """The change of voters that the hosts file asks for. None if its list is in force, or no list is."""
-    wanted, hosts = list(cluster["voters"]), cluster["hosts"]
-    needed = [name for name in wanted if name in hosts and hosts[name]["belongs"]]
-    used = []
+    """Return the change of voters that the hosts file requests, or None if its list is active or no list is."""
+    listed, hosts = list(cluster["voters"]), cluster["hosts"]
+    desired = [name for name in listed if name in hosts and hosts[name]["belongs"]]
+    active_lists = []
     for name, view in views.items():
         reported = (view["voter_node_ids"] if view else None) or ()
         votes = view and view["answers"] and name in reported and not _view.abstains(view)
         if votes and not (name in observations and has_own_voters(observations[name])):
-            used.append(tuple(needed if _view.same_voters(reported, wanted, needed) else sorted(reported)))
-    former = _most_used(used, needed) if used else needed
-    return None if former == needed else Change(former, needed)
+            active_lists.append(tuple(desired if _view.same_voters(reported, listed, desired) else sorted(reported)))
+    active = _most_used(active_lists, desired) if active_lists else desired
+    return None if active == desired else Change(active, desired)
 
 
 def refusals(
     change: Change, members: t.Collection[str], scope: t.Collection[str], reachable: t.Collection[str]
 ) -> list[str]:
-    """Why a run may not make the change, one sentence each. `reachable`: the nodes that answer over SSH."""
-    lists = f"the voters are to change from {', '.join(change.former)} to {', '.join(change.wanted)}"
-    both = [name for name in dict.fromkeys([*change.former, *change.wanted]) if name in members]
-    outside = [name for name in both if name not in scope]
-    if len(outside) == len(both):
+    """Return why a run may not make the change, one sentence each. `reachable` are the nodes that SSH reaches."""
+    description = f"the hosts file changes the voters from {', '.join(change.former)} to {', '.join(change.wanted)}"
+    involved = [name for name in dict.fromkeys([*change.former, *change.wanted]) if name in members]
+    excluded = [name for name in involved if name not in scope]
+    if len(excluded) == len(involved):
         # The run touches no voter.
         return []
-    if outside:
+    if excluded:
         return [
-            f"{lists}, and the limit leaves out {', '.join(outside)}: two lists would stay in force. "
-            "Run without --limit, or put the former list back into p2p_voters"
+            f"{description}, but the limit excludes {', '.join(excluded)}: two lists would stay in force. "
+            "Run without --limit, or restore the previous list in p2p_voters"
         ]
-    found = []
-    for which, names in (("former", change.former), ("new", change.wanted)):
-        there = [name for name in names if name in reachable]
-        if len(there) < _view.majority(names):
-            found.append(
-                f"{lists}, and a majority of the {which} list is missing: {_view.majority(names)} of {len(names)} have "
-                f"to be reached over SSH, and only {', '.join(there) or 'none'} can be. Bring others back, or put the "
-                "former list back into p2p_voters"
+    reasons = []
+    for label, names in (("previous", change.former), ("new", change.wanted)):
+        reached = [name for name in names if name in reachable]
+        if len(reached) < _view.majority(names):
+            reasons.append(
+                f"{description}, but the {label} list has no quorum: SSH must reach {_view.majority(names)} of its "
+                f"{len(names)} voters, and reaches {', '.join(reached) or 'none'}. Bring the others back, or restore "
+                "the previous list in p2p_voters"
             )
     if len(change.new) >= _view.majority(change.wanted):
-        found.append(
-            f"{lists}, and {', '.join(change.new)} alone would be a majority of it, which nothing would tie to the "
-            "voters before them: change fewer at a time"
+        reasons.append(
+            f"{description}, but {', '.join(change.new)} would have quorum without any previous voter. "
+            "Change fewer voters at a time"
         )
-    return found
+    return reasons
 
 
 def replacements(
     cluster: Cluster, state: State, observations: Observations, unfit: Names
 ) -> dict[str, tuple[str, str]]:
-    """`{voter: (member, reason)}`: the best replacement for each voter that is gone or `unfit`, and why it is fit.
+    """Return `{voter: (member, explanation)}` with the best replacement for each voter that is gone or `unfit`.
 
-    The best members are at a provider without a voter, then those without a discrete GPU, then those that have been up
-    longest.
+    Members at a provider without a voter are preferred, then those without a discrete GPU, then those with the longest
+    uptime.
     """
     if not unfit:
         return {}
     hosts = cluster["hosts"]
     providers = [hosts[name]["provider"] for name in cluster["voters"] if name in hosts and name not in unfit]
-    fit = [
+    candidates = [
         name
         for name, host in hosts.items()
         if name in observations
@@ -124,32 +125,33 @@ def replacements(
         and not _file_findings.unfit_reasons(host)
         and name in state["nodes"]
         and state["nodes"][name]["connected"]
-        # A voter that answers too late does not count.
+        # A voter that responds too late would not count towards quorum.
         and state["nodes"][name]["answers"] is not False
         and not _reports_nat(observations[name])
     ]
 
-    def order(name: str) -> tuple[int, bool, float, str]:
+    def preference(name: str) -> tuple[int, bool, float, str]:
         host = hosts[name]
         days_up = _uptime(observations[name]) // 86400
         return providers.count(host["provider"]), host["discrete_gpu"], -days_up, name
 
-    found = {}
+    proposals = {}
     for voter in unfit:
-        if not fit:
+        if not candidates:
             break
-        best = min(fit, key=order)
+        best = min(candidates, key=preference)
         provider = hosts[best]["provider"]
-        others = providers.count(provider)
+        voter_count = providers.count(provider)
+        other_voters = _text.count(voter_count, "other voter") if voter_count else "no other voter"
         seen_by = state["nodes"][best]["seen_by"]
-        found[voter] = (
+        proposals[voter] = (
             best,
-            f"{best} is fit to be a voter: at {provider}, which has {others or 'no'} other voter{'s' * (others > 1)}; "
-            f"seen by {_text.names(seen_by, 4)}; up for {_uptime(observations[best]) / 3600:.0f} h",
+            f"{best} is fit to be a voter: it is at {provider}, which has {other_voters}; its heartbeats reach "
+            f"{_text.names(seen_by, 4)}; it has been up for {_uptime(observations[best]) / 3600:.0f} h",
         )
-        fit.remove(best)
+        candidates.remove(best)
         providers.append(provider)
-    return found
+    return proposals
 
 
 def _reports_nat(observation: Observation) -> bool:

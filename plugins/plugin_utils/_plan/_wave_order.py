@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which nodes may restart together, and in which order. Pure."""
+"""Decide which nodes may restart together, and in which order.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -15,20 +18,20 @@ DEFAULT_BATCH_PERCENT = 30
 
 
 class Options(t.NamedTuple):
-    """What decides the order besides the cluster, its plan and its state."""
+    """The inputs that decide the order, in addition to the cluster, its plan and its state."""
 
-    # The share of the workers that restart together.
+    # The percentage of workers that restart together.
     batch_percent: int = DEFAULT_BATCH_PERCENT
     # Nodes with jobs.
     busy: t.Collection[str] = ()
-    # The former list of voters, while it changes.
+    # The previous voter list, while the list is changing.
     former: t.Collection[str] = ()
     # Nodes that did not respond, but may run an orchestrator.
     unresponsive: t.Collection[str] = ()
 
 
 def _relay_partners(plan: ClusterPlan) -> dict[str, set[str]]:
-    """{relay: the relays that must not restart with it}, because some node has only these two."""
+    """Return `{relay: the relays that must not restart with it}`, because some node has only these two."""
     partners: dict[str, set[str]] = {}
     relays = plan["relays"]
     for assigned in (relays["previous"], relays["assignments"]):
@@ -41,57 +44,63 @@ def _relay_partners(plan: ClusterPlan) -> dict[str, set[str]]:
 def waves(
     names: t.Iterable[str], cluster: Cluster, plan: ClusterPlan, state: State, options: Options
 ) -> list[list[str]]:
-    """The nodes of `names` in waves. A wave starts when the one before it is back.
+    """Group the nodes in `names` into waves. A wave starts when the previous one has rejoined.
 
-    1. Nodes that are down, all at once. Workers that don't respond and are disconnected count as down. Voters only do
-       if they are proven to run no orchestrator, because a late response proves nothing.
-    2. Idle workers in batches, those that are cut off first. A batch never has both relays of a node, or all seeds of a
+    1. Nodes that neither respond nor are connected, all at once. A voter is only included if it is proven to run no
+       orchestrator, because a late response proves nothing.
+    2. Idle workers in batches, disconnected ones first. A batch never has both relays of a node, or all seeds of a
        class.
-    3. Voters one by one, unresponsive ones first and busy ones last. While the list of voters changes, new voters go
-       first, and former ones last.
-    4. Workers with jobs, in batches. The run waits for the jobs, so other nodes should not wait with them.
-    5. The present leader.
+    3. Voters one by one, unresponsive ones first and busy ones last. While the voter list is changing, new voters go
+       first and former ones last.
+    4. Workers with jobs, in batches. The run waits for their jobs, and other nodes should not have to wait too.
+    5. The current leader.
     """
     hosts, leader = cluster["hosts"], state["leader"]
     if not state["leader_agreed"]:
         # If there are several leaders, the coordinator stays.
         leader = plan["coordinator"] or leader
-    wanted = sorted({name for name in names if name in hosts})
+    selected = sorted({name for name in names if name in hosts})
     listed, former, busy = set(cluster["voters"]), set(options.former), set(options.busy)
-    # Nodes that were asked and did not answer. If others see such a node, it is only slow.
-    silent = {name for name, node in state["nodes"].items() if node["answers"] is False and name != leader}
+    # Nodes that were queried and did not respond. If other nodes receive its heartbeats, such a node is only slow.
+    not_responding = {name for name, node in state["nodes"].items() if node["answers"] is False and name != leader}
     connected = {name: node["connected"] for name, node in state["nodes"].items()}
     voters = listed | former
-    not_at_once = busy | (voters & set(options.unresponsive))
-    down = [name for name in wanted if name in silent and not connected[name] and name not in not_at_once]
-    up = sorted(set(wanted).difference(down))
+    never_in_first_wave = busy | (voters & set(options.unresponsive))
+    first_wave = [
+        name for name in selected if name in not_responding and not connected[name] and name not in never_in_first_wave
+    ]
+    up = sorted(set(selected).difference(first_wave))
     workers = [name for name in up if name not in voters and name != leader]
     workers.sort(key=lambda name: connected.get(name) is not False)
     size = max(1, len(workers) * options.batch_percent // 100)
     partners = _relay_partners(plan)
-    # A node that is down can't serve as a seed, even if this run starts it.
-    seeds = [{owner for owner in item["owners"].values() if owner} - silent for item in plan["seeds"].values()]
+    # A node that does not respond can't serve as a seed, even if this run starts it.
+    seeds = [
+        {owner for owner in group["owners"].values() if owner} - not_responding for group in plan["seeds"].values()
+    ]
     idle = _batches([name for name in workers if name not in busy], size, partners, seeds)
     waiting = _batches([name for name in workers if name in busy], size, partners, seeds)
     voting = [[name] for name in up if name in voters and name != leader]
-    voting.sort(key=lambda wave: (wave[0] in former, wave[0] not in listed, wave[0] in busy, wave[0] not in silent))
+    voting.sort(
+        key=lambda wave: (wave[0] in former, wave[0] not in listed, wave[0] in busy, wave[0] not in not_responding)
+    )
     last = [[leader]] if leader and leader in up else []
-    return ([down] if down else []) + idle + voting + waiting + last
+    return ([first_wave] if first_wave else []) + idle + voting + waiting + last
 
 
 def _batches(
     workers: t.Sequence[str], size: int, partners: t.Mapping[str, set[str]], seeds: t.Sequence[set[str]]
 ) -> list[list[str]]:
-    """Workers in batches of at most `size`, each in the first batch that it may join."""
+    """Split workers into batches of at most `size`. Each worker goes into the first batch that it may join."""
     batches: list[set[str]] = []
     first_open = 0
     for name in workers:
-        batch = next((item for item in batches[first_open:] if _may_join(name, item, size, partners, seeds)), None)
+        batch = next((other for other in batches[first_open:] if _may_join(name, other, size, partners, seeds)), None)
         if batch is None:
             batch = set()
             batches.append(batch)
         batch.add(name)
-        # Full batches are skipped, so that large clusters take no longer.
+        # Skipping full batches keeps large clusters fast.
         while first_open < len(batches) and len(batches[first_open]) >= size:
             first_open += 1
     position = {name: number for number, name in enumerate(workers)}
@@ -107,10 +116,10 @@ def _may_join(
 
 
 def first_left(planned: t.Sequence[t.Sequence[str]], done: t.Container[str], leader: str | None) -> list[str]:
-    """The next of the `planned` waves, without those that are `done`. Empty if there is none.
+    """Return the next of the `planned` waves that is not `done`, or an empty list if there is none.
 
-    The leader may have changed since the waves were planned. If the present `leader` would restart alone, other waves
-    go first. So every wave has its turn exactly once.
+    The leader may have changed since the waves were planned. If the current `leader` would restart alone, other waves
+    go first. Every wave still runs exactly once.
     """
     left = [list(wave) for wave in planned if not any(name in done for name in wave)]
     return next((wave for wave in left if wave != [leader]), left[0] if left else [])

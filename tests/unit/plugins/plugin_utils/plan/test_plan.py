@@ -15,7 +15,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import par
 PINNED = {"pinned_seeds": plan_clusters.LAB_PINNED}
 
 
-def test_the_plan_is_plain_data_and_leaves_its_input_alone():
+def test_the_plan_is_plain_data_and_does_not_change_its_input():
     cluster = plan_clusters.lab()
     before = copy.deepcopy(cluster)
     planned = _plan.plan(cluster, {}, PINNED)
@@ -36,7 +36,7 @@ def test_the_plan_is_plain_data_and_leaves_its_input_alone():
     }
 
 
-def test_only_nodes_that_belong_are_planned_for():
+def test_only_members_are_planned_for():
     cluster = plan_clusters.lab()
     cluster["hosts"]["nebius-h100-1"].update(belongs=False, excluded_reason="status retired")
     planned = _plan.plan(cluster, {}, {})
@@ -131,7 +131,7 @@ def leading(name):
     }
 
 
-def test_the_coordinator_is_the_named_then_the_present_then_the_best_voter():
+def test_the_coordinator_is_the_declared_then_the_current_then_the_best_voter():
     cluster = plan_clusters.lab()
     cluster["coordinators"] = []
     now = leading("nebius-backbone-1")
@@ -161,7 +161,7 @@ def test_no_other_node_becomes_coordinator_if_the_preferred_leader_is_a_mac():
 
 
 @pytest.mark.parametrize("now", ["hetzner-cpu1", None])
-def test_the_present_coordinator_stays_if_the_preferred_leader_is_unknown(now):
+def test_the_current_coordinator_stays_if_the_preferred_leader_is_unknown(now):
     cluster = plan_clusters.lab()
     cluster["preferred_leader"] = "hetzner-cpu-one"
     assert coordinator(cluster, leading(now) if now else {}) == now
@@ -195,7 +195,7 @@ def test_the_digest_includes_corrections_that_are_not_written_yet():
     }
 
 
-def test_all_faults_of_the_settings_are_reported_together():
+def test_all_invalid_settings_are_reported_together():
     with pytest.raises(_plan.PlanError) as caught:
         _plan.plan(
             plan_clusters.lab(),

@@ -150,7 +150,7 @@ def test_a_node_keeps_its_seeds_if_three_of_two_providers_work(dead, well):
 
 
 @pytest.mark.parametrize("moved", [False, True])
-def test_the_address_of_a_working_node_is_no_seed_once_the_node_has_another(moved):
+def test_an_outdated_address_of_a_working_node_is_not_a_seed(moved):
     cluster, observations, names = settled(None, 0)
     before = plan(cluster, observations, working=names)
     address, owner = next(iter(before["seeds"]["outside"]["owners"].items()))
@@ -177,7 +177,7 @@ def test_a_client_keeps_its_relays_as_long_as_one_works():
     assert kept(first, second) is None
 
 
-def test_a_client_that_keeps_its_only_relay_is_no_shortage():
+def test_a_client_that_keeps_its_only_relay_causes_no_shortage():
     cluster, observations, names = settled(None, 0)
     host = cluster["hosts"]["lambda-gh200-1"]
     host["relays"] = host["relays"][:1]

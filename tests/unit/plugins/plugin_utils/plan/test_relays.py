@@ -220,7 +220,7 @@ def test_a_third_relay_of_the_hosts_file_replaces_a_lost_one():
     }
 
 
-def test_a_shortage_names_candidates_and_add_relays_adds_them():
+def test_a_shortage_lists_candidates_and_add_relays_adds_them():
     cluster = relays_of("nebius", "hetzner", clients=40)
     spare = plan_clusters.host("vultr-9", public="203.0.113.90", relay_capable=None)
     refused = plan_clusters.host("vultr-8", public="203.0.113.91", relay_capable=False)
@@ -228,7 +228,7 @@ def test_a_shortage_names_candidates_and_add_relays_adds_them():
     shortage = _plan.plan(cluster, {}, {})["relays"]["shortage"]
     assert shortage["missing"] == 2
     assert shortage["candidates"] == ["vultr-9"]
-    assert "40 clients at 16 a relay need 4 relays" in shortage["reason"]
+    assert "40 clients need 4 relays (16 clients each" in shortage["reason"]
 
     more = plan_clusters.host("aws-7", public="203.0.113.92", relay_capable=None)
     cluster = plan_clusters.cluster(list(cluster["hosts"].values()) + [more])
@@ -239,8 +239,8 @@ def test_a_shortage_names_candidates_and_add_relays_adds_them():
     assert _plan.plan(plan_clusters.edited(cluster, planned["edits"]), {}, {"add_relays": True})["edits"] == {}
 
 
-def test_relays_that_nobody_has_looked_for_are_not_missing():
-    """A run with a limit whose nodes can't be reached sees nothing, and earlier reports saw the relays."""
+def test_relays_that_were_not_probed_do_not_count_as_missing():
+    """A limited run whose nodes are unreachable probes nothing, while earlier reports show the relays as up."""
     cluster = relays_of("nebius", "hetzner", "vultr")
     assert _plan.plan(cluster, {}, {"away": list(cluster["hosts"])})["relays"]["shortage"] is None
 
@@ -250,14 +250,14 @@ def test_nodes_get_relays_even_if_none_is_declared():
     planned = _plan.plan(cluster, {}, {})
     assert all(len(pair) == 2 for pair in planned["relays"]["assignments"].values())
     assert planned["relays"]["shortage"]["missing"] == 2
-    assert "serve meanwhile without relay_capable" in planned["relays"]["shortage"]["reason"]
+    assert "used as relays for now, although not marked" in planned["relays"]["shortage"]["reason"]
     assert not any("relay_capable" in changes for changes in planned["edits"].values())
 
 
 def test_two_relays_of_the_same_provider_are_a_shortage():
     planned = _plan.plan(relays_of("nebius", "nebius", clients=2), {}, {})
     assert all(sorted(pair) == ["nebius-0", "nebius-1"] for pair in planned["relays"]["assignments"].values())
-    assert "relays of two providers are needed, there are 1" in planned["relays"]["shortage"]["reason"]
+    assert "the relays must span two providers, but span 1" in planned["relays"]["shortage"]["reason"]
 
 
 def test_there_is_no_shortage_without_clients():
@@ -390,7 +390,7 @@ def test_a_limited_run_changes_no_other_nodes(seed, size, add_relays):
 
 @settings(derandomize=True, max_examples=40, deadline=None)
 @given(seed=st.integers(0, 2**32), size=st.integers(2, 150))
-def test_no_client_gets_a_relay_that_does_not_answer(seed, size):
+def test_no_client_gets_a_relay_that_does_not_respond(seed, size):
     cluster = plan_clusters.generated(seed, size)
     candidates = _plan.plan(cluster, {}, {})["candidates"]
     dead = candidates[seed % 3 :: 3]

@@ -115,7 +115,7 @@ def test_missing_public_addresses_are_reported():
 @pytest.mark.parametrize(
     "address, node, reason",
     [
-        ("100.64.0.40:8770", None, "overlay address"),
+        ("100.64.0.40:8770", None, "Tailscale address"),
         ("203.0.113.30:8770", "runpod-a100-1", "ephemeral"),
         ("203.0.113.10:8770", None, "behind NAT"),
         ("203.0.113.41:8770", None, None),
@@ -156,7 +156,7 @@ def test_a_node_with_userspace_tailscale_dials_public_seeds():
     assert all(address.startswith("203.") for address in planned["nodes"]["runpod-a100-1"]["peers"])
 
 
-def test_an_address_belongs_to_the_node_that_answers_there():
+def test_an_address_belongs_to_the_node_that_responds_there():
     cluster = plan_clusters.lab()
     stranger = "198.51.100.7:8770"
     pinned = {"pinned_seeds": [{"address": stranger}]}

@@ -60,7 +60,7 @@ def test_an_unchanged_list_of_voters_needs_no_work(observed):
     )
 
 
-def test_with_other_software_only_voters_restart_for_a_new_list():
+def test_with_the_upstream_orchestrator_only_voters_restart_for_a_new_list():
     """A cluster whose software reads the list of voters when it starts."""
     digests = []
     for text in (BEFORE, AFTER):
@@ -97,19 +97,19 @@ def test_a_change_of_voters_is_refused_if_the_limit_leaves_out_voters(observed):
         ("abcde", "abcfg", "abcfg", None),
         ("abc", "abcde", "abcde", None),
         ("abcde", "abc", "abcde", None),
-        ("abcde", "abfgh", "abfgh", "majority of the former list is missing: 3 of 5"),
-        ("abcde", "cdefg", "abcf", "majority of the new list is missing: 3 of 5"),
-        ("abcde", "abfgh", "abcdefgh", "f, g, h alone would be a majority"),
+        ("abcde", "abfgh", "abfgh", "the previous list has no quorum: SSH must reach 3 of its 5"),
+        ("abcde", "cdefg", "abcf", "the new list has no quorum: SSH must reach 3 of its 5"),
+        ("abcde", "abfgh", "abcdefgh", "f, g, h would have quorum without any previous voter"),
     ],
 )
-def test_a_change_of_voters_is_refused_without_both_majorities(former, wanted, reachable, message):
+def test_a_change_of_voters_is_refused_without_quorum_in_both_lists(former, wanted, reachable, message):
     change = _voter_change.Change(list(former), list(wanted))
     everybody = list("abcdefgh")
     found = _voter_change.refusals(change, everybody, everybody, list(reachable))
     assert any(message in line for line in found) if message else not found
 
 
-def test_new_voters_never_have_a_majority_of_their_own():
+def test_new_voters_never_have_quorum_on_their_own():
     draw = random.Random(3)
     for _unused in range(3000):
         former, wanted = (draw.sample("abcdefghi", draw.randint(3, 7)) for _unused in range(2))
@@ -130,7 +130,7 @@ def test_a_replacement_for_a_lost_voter_is_proposed(observed):
     # A new machine with the same name is a smaller change.
     assert gone["remedy"].index("address of a new one") < gone["remedy"].index("hetzner-8")
     assert any(
-        "hetzner-8 is fit to be a voter: at hetzner, which has 1 other voter" in line for line in gone["evidence"]
+        "hetzner-8 is fit to be a voter: it is at hetzner, which has 1 other voter" in line for line in gone["evidence"]
     )
 
 
@@ -164,7 +164,7 @@ def reported(judgement):
     return _report.build(judgement["before"], None, {}, {"diagnose_only": True})
 
 
-def test_the_majority_is_that_of_the_present_list_of_voters(observed):
+def test_quorum_is_counted_by_the_active_voter_list(observed):
     """The hosts file replaces two lost voters, but the running voters still use the old list."""
     replaced = f"{', '.join(VOTERS[:3])}, vultr-5, hetzner-8"
     report = reported(judge(without(observed, LOST), text=LISTED.replace(", ".join(VOTERS), replaced)))
@@ -179,7 +179,7 @@ def test_the_majority_is_that_of_the_present_list_of_voters(observed):
         (VOTERS[2:], "recover -e p2p_survivors=hetzner-0,vultr-1 -e p2p_gone=hetzner-4,lambda-3,nebius-2"),
     ],
 )
-def test_a_lost_majority_comes_with_a_complete_command(observed, lost, command):
+def test_lost_quorum_is_reported_with_a_complete_command(observed, lost, command):
     step = _next_step.next_step(reported(judge(without(observed, lost), text=LISTED)))
     assert step.command == f"ansible-playbook ringrift.p2p.{command}"
 

@@ -52,7 +52,7 @@ def test_a_voter_that_is_down_starts_in_the_first_wave():
     ) == [["hetzner-cpu1", "hetzner-cpu2"], ["runpod-a100-1"]]
 
 
-def test_a_leader_that_is_no_voter_restarts_last():
+def test_a_leader_that_is_not_a_voter_restarts_last():
     assert waves(["runpod-a100-1", "hetzner-cpu2"], leader="runpod-a100-1") == [["hetzner-cpu2"], ["runpod-a100-1"]]
 
 
@@ -69,7 +69,7 @@ def test_a_batch_is_a_share_of_the_workers():
     assert [len(wave) for wave in waves(WORKERS, percent=100)] == [5]
 
 
-def test_workers_that_are_cut_off_restart_first():
+def test_disconnected_workers_restart_first():
     assert waves(WORKERS, isolated=["vultr-a100-40gb"], percent=1)[0] == ["vultr-a100-40gb"]
 
 
@@ -94,7 +94,7 @@ def test_both_relays_of_a_node_never_restart_together():
     assert {"hetzner-cpu3", "nebius-h100-1"} not in [set(wave) & {"hetzner-cpu3", "nebius-h100-1"} for wave in order]
 
 
-def test_present_and_planned_relays_never_restart_together():
+def test_current_and_planned_relays_never_restart_together():
     cluster = plan_clusters.lab()
     plan = {
         "relays": {
@@ -122,7 +122,7 @@ def test_unknown_names_are_not_restarted():
     assert waves(["no-such-node"]) == []
 
 
-def test_the_present_leader_restarts_last():
+def test_the_current_leader_restarts_last():
     planned = [["w1", "w2"], ["a"], ["b"], ["c"]]
     assert _wave_order.first_left(planned, [], "a") == ["w1", "w2"]
     assert _wave_order.first_left(planned, ["w1", "w2"], "a") == ["b"]
