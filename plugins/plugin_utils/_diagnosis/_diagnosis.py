@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds what is wrong in the cluster, from its hosts file, its plan and what the nodes report. Pure.
+"""Diagnose the cluster from its hosts file, its plan and the observations of its nodes.
 
-Each file beside this one has the findings of one topic, such as `_seeds` or `_voters`. `_work` has what follows from
-them.
+Each file in this folder has the findings for one topic, such as `_seeds` or `_voters`. `_repairs` derives the work from
+them. All functions are pure.
 """
 
 from __future__ import annotations
@@ -60,55 +60,59 @@ class _Diagnosis:
         self.cluster, self.plan, self.settings, self.context = cluster, plan, settings, context
         self.members = sorted(name for name, host in cluster["hosts"].items() if host["belongs"])
         self.member_set = frozenset(self.members)
-        self.maintenance, self.bare, self.left_alone = context.maintenance, context.bare, context.left_alone
-        # An entry for the machine of another node is no node.
-        no_nodes = {name for name in self.left_alone if name not in observations}
-        self.untouched = {*self.maintenance, *self.bare, *no_nodes}
+        self.maintenance, self.not_installed, self.skipped = context.maintenance, context.bare, context.left_alone
+        # An entry that points to another node's machine is not a node.
+        duplicates = {name for name in self.skipped if name not in observations}
+        self.not_expected = {*self.maintenance, *self.not_installed, *duplicates}
         self.targets = context.targets
-        self.ways_out = {name: failure.command for name, failure in context.unreachable.items()}
+        self.host_key_commands = {name: failure.command for name, failure in context.unreachable.items()}
         unobserved = {name: ("UNREACHABLE", failure) for name, failure in context.unreachable.items()}
-        unobserved.update({name: ("OBSERVATION_INVALID", Failure(why)) for name, why in context.invalid.items()})
+        unobserved.update({name: ("OBSERVATION_INVALID", Failure(reason)) for name, reason in context.invalid.items()})
         # {node: the code of its finding, and the reason}
-        self.unobserved = {name: item for name, item in unobserved.items() if name in self.member_set}
+        self.unobserved = {name: unobserved[name] for name in unobserved if name in self.member_set}
         self.observed = {
-            name: item for name, item in observations.items() if name in self.member_set and name not in self.unobserved
+            name: observation
+            for name, observation in observations.items()
+            if name in self.member_set and name not in self.unobserved
         }
-        self.working = {name: item for name, item in self.observed.items() if name not in self.untouched}
-        self._judge_state()
+        self.active = {
+            name: observation for name, observation in self.observed.items() if name not in self.not_expected
+        }
+        self._evaluate_state()
 
-    def _judge_state(self) -> None:
-        """Sets the views of all nodes, the voters in force, and the state of the cluster."""
+    def _evaluate_state(self) -> None:
+        """Compute the views of all nodes, the active voters, and the state of the cluster."""
         views = {name: view for name, view in self.context.views.items() if name in self.member_set}
-        views.update({name: item["view"] for name, item in self.observed.items()})
-        # A node that SSH does not reach takes part if others see its heartbeat, but it is no proven voter.
+        views.update({name: observation["view"] for name, observation in self.observed.items()})
+        # A node that SSH can't reach is connected if others receive its heartbeats, but it is not a proven voter.
         views = {**dict.fromkeys(self.unobserved), **views}
         self.voters = _voter_change.current_voters(views, self.cluster["voters"])
-        # Other nodes may still have a recent heartbeat of a process that has ended.
-        stopped = {name for name, item in self.observed.items() if _proof.is_down(item)}
+        # Other nodes may still have a recent heartbeat from a process that has exited.
+        stopped = {name for name, observation in self.observed.items() if _proof.is_down(observation)}
         lost = sorted({*self.context.invalid, *stopped})
         self.views, state = _state.views_and_state(views, self.context.leaders, self.members, self.voters, lost)
-        self.state = _without_expecting(state, self.untouched)
+        self.state = _without_skipped(state, self.not_expected)
         self.statuses = _status.of_nodes(state, self.observed, self.views)
         self.disconnected = _proof.disconnected(state)
-        # A voter that is not a member cannot vote, whether or not anything was heard from it.
+        # A voter that is not a member cannot vote, whether or not its heartbeats arrive.
         self.statuses.update((name, "failed") for name in self.voters if name not in self.member_set)
         self.spare_voters = _status.spare_voters(state, self.voters, self.statuses, self.views)
         self.quorum_status = _status.of_quorum(state, self.spare_voters)
 
     def result(self) -> Diagnosis:
         scope = None if self.context.scope is None else set(self.context.scope)
-        findings = _work.without_futile_repairs(self._findings())
-        waiting = _work.waiting_nodes(findings, self.state, self.observed, self.targets)
-        findings = self._for_people(_work.without_waiting(findings, waiting, self.observed, self.targets))
+        findings = _work.without_futile_repairs(self._all_findings())
+        deferred = _work.waiting_nodes(findings, self.state, self.observed, self.targets)
+        findings = self._for_output(_work.without_waiting(findings, deferred, self.observed, self.targets))
         codes: dict[str, list[str]] = {name: [] for name in self.members}
-        for item in findings:
-            if item["node"] in codes and item["code"] not in codes[item["node"]]:
-                codes[item["node"]].append(item["code"])
+        for finding in findings:
+            if finding["node"] in codes and finding["code"] not in codes[finding["node"]]:
+                codes[finding["node"]].append(finding["code"])
 
         plans = self.plan["nodes"].items()
         without_seeds = {name: str(plan["seeds_refused"]) for name, plan in plans if plan["seeds_refused"]}
-        left = {*self.untouched, *self.left_alone}
-        nodes = [name for name in self.members if name not in left and (scope is None or name in scope)]
+        excluded = {*self.not_expected, *self.skipped}
+        nodes = [name for name in self.members if name not in excluded and (scope is None or name in scope)]
         work = _work.work(
             findings,
             codes,
@@ -116,20 +120,22 @@ class _Diagnosis:
             {name for name in nodes if name not in without_seeds},
             self.targets,
             self.settings["p2p_join_grace"],
-            waiting,
+            deferred,
         )
         # With --limit, voters outside the scope may be the reason that there is no leader, or no voter to spare.
         voters = {name for name in self.cluster["voters"] if _providers.managed(self.cluster["hosts"].get(name))}
         all_voters = voters <= set(scope or self.members)
-        # Nodes that could not be started, or were left to their jobs, are reported. The run only fails for them if it
-        # was for no others.
-        left = {*self._not_started(), *self.context.busy}
-        aim = [name for name in nodes if name not in left] or nodes
+        # Nodes that could not be started, or were skipped for their jobs, are reported. They only fail the run if it
+        # has no other nodes.
+        excused = {*self._not_started(), *self.context.busy}
+        required = [name for name in nodes if name not in excused] or nodes
         problems = list(self.context.refused)
-        unmet = _work.problems(findings, self.state, aim, without_seeds, all_voters, self.statuses, self.quorum_status)
-        problems += unmet
-        findings = _work.with_problems(findings, unmet)
-        serious = any(item["severity"] in ("critical", "high") for item in findings)
+        unresolved = _work.problems(
+            findings, self.state, required, without_seeds, all_voters, self.statuses, self.quorum_status
+        )
+        problems += unresolved
+        findings = _work.with_problems(findings, unresolved)
+        serious = any(finding["severity"] in ("critical", "high") for finding in findings)
         return {
             "findings": findings,
             "state": self.state,
@@ -149,85 +155,99 @@ class _Diagnosis:
             node["failed_probes"] = _status.failed_probes(self.observed[name])
         if name in self.observed and self.observed[name]["service"]["keeps_jobs"]:
             node["keeps_jobs"] = True
-        protected = _protection.is_protected(self.working[name]) if name in self.working else None
+        protected = _protection.is_protected(self.active[name]) if name in self.active else None
         if protected is not None:
             node["protected"] = protected
-        gpus = _gpus.count(self.working[name], self.cluster["hosts"][name]) if name in self.working else None
+        gpus = _gpus.count(self.active[name], self.cluster["hosts"][name]) if name in self.active else None
         if gpus:
             node["gpus"] = gpus
         return node
 
     def _not_started(self) -> dict[str, str]:
-        """The nodes that the run could not start, and why."""
+        """Return the nodes that the run could not start, with the reasons."""
         return {
-            name: why
-            for name, why in self.context.not_started.items()
+            name: reason
+            for name, reason in self.context.not_started.items()
             if name in self.member_set and not self.state["nodes"][name]["connected"]
         }
 
-    def _findings(self) -> list[Finding]:
-        """The findings about all nodes and the cluster."""
+    def _all_findings(self) -> list[Finding]:
+        """Return the findings about all nodes and the cluster."""
         cluster, plan, context, state, observed = self.cluster, self.plan, self.context, self.state, self.observed
         findings = [
             _unreachable.find(name, code, failure, state) for name, (code, failure) in sorted(self.unobserved.items())
         ]
         for name in sorted(observed):
-            findings += self._findings_of_node(name)
+            findings += self._node_findings(name)
         findings += [
-            _findings.make("NOT_STARTED", name, [why], first=_machine.log_command(observed.get(name)))
-            for name, why in sorted(self._not_started().items())
+            _findings.make("NOT_STARTED", name, [reason], first=_machine.log_command(observed.get(name)))
+            for name, reason in sorted(self._not_started().items())
         ]
         busy = sorted(context.busy.items())
-        findings += [_findings.make("BUSY", name, [why]) for name, why in busy if name in self.member_set]
+        findings += [_findings.make("BUSY", name, [reason]) for name, reason in busy if name in self.member_set]
         # If no node can be observed, the controller is probably cut off.
         findings += _gone.find(context.lost_long, self.unobserved, state, cluster) if observed else []
-        findings += [item.copy() for item in cluster["findings"] if not _relays.is_refuted(item, plan, cluster)]
-        findings += context.older_hosts_file or _files.spreading_hosts_file(self.working, cluster)
-        if len(self.working) > 1:
-            findings += _members.tokens(self.working, context.token_given)
-            findings += _members.revisions(self.working)
-        findings += _healers.find(self.working, cluster) + _relays.nat(plan, cluster)
+        findings += [
+            finding.copy() for finding in cluster["findings"] if not _relays.is_refuted(finding, plan, cluster)
+        ]
+        findings += context.older_hosts_file or _files.spreading_hosts_file(self.active, cluster)
+        if len(self.active) > 1:
+            findings += _members.tokens(self.active, context.token_given)
+            findings += _members.revisions(self.active)
+        findings += _healers.find(self.active, cluster) + _relays.nat(plan, cluster)
         findings += _overlay.missing_addresses(plan)
         findings += _protection.single_leader(observed, cluster, state["leader"] if state["leader_agreed"] else None)
         findings += _members.unlisted(observed, cluster)
         findings += _leader.unknown(observed, cluster)
         findings += _seeds.in_plan(plan) + _relays.shortage(plan)
-        starting = {item["node"] for item in findings if item.get("starting")}
+        starting = {finding["node"] for finding in findings if finding.get("starting")}
         unknown = {name for name, status in self.statuses.items() if status == "unknown"}
-        risk = _voters.majority(
-            state, self.voters, cluster, observed, self.bare, self.ways_out, starting, unknown, self.spare_voters
+        quorum_findings = _voters.majority(
+            state,
+            self.voters,
+            cluster,
+            observed,
+            self.not_installed,
+            self.host_key_commands,
+            starting,
+            unknown,
+            self.spare_voters,
         )
-        findings += [_voters.beyond_limit(item, self._voters_beyond_limit()) for item in risk]
+        findings += [_voters.beyond_limit(finding, self._voters_beyond_limit()) for finding in quorum_findings]
 
-        waiting = _work.waiting_nodes(findings, state, observed, self.targets)
+        deferred = _work.waiting_nodes(findings, state, observed, self.targets)
         nodes_by_code: dict[str, set[str]] = {}
-        for item in findings:
-            if item["node"] and (item["code"] not in _work.FILES or item["node"] not in waiting):
-                nodes_by_code.setdefault(item["code"], set()).add(item["node"])
+        for finding in findings:
+            if finding["node"] and (finding["code"] not in _work.FILES or finding["node"] not in deferred):
+                nodes_by_code.setdefault(finding["code"], set()).add(finding["node"])
         findings += _leader.disagreement(state, self.views, cluster, plan, observed, nodes_by_code)
         if self._only_leader_is_unverified():
-            findings = [item for item in findings if item["code"] != "LEADER_DISAGREEMENT"]
-        findings = _voters.with_replacements(findings, cluster, state, self.working, bool(observed))
+            findings = [finding for finding in findings if finding["code"] != "LEADER_DISAGREEMENT"]
+        findings = _voters.with_replacements(findings, cluster, state, self.active, bool(observed))
         allowed = {
             "RIVAL_MANAGER": context.disable_rivals,
             "LEADER_FORCED": context.reset_leader or not state["leader_agreed"],
         }
-        return [item if allowed.get(item["code"], True) else _findings.without_repair(item) for item in findings]
+        return [
+            finding if allowed.get(finding["code"], True) else _findings.without_repair(finding) for finding in findings
+        ]
 
     def _only_leader_is_unverified(self) -> bool:
-        """Return whether all nodes name the same managed leader, and only its own confirmation is missing."""
+        """Return whether all nodes report the same managed leader, and only its own confirmation is missing."""
         leader = self.state["leader"] or ""
         unverified = self.statuses.get(leader) == "unknown" and _providers.managed(self.cluster["hosts"].get(leader))
         return unverified and self.state["leaders_seen"] == [leader]
 
     def _voters_beyond_limit(self) -> list[str]:
-        """The voters that may only be down, and that a run without --limit repairs."""
-        known = {*self.state["quorum"]["alive_ids"], *(self.context.scope or self.members)}
+        """Return the voters outside the limit that may merely be stopped, which a run without --limit repairs."""
+        accounted_for = {*self.state["quorum"]["alive_ids"], *(self.context.scope or self.members)}
         return [
-            name for name in self.voters if name not in known and _providers.managed(self.cluster["hosts"].get(name))
+            name
+            for name in self.voters
+            if name not in accounted_for and _providers.managed(self.cluster["hosts"].get(name))
         ]
 
-    def _findings_of_node(self, name: str) -> list[Finding]:
+    def _node_findings(self, name: str) -> list[Finding]:
         cluster, plan, observation = self.cluster, self.plan, self.observed[name]
         host, planned = cluster["hosts"][name], plan["nodes"][name]
         connected, target = self.state["nodes"][name]["connected"], self.targets.get(name)
@@ -240,10 +260,12 @@ class _Diagnosis:
         seeds_and_relays = [*_seeds.find(name, observation, planned), *_relays.find(name, observation, planned)]
         if connected and target:
             # A connected node does not restart only for better seeds or relays.
-            seeds_and_relays = [_work.later(item) if item["repairable"] else item for item in seeds_and_relays]
-        out = not answers(observation) and self.statuses[name] == "failed"
-        found = [
-            *_start.find(name, observation, self.settings["p2p_join_grace"], out, connected),
+            seeds_and_relays = [
+                _work.later(finding) if finding["repairable"] else finding for finding in seeds_and_relays
+            ]
+        has_failed = not answers(observation) and self.statuses[name] == "failed"
+        findings = [
+            *_start.find(name, observation, self.settings["p2p_join_grace"], has_failed, connected),
             *_members.unheard(name, observation, connected, name in self.disconnected, self.settings["p2p_join_grace"]),
             *_locks.find(name, observation),
             *_start.conflicts(name, observation),
@@ -262,36 +284,38 @@ class _Diagnosis:
             *_gpus.find(name, observation, host),
             *_protection.find(name, observation, connected),
         ]
-        unfiltered = self.context.unfiltered.get(name)
-        if unfiltered:
-            load = _catalogue.on_node(unfiltered.command) if unfiltered.command else None
-            found.append(_findings.make("FIREWALL_MISSING", name, [unfiltered.reason], first=load))
-        return found
+        missing_firewall = self.context.unfiltered.get(name)
+        if missing_firewall:
+            command = _catalogue.on_node(missing_firewall.command) if missing_firewall.command else None
+            findings.append(_findings.make("FIREWALL_MISSING", name, [missing_firewall.reason], first=command))
+        return findings
 
-    def _for_people(self, findings: t.Sequence[Finding]) -> list[Finding]:
-        """The findings in their order, with one for a pause, and only one for each node that runs leave alone."""
+    def _for_output(self, findings: t.Sequence[Finding]) -> list[Finding]:
+        """Return the sorted findings, with one added for a pause, and only one for each node that runs skip."""
         failures = {name: failure for name, (_code, failure) in self.unobserved.items()}
         offline = _unreachable.controller_offline(failures, [self.cluster["hosts"][name] for name in self.members])
         if offline:
-            # What follows from silence would only mislead.
-            return _findings.order([*offline, *(item.copy() for item in self.cluster["findings"])])
-        skipped = {*self.bare, *self.left_alone}
-        found = [item for item in findings if item["node"] not in skipped]
-        found += self.left_alone.values()
-        found += [_left_alone.no_orchestrator(name, path, name in self.voters) for name, path in self.bare.items()]
+            # Findings that only follow from the missing responses would be misleading.
+            return _findings.order([*offline, *(finding.copy() for finding in self.cluster["findings"])])
+        skipped = {*self.not_installed, *self.skipped}
+        reported = [finding for finding in findings if finding["node"] not in skipped]
+        reported += self.skipped.values()
+        reported += [
+            _left_alone.no_orchestrator(name, path, name in self.voters) for name, path in self.not_installed.items()
+        ]
         if self.context.paused:
-            found.append(_findings.make("PAUSED", None, self.context.paused))
-        dead = set(self.cluster["voters"]) - set(self.state["quorum"]["alive_ids"])
-        return _findings.order(_left_alone.with_maintenance(found, self.maintenance, dead))
+            reported.append(_findings.make("PAUSED", None, self.context.paused))
+        missing_voters = set(self.cluster["voters"]) - set(self.state["quorum"]["alive_ids"])
+        return _findings.order(_left_alone.with_maintenance(reported, self.maintenance, missing_voters))
 
 
-def _without_expecting(state: State, untouched: t.Container[str]) -> State:
-    """The state with these nodes not counted as expected.
+def _without_skipped(state: State, skipped: t.Container[str]) -> State:
+    """Return the state without the `skipped` nodes among the expected ones.
 
-    The majority still counts all voters, and `nodes` has all nodes.
+    Quorum still counts all voters, and `nodes` still has all nodes.
     """
-    connected = [name for name in state["connected_ids"] if name not in untouched]
-    missing = [name for name in state["missing"] if name not in untouched]
+    connected = [name for name in state["connected_ids"] if name not in skipped]
+    missing = [name for name in state["missing"] if name not in skipped]
     return {
         **state,
         "expected": len(connected) + len(missing),

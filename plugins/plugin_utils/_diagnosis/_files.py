@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a node's files, release and process are as planned, and which hosts file is the newest. Pure."""
+"""Compare a node's files, release and process with the desired state, and find which hosts file is the newest.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -18,12 +21,12 @@ from .._observation._facts import Observations, file_mode, is_field
 from ._shapes import Target
 
 HOSTS_FILE = "/config/distributed_hosts.yaml"
-# Seconds by which a file has to be newer, since nodes and controller have their own clocks.
+# A file only counts as newer by more than this many seconds, because the clocks of nodes and controller differ.
 CLOCKS_DIFFER = 60.0
 
 
 def drift(node: str, observation: Observation, target: Target | None) -> list[Finding]:
-    """Whether the node's files, release and process differ from the plan."""
+    """Return a finding if the node's files, release or process differ from the desired state."""
     if not target:
         return []
     orchestrator, running = observation["orchestrator"], observation["running"]
@@ -34,7 +37,7 @@ def drift(node: str, observation: Observation, target: Target | None) -> list[Fi
         evidence.append(f"release {orchestrator['release'] or 'none'} is installed instead of {release}")
     elif release and orchestrator["dirty"] and orchestrator["kind"] == "embedded":
         changes = orchestrator["changes"]
-        evidence.append(f"files of the release have been changed on the node: {', '.join(changes)}")
+        evidence.append(f"files of the release were modified on the node: {', '.join(changes)}")
     revision = target["revision"]
     if revision and orchestrator["revision"] != revision:
         checked_out = str(orchestrator["revision"])[:12]
@@ -43,7 +46,8 @@ def drift(node: str, observation: Observation, target: Target | None) -> list[Fi
         return [_findings.make("CONFIG_DRIFT", node, evidence)]
     planned, generation = target["generation"], running["generation"]
     if running["pid"] and planned and generation != planned:
-        evidence = [f"it runs generation {generation or 'none'}, its files are generation {planned}"]
+        started_with = f"configuration generation {generation}" if generation else "its original configuration"
+        evidence = [f"it was started with {started_with}, but generation {planned} is now installed"]
         return [_findings.make("RESTART_PENDING", node, evidence)]
     if runs_other_code(observation, revision):
         started, checked_out = str(orchestrator["running_revision"])[:12], str(orchestrator["revision"])[:12]
@@ -52,13 +56,13 @@ def drift(node: str, observation: Observation, target: Target | None) -> list[Fi
     return []
 
 
-def runs_other_code(observation: Observation, wanted: str | None) -> bool:
-    """Whether the process was started with another revision than the one that is wanted or checked out.
+def runs_other_code(observation: Observation, desired: str | None) -> bool:
+    """Return whether the process was started with a revision other than the desired or checked-out one.
 
-    A checkout that updates itself also restarts itself, so it only counts if an update was asked for.
+    A checkout that updates itself also restarts itself, so it only counts if an update was requested.
     """
     orchestrator = observation["orchestrator"]
-    revision = wanted or (None if orchestrator["self_updating"] else orchestrator["revision"])
+    revision = desired or (None if orchestrator["self_updating"] else orchestrator["revision"])
     started = orchestrator["running_revision"] or orchestrator["revision"]
     return bool(observation["running"]["pid"] and revision and started and started != revision)
 
@@ -68,43 +72,43 @@ def _changed_files(observation: Observation, planned: t.Mapping[str, str]) -> li
     own_copy = observation["hosts_file"]
     if own_copy["path"]:
         present.setdefault(own_copy["path"], own_copy)
-    found = []
+    evidence = []
     for path, sha256 in sorted(planned.items()):
         actual = present.get(path)
         if actual is None or not actual["exists"]:
-            read = own_copy["path"] if path.endswith(HOSTS_FILE) and own_copy["exists"] else None
-            found.append(f"{path} is missing" + (f"; the orchestrator reads {read}" if read else ""))
+            path_in_use = own_copy["path"] if path.endswith(HOSTS_FILE) and own_copy["exists"] else None
+            evidence.append(f"{path} is missing" + (f"; the orchestrator reads {path_in_use}" if path_in_use else ""))
         elif actual["sha256"] != sha256:
             note = _overwritten_by_gossip(path, actual, present) if path.endswith(HOSTS_FILE) else ""
-            found.append(f"{path} differs{note}")
-    return found
+            evidence.append(f"{path} differs{note}")
+    return evidence
 
 
 def open_to_others(observation: Observation, planned: t.Mapping[str, str]) -> list[str]:
-    """Files with wider permissions than planned. `planned`: {path: mode}."""
-    found = []
+    """Describe each file with wider permissions than planned. `planned` is `{path: mode}`."""
+    evidence = []
     for path, mode in sorted(planned.items()):
         actual = file_mode(observation, path)
         if actual and int(actual, 8) & ~int(mode, 8):
-            found.append(f"{path} has mode {actual} instead of {mode}")
-    return found
+            evidence.append(f"{path} has mode {actual} instead of {mode}")
+    return evidence
 
 
 def _overwritten_by_gossip(
     path: str, actual: FileState | HostsFile, present: t.Mapping[str, FileState | HostsFile]
 ) -> str:
-    """A note if the hosts file is newer than the node's other files: then another node has probably replaced it."""
-    others = [item["modified"] for name, item in present.items() if name != path and item["modified"]]
+    """Return a note if the hosts file is newer than the node's other files, which suggests that a peer replaced it."""
+    other_times = [file["modified"] for name, file in present.items() if name != path and file["modified"]]
     written = actual["modified"] or 0.0
-    if others and written > max(others) + 60.0:
+    if other_times and written > max(other_times) + 60.0:
         return "; it is newer than the node's other files, and gossip spreads the newest copy to all nodes"
     return ""
 
 
 def older_hosts_file(observations: Observations, cluster: Cluster, digest: str, modified: float) -> list[Finding]:
-    """Whether two voters have the same other hosts file, and got it after ours was last changed.
+    """Return a finding if two voters have the same different hosts file, and got it after the run's file last changed.
 
-    `digest`, `modified`: of the file that the run uses.
+    `digest` and `modified` describe the file that the run uses.
     """
     newer: dict[str, list[str]] = {}
     for name in cluster["voters"]:
@@ -118,20 +122,20 @@ def older_hosts_file(observations: Observations, cluster: Cluster, digest: str, 
     if len(names) < _proof.WITNESSES:
         return []
     evidence = f"{_text.names(names, 12)} have a different file that is newer than {cluster['source']}"
-    show = _catalogue.on_node(f"cat {observations[names[0]]['hosts_file']['path']}")
-    return [_findings.make("HOSTS_FILE_OLDER", None, [evidence], first=_findings.on_nodes(show, names[:1]))]
+    command = _catalogue.on_node(f"cat {observations[names[0]]['hosts_file']['path']}")
+    return [_findings.make("HOSTS_FILE_OLDER", None, [evidence], first=_findings.on_nodes(command, names[:1]))]
 
 
 def spreading_hosts_file(observations: Observations, cluster: Cluster) -> list[Finding]:
-    """The node whose hosts file RingRift's software will copy to all others, because it is the newest."""
-    copies = {name: item["hosts_file"] for name, item in observations.items() if is_field(item)}
+    """Return a finding for a node whose hosts file is the newest, so that RingRift will copy it to all other nodes."""
+    copies = {name: observation["hosts_file"] for name, observation in observations.items() if is_field(observation)}
     modified = {name: copy["modified"] for name, copy in copies.items() if copy["modified"]}
     newest = max(modified, key=modified.__getitem__, default=None)
     if newest is None or copies[newest]["sha256"] == cluster["digest"]:
         return []
     others = [name for name in modified if name != newest]
-    before, digest = modified[newest] - CLOCKS_DIFFER, copies[newest]["sha256"]
-    if not others or any(modified[name] > before or copies[name]["sha256"] == digest for name in others):
+    cutoff, digest = modified[newest] - CLOCKS_DIFFER, copies[newest]["sha256"]
+    if not others or any(modified[name] > cutoff or copies[name]["sha256"] == digest for name in others):
         return []
-    show = _findings.command_on_node(["cat", str(copies[newest]["path"])])
-    return [_findings.make("HOSTS_FILE_SPREADING", newest, [str(copies[newest]["path"])], first=show)]
+    command = _findings.command_on_node(["cat", str(copies[newest]["path"])])
+    return [_findings.make("HOSTS_FILE_SPREADING", newest, [str(copies[newest]["path"])], first=command)]

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is certainly wrong with a node by its own answer alone, whatever the others will say. Pure."""
+"""Report problems that a node's own observation proves, before the other nodes have responded.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -18,13 +21,14 @@ URGENT = ("critical", "high")
 
 
 def find(node: str, observation: Observation, settings: Settings) -> list[Finding]:
-    """The urgent findings that the diagnosis of the whole cluster will have, too, worst first."""
+    """Return the urgent findings that the diagnosis of the whole cluster will also have, the most severe first."""
     if not has_orchestrator(observation):
-        # Perhaps it should have none.
+        # That may be intended.
         return []
-    found = [
-        # Others may still see the heartbeat of a process that does not answer, so it does not count as hung yet.
-        *_start.find(node, observation, settings["p2p_join_grace"], out=False),
+    findings = [
+        # Other nodes may still receive heartbeats from a process that does not respond, so it does not count as hung
+        # yet.
+        *_start.find(node, observation, settings["p2p_join_grace"], has_failed=False),
         *_locks.find(node, observation),
         *_start.conflicts(node, observation),
         *_rivals.find(node, observation),
@@ -34,8 +38,10 @@ def find(node: str, observation: Observation, settings: Settings) -> list[Findin
         *_machine.engines(node, observation, {}),
     ]
     seeds = observation["seeds"]["effective"]
-    # A connected node does not need better seeds. Whether overlay addresses are wrong depends on the hosts file.
+    # A connected node needs no better seeds. Whether Tailscale addresses are wrong depends on the hosts file.
     if _proof.is_down(observation) and not all(map(address.is_overlay, seeds)):
-        found += _seeds.find(node, observation, None)
+        findings += _seeds.find(node, observation, None)
     # Only the other nodes can tell whether a slow orchestrator is hung.
-    return _findings.order(item for item in found if item["severity"] in URGENT and item["code"] != "SERVICE_SLOW")
+    return _findings.order(
+        finding for finding in findings if finding["severity"] in URGENT and finding["code"] != "SERVICE_SLOW"
+    )

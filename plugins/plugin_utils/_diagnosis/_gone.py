@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Machines that are gone: finds them, and removes them from the hosts file once a person confirms it. Pure."""
+"""Detect machines that are permanently gone, and mark them in the hosts file once an operator confirms it.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -19,20 +22,22 @@ from .._observation._facts import Views, has_heard
 STATUS: dict[str, Scalar] = {"status": "terminated"}
 
 
-def find(lost_long: t.Mapping[str, str], lost: t.Container[str], state: State, cluster: Cluster) -> list[Finding]:
-    """A finding for each node that has been out of reach for long, and that no other node sees.
+def find(
+    unreachable_since: t.Mapping[str, str], unreachable: t.Container[str], state: State, cluster: Cluster
+) -> list[Finding]:
+    """Return a finding for each node that has long been unreachable, and whose heartbeats no other node receives.
 
-    `lost_long`: since when. `lost`: the nodes that are out of reach now.
+    `unreachable` are the nodes that are still unreachable in this run.
     """
-    found = []
-    for name, moment in sorted(lost_long.items()):
-        if name not in lost or state["nodes"][name]["seen_by"]:
+    findings = []
+    for name, since in sorted(unreachable_since.items()):
+        if name not in unreachable or state["nodes"][name]["seen_by"]:
             continue
-        evidence = [f"unreachable since {moment}, and no other node receives its heartbeats"]
+        evidence = [f"unreachable since {since}, and no other node receives its heartbeats"]
         if name in cluster["voters"]:
             evidence.append("it is a voter, and raises the quorum size as long as it is in p2p_voters")
-        found.append(_findings.make("MACHINE_GONE", name, evidence))
-    return found
+        findings.append(_findings.make("MACHINE_GONE", name, evidence))
+    return findings
 
 
 class WithoutGone(t.NamedTuple):
@@ -40,20 +45,20 @@ class WithoutGone(t.NamedTuple):
 
     text: bytes
     edits: Edits
-    # The new list `p2p_voters`. None if it stays.
+    # The new value of `p2p_voters`, or None if it is unchanged.
     listed: list[str] | None
 
 
 def without_gone(text: bytes, source: str, names: t.Sequence[str]) -> WithoutGone:
-    """The hosts file without the machines in `p2p_gone`. Raises HostsEditError."""
+    """Mark the machines in `p2p_gone` as terminated, and remove them from the voters. Raises HostsEditError."""
     if not names:
         return WithoutGone(text, {}, None)
-    # Raises an error if the file can't be edited at all.
+    # This raises an error if the file can't be edited at all.
     _hosts_edit.edit(text, {}, source)
     root = _yaml_lines.load(_yaml_lines.decode(text)[0]).root
     hosts, voters = root["hosts"], [str(name) for name in root.get("p2p_voters") or ()]
-    left = [name for name in voters if name not in names]
-    listed = left if left and left != voters else None
+    remaining = [name for name in voters if name not in names]
+    listed = remaining if remaining and remaining != voters else None
     edits: Edits = {}
     for name in names:
         # A voter without an entry is only removed from the list.
@@ -66,11 +71,13 @@ def without_gone(text: bytes, source: str, names: t.Sequence[str]) -> WithoutGon
 
 
 def still_alive(names: t.Iterable[str], observed: t.Container[str], views: Views) -> list[str]:
-    """An error message for each machine in `p2p_gone` that is still alive."""
-    found = []
+    """Return an error message for each machine in `p2p_gone` that is still alive."""
+    errors = []
     for name in names:
-        seen_by = [who for who, view in views.items() if has_heard(view, name)]
+        seen_by = [observer for observer, view in views.items() if has_heard(view, name)]
         if name in observed or seen_by:
-            how = "it was reached just now" if name in observed else f"{seen_by[0]} receives its heartbeats"
-            found.append(f"p2p_gone has {name}, but {how}: remove it from p2p_gone, or terminate the machine first.")
-    return found
+            evidence = "it was reached just now" if name in observed else f"{seen_by[0]} receives its heartbeats"
+            errors.append(
+                f"p2p_gone lists {name}, but {evidence}: remove it from p2p_gone, or terminate the machine first."
+            )
+    return errors

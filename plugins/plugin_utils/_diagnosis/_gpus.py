@@ -20,8 +20,8 @@ from . import _torch
 from ._shapes import GpuCount
 
 CODES = ("GPU_UNUSABLE", "GPU_UNKNOWN", "TORCH_WITHOUT_CUDA", "TORCH_INCOMPATIBLE", "TRAINING_KILLED")
-# Each process with CUDA holds more of a GPU's memory, also while it waits for data. Idle GPUs hold up to 60 MiB. Their
-# use in percent tells less: the question itself can make it 8 %.
+# Any CUDA process holds more GPU memory than this, even while it waits for data. Idle GPUs hold up to 60 MiB.
+# Utilization is less reliable, because the query itself can raise it to 8%.
 IDLE_MIB = 100
 REBOOT = "Reboot the machine (voters one at a time). If that does not help, replace it."
 HOST = "Only the provider can fix this, on the container's host. Contact them, or rent another machine."
@@ -40,7 +40,7 @@ TIMED_OUT = "no answer within"
 
 
 class Fault(t.NamedTuple):
-    """What `nvidia-smi` prints, what it means, and the remedy on a machine and in a rented container."""
+    """An error of `nvidia-smi`, its meaning, and the remedies on a machine and in a rented container."""
 
     pattern: str
     meaning: str
@@ -50,7 +50,7 @@ class Fault(t.NamedTuple):
 
 class _Cause(t.NamedTuple):
     evidence: str
-    # None: the catalogue's.
+    # None means the catalogue's remedy.
     remedy: str | None = None
     severity: str | None = None
     command: t.Sequence[str] = ()
@@ -105,9 +105,9 @@ def _assess(node: str, observation: Observation, host: Host) -> _Assessment:
     if gpus is None:
         # Some container images lack nvidia-smi although CUDA works, so this needs no finding.
         return _Assessment(total, unknown=total)
-    faults = [_fault(gpu, host["container"]) for gpu in gpus["found"]]
-    working = [gpu for gpu, fault in zip(gpus["found"], faults) if not fault][:total]
-    causes = [fault for fault in faults if fault]
+    problems = [_gpu_problem(gpu, host["container"]) for gpu in gpus["found"]]
+    working = [gpu for gpu, problem in zip(gpus["found"], problems) if not problem][:total]
+    causes = [problem for problem in problems if problem]
     error, lost = gpus["error"] or "", gpus["lost"]
     if error.startswith(TIMED_OUT):
         findings = [_findings.make("GPU_UNKNOWN", node, [f"nvidia-smi: {error}"], remedy=SLOW)]
@@ -128,15 +128,15 @@ def _total(gpus: Gpus | None, host: Host) -> int:
     if name and not discrete:
         return 0
     # Such as `8x RTX 4090`.
-    several = re.match(r"(\d{1,2})\s*[x×]", name, re.IGNORECASE)
-    promised = 0 if not discrete or _OTHER_MAKERS.search(name) else int(several[1]) if several else 1
-    if gpus is None or (several and host["container"]):
-        # A container with many rights also sees the GPUs of others.
-        return promised
-    return max(promised, len(gpus["found"]) + gpus["lost"], int(gpus["present"]))
+    multiplier = re.match(r"(\d{1,2})\s*[x×]", name, re.IGNORECASE)
+    declared = 0 if not discrete or _OTHER_MAKERS.search(name) else int(multiplier[1]) if multiplier else 1
+    if gpus is None or (multiplier and host["container"]):
+        # A privileged container also sees the GPUs of other tenants.
+        return declared
+    return max(declared, len(gpus["found"]) + gpus["lost"], int(gpus["present"]))
 
 
-def _fault(gpu: Gpu, container: bool) -> _Cause | None:
+def _gpu_problem(gpu: Gpu, container: bool) -> _Cause | None:
     """Return why CUDA cannot use a GPU that the driver lists."""
     name, index = f"GPU {gpu['index']} ({gpu['name']})", str(gpu["index"])
     state, status = gpu["fabric_state"], gpu["fabric_status"]
@@ -165,9 +165,13 @@ def _fault(gpu: Gpu, container: bool) -> _Cause | None:
 def _driver_causes(gpus: Gpus, host: Host) -> list[_Cause]:
     """Return why the driver lists too few GPUs, if it shows a reason."""
     error, container = gpus["error"], host["container"]
-    fault = next((fault for fault in FAULTS if re.search(fault.pattern, error or "", re.IGNORECASE)), None)
-    if fault:
-        return [_Cause(f"{fault.meaning}: {error}", fault.in_container if container else fault.on_machine)]
+    known_error = next(
+        (known_error for known_error in FAULTS if re.search(known_error.pattern, error or "", re.IGNORECASE)), None
+    )
+    if known_error:
+        return [
+            _Cause(f"{known_error.meaning}: {error}", known_error.in_container if container else known_error.on_machine)
+        ]
     if gpus["lost"]:
         listed = len(gpus["found"])
         return [_Cause(f"the kernel has {listed + gpus['lost']} GPUs, but nvidia-smi lists {listed}", REBOOT)]
@@ -175,8 +179,10 @@ def _driver_causes(gpus: Gpus, host: Host) -> list[_Cause]:
 
 
 def _missing(gpus: Gpus, total: int, host: Host) -> _Cause:
-    seen = f"the driver lists {len(gpus['found'])} of {total} GPUs" if gpus["present"] else "the node has no NVIDIA GPU"
-    return _Cause(f"{seen}, and the hosts file names {host['gpu'] or 'one'}", MISSING, "medium")
+    evidence = (
+        f"the driver lists {len(gpus['found'])} of {total} GPUs" if gpus["present"] else "the node has no NVIDIA GPU"
+    )
+    return _Cause(f"{evidence}, but the hosts file lists {host['gpu'] or 'one'}", MISSING, "medium")
 
 
 def _unusable(node: str, causes: t.Sequence[_Cause]) -> Finding:

@@ -37,13 +37,19 @@ AUTO_DEPLOYER = (
 
 def find(observations: Observations, cluster: Cluster) -> list[Finding]:
     """Return one finding that lists each active healer with its off switch."""
-    running = {name: item for name, item in observations.items() if is_field(item) and item["running"]["pid"]}
+    running = {
+        name: observation
+        for name, observation in observations.items()
+        if is_field(observation) and observation["running"]["pid"]
+    }
     if not running:
         return []
     evidence = []
     for healer in HEALERS:
         nodes = [
-            name for name, item in sorted(running.items()) if _is_active(healer, item, cluster["hosts"][name]["role"])
+            name
+            for name, observation in sorted(running.items())
+            if _is_active(healer, observation, cluster["hosts"][name]["role"])
         ]
         if nodes:
             evidence.append(f"{healer.name}: enabled on {_text.names(nodes, 12)}; {healer.switch}=0 switches it off")

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether the nodes agree on the leader, and the right one can lead. Pure."""
+"""Check that the nodes agree on the leader, and that the right node can lead.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -20,42 +23,48 @@ from .._plan import _raft, _succession
 from .._plan._shapes import ClusterPlan
 from . import _state, _unmanaged_leader
 
-# A run that repairs these brings the node back.
+# Repairing one of these findings brings the node back.
 RETURNS = ("SERVICE_DOWN", "SERVICE_HUNG", "NODE_ID_MISMATCH")
 
 
 def coordinator(node: str, observation: Observation, host: Host, plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
-    """Whether the coordinator switch is set on the planned coordinator, and on no other node.
+    """Check that the coordinator variable is set on the planned coordinator, and on no other node.
 
-    No node needs the switch while an unmanaged preferred leader leads.
+    No node needs the variable while an unmanaged preferred leader leads.
     """
     declared, preferred_leader = coordinates(observation), cluster["preferred_leader"]
     if plan["nodes"][node]["coordinator"]:
-        # Some versions ignore the switch in these files, so there it may have no effect.
-        time = observation["orchestrator"]["revision_time"]
-        certain = [item for item in declared if time is not None or item["location"].rpartition("/")[2] not in DOTENV]
-        if not is_field(observation) or certain:
+        # Some versions ignore the variable in these files, so it may have no effect there.
+        revision_time = observation["orchestrator"]["revision_time"]
+        effective = [
+            setting
+            for setting in declared
+            if revision_time is not None or setting["location"].rpartition("/")[2] not in DOTENV
+        ]
+        if not is_field(observation) or effective:
             return []
         if preferred_leader == node:
             evidence = [f"it is the preferred leader but does not lead; it needs {COORDINATOR}=true and a restart"]
             return (
                 [] if _succession.has_taken_over(observation) else [_findings.make("COORDINATOR_ENV", node, evidence)]
             )
-        evidence = [f"it is the coordinator, but nothing on the node sets {COORDINATOR}=true for certain"]
+        evidence = [f"it is the coordinator, but no setting on the node reliably sets {COORDINATOR}=true"]
         return [_findings.make("COORDINATOR_ENV", node, evidence)]
     matters = is_field(observation) or host["discrete_gpu"]
     if not declared or not matters or _may_coordinate(host, plan, cluster):
         return []
-    evidence = [f"{item['location']}:{item['line'] or 0} sets {COORDINATOR}={item['value']}" for item in declared]
+    evidence = [
+        f"{setting['location']}:{setting['line'] or 0} sets {COORDINATOR}={setting['value']}" for setting in declared
+    ]
     return [_findings.make("COORDINATOR_ENV", node, evidence)]
 
 
 def forced(node: str, observation: Observation, host: Host, plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
-    """Whether the node was forced to be leader although it is not the coordinator. It forces itself again and again."""
-    coordinates = plan["nodes"][node]["coordinator"] or cluster["preferred_leader"] == node
-    if not observation["forced_leader"] or coordinates or _may_coordinate(host, plan, cluster):
+    """Return a finding if a node other than the coordinator has the forced-leader flag, and so keeps taking over."""
+    should_lead = plan["nodes"][node]["coordinator"] or cluster["preferred_leader"] == node
+    if not observation["forced_leader"] or should_lead or _may_coordinate(host, plan, cluster):
         return []
-    return [_findings.make("LEADER_FORCED", node, ["forced_leader_override in its /status"])]
+    return [_findings.make("LEADER_FORCED", node, ["its /status reports forced_leader_override"])]
 
 
 def _may_coordinate(host: Host, plan: ClusterPlan, cluster: Cluster) -> bool:
@@ -65,7 +74,7 @@ def _may_coordinate(host: Host, plan: ClusterPlan, cluster: Cluster) -> bool:
 
 
 def unknown(observations: Observations, cluster: Cluster) -> list[Finding]:
-    """Whether the hosts file or any node knows the preferred leader."""
+    """Return a finding if the preferred leader is not in the hosts file and no node sees it."""
     name = unknown_leader(cluster, observations) if observations else None
     if not name:
         return []
@@ -80,18 +89,18 @@ def disagreement(
     observations: Observations,
     nodes_by_code: t.Mapping[str, t.Collection[str]],
 ) -> list[Finding]:
-    """Return the findings about who leads: for the cluster, and for the nodes that cause a disagreement.
+    """Return the findings about leadership, for the cluster and for the nodes that cause a disagreement.
 
-    `nodes_by_code`: the nodes that have a finding with this code.
+    `nodes_by_code` has the nodes with a finding of each code.
     """
-    leader, answers = plan["leader"] or plan["coordinator"], _state.answering(views)
+    leader, responses = plan["leader"] or plan["coordinator"], _state.answering(views)
     without_raft = [name for name, planned in plan["nodes"].items() if planned["without_raft"]]
-    elects = f"Raft runs, and elects a leader in addition to {leader} from time to time"
-    found = [_findings.make("RAFT_ELECTS", name, [elects]) for name in without_raft]
+    raft_evidence = f"Raft is enabled and sometimes elects a second leader besides {leader}"
+    findings = [_findings.make("RAFT_ELECTS", name, [raft_evidence]) for name in without_raft]
     manual = _unmanaged_leader.find(cluster, plan, observations)
     if manual or not state["quorum"]["ok"]:
         # A restart would not make any node agree.
-        return found + manual
+        return findings + manual
     forced = sorted(nodes_by_code.get("LEADER_FORCED") or ())
     involved = {*cluster["voters"], *state["leaders_seen"], *filter(None, [leader])}
     repaired = {
@@ -103,43 +112,45 @@ def disagreement(
         # It leads again as soon as it is back.
         repaired.update(name for code in RETURNS for name in nodes_by_code.get(code) or () if name == leader)
     with_raft = _raft.raft_voters(cluster["voters"], observations)
-    claims_by_raft = any(answers[name]["role"] == "leader" for name in with_raft if name in answers and name != leader)
+    claims_by_raft = any(
+        responses[name]["role"] == "leader" for name in with_raft if name in responses and name != leader
+    )
     raft_may_elect = claims_by_raft or len(with_raft) >= state["quorum"]["majority"]
-    # Followers change sides by themselves once the cause is gone.
+    # Followers switch to the right leader by themselves once the cause is gone.
     cause_known = bool(without_raft) or (bool(plan["leader"]) and leader in repaired)
     # For a forced leader or Raft, a restart alone changes nothing.
     explained = {*repaired, *forced, *(with_raft if raft_may_elect else ())}
-    astray = {
-        name: why
-        for name, why in _disagreeing(answers, cluster, plan, observations).items()
+    dissenters = {
+        name: reason
+        for name, reason in _disagreeing(responses, cluster, plan, observations).items()
         if name not in explained and not cause_known
     }
-    found += [_findings.make("LEADER_ASTRAY", name, [why]) for name, why in sorted(astray.items())]
+    findings += [_findings.make("LEADER_ASTRAY", name, [reason]) for name, reason in sorted(dissenters.items())]
     if state["leader_agreed"]:
-        return found
+        return findings
     evidence = [f"leaders named: {', '.join(map(str, state['leaders_seen'])) or 'none'}"]
     if forced:
-        evidence.append(f"forced to be leader: {_text.names(forced, 12)}")
+        evidence.append(f"nodes with the forced-leader flag: {_text.names(forced, 12)}")
     if without_raft:
         evidence.append(
-            f"{elects}. It is switched off on {_text.names(without_raft, 12)}, one after the other. Until the last of "
-            "them has restarted, two leaders are normal"
+            f"{raft_evidence}. `stabilize` disables it on {_text.names(without_raft, 12)}, one at a time. Expect two "
+            "leaders until the last of them has restarted"
         )
     elif raft_may_elect:
         evidence.append(f"Raft runs on {_text.names(with_raft, 12)}, and may elect a leader besides the coordinator")
-    if found or repaired or forced:
-        names = sorted({*astray, *repaired})
-        evidence += [f"to be restarted for it, one at a time: {_text.names(names, 12)}"] if names else []
-        return [*found, _findings.make("LEADER_DISAGREEMENT", None, evidence)]
+    if findings or repaired or forced:
+        names = sorted({*dissenters, *repaired})
+        evidence += [f"nodes to restart, one at a time: {_text.names(names, 12)}"] if names else []
+        return [*findings, _findings.make("LEADER_DISAGREEMENT", None, evidence)]
     preferred = cluster["preferred_leader"]
-    somebody_leads = any(view["role"] == "leader" for view in answers.values())
-    awaited = None if preferred in answers or somebody_leads else preferred
+    has_leader = any(view["role"] == "leader" for view in responses.values())
+    awaited = None if preferred in responses or has_leader else preferred
     remedy, first = _remedy(awaited, raft_may_elect)
     return [_findings.for_person(_findings.make("LEADER_DISAGREEMENT", None, evidence, remedy=remedy), first)]
 
 
 def _remedy(awaited: str | None, with_raft: bool) -> tuple[str, str]:
-    """What a person can do if no restart helps, and the command for it. `awaited`: a preferred leader that is away."""
+    """Return the remedy and the command for when no restart helps. `awaited` is a preferred leader that is missing."""
     if awaited:
         remedy = (
             f"The others wait for the preferred leader {awaited}. Start it, or make another node the leader "
@@ -157,35 +168,40 @@ def _remedy(awaited: str | None, with_raft: bool) -> tuple[str, str]:
 
 
 def _disagreeing(
-    answers: t.Mapping[str, View], cluster: Cluster, plan: ClusterPlan, observations: Observations
+    responses: t.Mapping[str, View], cluster: Cluster, plan: ClusterPlan, observations: Observations
 ) -> dict[str, str]:
-    """The nodes that disagreed with the others on the leader for the whole window, and why a restart is needed."""
-    named = {name: view["leaders_seen"] for name, view in answers.items()}
-    claiming = [name for name, view in answers.items() if view["roles_seen"] == ["leader"]]
-    voters = [name for name in cluster["voters"] if name in answers]
+    """Return the nodes that disagreed with the others on the leader for the whole window, and why each must restart."""
+    leaders_seen = {name: view["leaders_seen"] for name, view in responses.items()}
+    claiming = [name for name, view in responses.items() if view["roles_seen"] == ["leader"]]
+    voters = [name for name in cluster["voters"] if name in responses]
     coordinator = str(plan["leader"] or plan["coordinator"])
     may_coordinate = bool(plan["leader"]) or (coordinator in observations and is_field(observations[coordinator]))
     if not claiming:
-        if coordinator in answers and may_coordinate and not any(named.values()):
+        if coordinator in responses and may_coordinate and not any(leaders_seen.values()):
             return {coordinator: "there is no leader, and only this node can start an election"}
         return {}
 
     def claim(name: str) -> tuple[bool, int, int]:
-        followers = sum(named[voter] == [name] for voter in voters)
-        return name == coordinator and may_coordinate, followers, answers[name]["term"] or 0
+        followers = sum(leaders_seen[voter] == [name] for voter in voters)
+        return name == coordinator and may_coordinate, followers, responses[name]["term"] or 0
 
     leader = max(claiming, key=claim)
-    if plan["leader"] and coordinator not in answers:
+    if plan["leader"] and coordinator not in responses:
         # The intended leader only shows in heartbeats, so every node that responds as leader is a second one.
         leader = coordinator
     if claiming != [leader]:
-        # Nodes that follow the wrong one change by themselves.
-        return {name: f"it leads in addition to {leader}" for name in claiming if name != leader}
-    found = {}
+        # Nodes that follow the wrong leader switch by themselves.
+        return {name: f"it acts as a second leader besides {leader}" for name in claiming if name != leader}
+    reasons = {}
     for name in voters:
-        term, newest = answers[name]["term"], answers[leader]["term"]
-        if len(named[name]) == 1 and named[name] != [leader]:
-            found[name] = f"it follows {named[name][0]}, but {leader} leads"
-        elif named[name] == [leader] == named[leader] and term is not None and newest is not None and term < newest:
-            found[name] = f"it is in term {term}, but {leader} leads in term {newest}"
-    return found
+        term, newest = responses[name]["term"], responses[leader]["term"]
+        if len(leaders_seen[name]) == 1 and leaders_seen[name] != [leader]:
+            reasons[name] = f"it follows {leaders_seen[name][0]}, but {leader} leads"
+        elif (
+            leaders_seen[name] == [leader] == leaders_seen[leader]
+            and term is not None
+            and newest is not None
+            and term < newest
+        ):
+            reasons[name] = f"it is in term {term}, but {leader} leads in term {newest}"
+    return reasons

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes that runs leave alone: without an orchestrator of their own, or in maintenance. Pure."""
+"""Report the nodes that runs skip: those in maintenance, and those without an orchestrator of their own.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -15,68 +18,80 @@ QUORUM_CODES = ("QUORUM_AT_RISK", "QUORUM_UNKNOWN")
 
 
 def same_machine(observations: Observations) -> dict[str, Finding]:
-    """Entries of the hosts file that lead to the machine of another node. `observations` come in the file's order."""
+    """Return findings for entries that point to another node's machine. `observations` must be in the file's order."""
     machines: dict[tuple[str, str], list[str]] = {}
-    for name, item in observations.items():
+    for name, observation in observations.items():
         # Containers on one host have the same boot ID.
-        if item["boot_id"] and item["pid_namespace"]:
-            machines.setdefault((str(item["boot_id"]), str(item["pid_namespace"])), []).append(name)
-    found = {}
+        if observation["boot_id"] and observation["pid_namespace"]:
+            machines.setdefault((str(observation["boot_id"]), str(observation["pid_namespace"])), []).append(name)
+    findings = {}
     for names in machines.values():
-        seen = observations[names[0]]
-        known = (answering_name(seen), seen["identity"]["effective"], names[0])
-        owner = next(name for name in known if name in names)
+        first_observation = observations[names[0]]
+        likely_owners = (answering_name(first_observation), first_observation["identity"]["effective"], names[0])
+        owner = next(name for name in likely_owners if name in names)
         for name in names:
             if name != owner:
                 evidence = [f"{name} and {owner} point to the same machine, which is {owner}"]
-                found[name] = _findings.make("SAME_MACHINE", name, evidence)
-    return found
+                findings[name] = _findings.make("SAME_MACHINE", name, evidence)
+    return findings
 
 
 def started_elsewhere(observations: Observations) -> dict[str, Finding]:
-    """Nodes on which an orchestrator answers that is no process of theirs, as in a container of its own."""
+    """Return findings for nodes whose orchestrator responds but is not among their processes, as in a container."""
     evidence = ["an orchestrator responds on the node, but is not among the node's processes"]
     return {
         name: _findings.make("STARTED_ELSEWHERE", name, evidence)
-        for name, item in observations.items()
-        if answers(item)
-        and not item["port_owner"]
-        and not item["running"]["pid"]
-        and not {"daemons", "processes"} & set(item["errors"])
+        for name, observation in observations.items()
+        if answers(observation)
+        and not observation["port_owner"]
+        and not observation["running"]["pid"]
+        and not {"daemons", "processes"} & set(observation["errors"])
     }
 
 
-def no_orchestrator(name: str, path: str, votes: bool) -> Finding:
-    """The finding about a node that has none at `path`."""
-    evidence = [f"there is none at {path}; `orchestrator_source: git` or `local` installs yours"]
-    evidence += ["it is a voter, so it raises the quorum size without voting"] if votes else []
-    return _findings.make("NO_ORCHESTRATOR", name, evidence, severity="high" if votes else None)
+def no_orchestrator(name: str, path: str, is_voter: bool) -> Finding:
+    """Return the finding for a node that has no orchestrator at `path`."""
+    evidence = [f"no orchestrator was found at {path}; `orchestrator_source: git` or `local` installs yours"]
+    evidence += ["it is a voter, so it raises the quorum size without voting"] if is_voter else []
+    return _findings.make("NO_ORCHESTRATOR", name, evidence, severity="high" if is_voter else None)
 
 
 def with_maintenance(
-    findings: t.Sequence[Finding], maintenance: t.Mapping[str, str], dead: t.Collection[str]
+    findings: t.Sequence[Finding], maintenance: t.Mapping[str, str], missing_voters: t.Collection[str]
 ) -> list[Finding]:
-    """The findings, with only one for each node in maintenance. `dead`: the voters that are missing."""
-    resting = {*dead} & {*maintenance}
-    found = [
-        _end_maintenance(item, resting, dead)
-        if item["code"] in QUORUM_CODES and resting and (resting == dead or not item["repairable"])
-        else item
-        for item in findings
-        if item["node"] not in maintenance
-    ]
-    for name, why in maintenance.items():
-        codes = sorted({item["code"] for item in findings if item["node"] == name})
-        evidence = [why, f"suppressed findings: {', '.join(codes)}"] if codes else [why]
-        found.append(_findings.make("MAINTENANCE", name, evidence))
-    return found
+    """Replace the findings of each node in maintenance with a single MAINTENANCE finding."""
+    voters_in_maintenance = {*missing_voters} & {*maintenance}
+    reported = []
+    for finding in findings:
+        if finding["node"] in maintenance:
+            continue
+        needs_those_voters = (
+            finding["code"] in QUORUM_CODES
+            and voters_in_maintenance
+            and (voters_in_maintenance == missing_voters or not finding["repairable"])
+        )
+        reported.append(
+            _end_maintenance(finding, voters_in_maintenance, missing_voters) if needs_those_voters else finding
+        )
+    for name, reason in maintenance.items():
+        codes = sorted({finding["code"] for finding in findings if finding["node"] == name})
+        evidence = [reason, f"suppressed findings: {', '.join(codes)}"] if codes else [reason]
+        reported.append(_findings.make("MAINTENANCE", name, evidence))
+    return reported
 
 
-def _end_maintenance(finding: Finding, resting: t.Collection[str], dead: t.Collection[str]) -> Finding:
-    """The risk for the majority, if voters in maintenance (`resting`) are missing, and no run can end it.
+def _end_maintenance(
+    finding: Finding, voters_in_maintenance: t.Collection[str], missing_voters: t.Collection[str]
+) -> Finding:
+    """Adapt a quorum finding that no run can resolve, because missing voters are in maintenance.
 
-    A run has not missed its aim if all voters that are missing are in maintenance.
+    The finding does not fail the run if all missing voters are in maintenance.
     """
-    remedy = f"End the maintenance of a voter: {', '.join(sorted(resting))}. Then run again."
-    by_hand = _findings.without_repair(finding)
-    return {**by_hand, "missed": resting != dead, "first": _catalogue.STABILIZE, "remedy": remedy}
+    remedy = f"End the maintenance of a voter: {', '.join(sorted(voters_in_maintenance))}. Then run again."
+    manual = _findings.without_repair(finding)
+    return {
+        **manual,
+        "missed": voters_in_maintenance != missing_voters,
+        "first": _catalogue.STABILIZE,
+        "remedy": remedy,
+    }

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Locks that keep an orchestrator from starting. Pure."""
+"""Report lock files that keep an orchestrator from starting.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -12,14 +15,16 @@ from .._observation._facts import answers
 
 
 def find(node: str, observation: Observation) -> list[Finding]:
-    """Locks that keep the orchestrator from starting, or may do so."""
-    found = []
+    """Return a finding for each lock that keeps the orchestrator from starting, or may do so."""
+    findings = []
     for lock in observation["locks"]:
         evidence, path = [f"{lock['path']}: {lock['reason']}"], lock["path"]
         if lock["verdict"] == "stale":
-            found.append(_findings.make("STALE_LOCK", node, evidence, path=path))
+            findings.append(_findings.make("STALE_LOCK", node, evidence, path=path))
         elif lock["verdict"] in ("foreign", "unreadable"):
             severity = "low" if answers(observation) else "medium"
-            show = _findings.command_on_node(["ls", "-l", path])
-            found.append(_findings.make("LOCK_UNDECIDED", node, evidence, path=path, severity=severity, first=show))
-    return found
+            command = _findings.command_on_node(["ls", "-l", path])
+            findings.append(
+                _findings.make("LOCK_UNDECIDED", node, evidence, path=path, severity=severity, first=command)
+            )
+    return findings

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks the machine below an orchestrator: its resources, installed packages and unsafe settings. Pure."""
+"""Check the machine that an orchestrator runs on: its resources, installed packages and unsafe settings.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -19,19 +22,19 @@ from .._findings._findings import Finding
 from .._observation._facts import answers, process_age
 from . import _packages
 
-# Above this, RingRift's software stops its work.
+# Above this percentage, RingRift's orchestrator stops working.
 DISK_FULL_PERCENT = 90.0
 DESCRIPTORS_SHARE = 0.8
 ZOMBIES = 20
 LOOP_RESTARTS = 5
 # After this time, a process is no longer in a restart loop.
 LOOP_SECONDS = 600.0
-# What systemd logs at the start limit. The unit's `Result` keeps the reason of the last failure instead.
+# systemd logs this at the start limit. The unit's `Result` has the reason for the last failure instead.
 START_REFUSED = "Start request repeated too quickly"
 SAFE_PYSYNCOBJ = (0, 3, 16)
-# Where the output goes in a container whose own start is unknown.
+# The log file in a container whose original startup configuration is unknown.
 CONTAINER_LOG = "/var/log/ringrift/orchestrator.log"
-# Packages that are not called like their module.
+# Packages whose names differ from those of their modules.
 PACKAGES = {"yaml": "PyYAML", "dotenv": "python-dotenv", "jwt": "PyJWT", "zmq": "pyzmq", "sklearn": "scikit-learn"}
 WITHOUT_SWIM = (
     f'{_catalogue.STABILIZE_NODE} -e \'{{"orchestrator_environment": '
@@ -40,25 +43,28 @@ WITHOUT_SWIM = (
 
 
 def resources(node: str, observation: Observation, settings: Settings) -> list[Finding]:
-    """Resources that the orchestrator runs out of, and whether it restarts again and again."""
-    found: list[Finding] = []
+    """Return findings for resources that are running out, and for a restart loop."""
+    findings: list[Finding] = []
 
     def add(code: str, *evidence: str, severity: str | None = None, **details: t.Unpack[_findings.Details]) -> None:
-        found.append(_findings.make(code, node, evidence, severity=severity, **details))
+        findings.append(_findings.make(code, node, evidence, severity=severity, **details))
 
     lag = observation["view"]["lag_ms"] if observation["view"] else None
     if lag is not None and lag > settings["p2p_lag_limit_ms"]:
         add("LOOP_BLOCKED", f"event loop blocked for {lag:.0f} ms (limit {settings['p2p_lag_limit_ms']:.0f} ms)")
     offset = observation["clock_offset"]
     if offset is not None and abs(offset) > settings["p2p_clock_limit"]:
-        add("CLOCK_SKEW", f"{offset:+.1f} s compared with its peers (limit {settings['p2p_clock_limit']:.0f} s)")
+        add(
+            "CLOCK_SKEW",
+            f"its clock differs from its peers by {offset:+.1f} s (limit {settings['p2p_clock_limit']:.0f} s)",
+        )
     disk = observation["disk"]
     used = disk["used_percent"]
     if used is not None and used >= settings["p2p_disk_limit_percent"]:
         severity = "high" if used >= DISK_FULL_PERCENT else None
         path = str(disk["path"])
-        largest = _findings.command_on_node(["du", "-xh", "-t", "100M", path])
-        add("DISK_LOW", f"{path}: {used:.1f} % used", severity=severity, first=largest)
+        list_largest = _findings.command_on_node(["du", "-xh", "-t", "100M", path])
+        add("DISK_LOW", f"{path}: {used:.1f} % used", severity=severity, first=list_largest)
     inodes = disk["used_inodes_percent"]
     if inodes is not None and inodes >= settings["p2p_disk_limit_percent"]:
         evidence = f"{disk['path']}: {inodes:.1f} % of its inodes used"
@@ -68,11 +74,11 @@ def resources(node: str, observation: Observation, settings: Settings) -> list[F
         add("MEMORY_KILLS", *usage["memory_kills"][-3:])
     if usage["killed_jobs"]:
         add("TRAINING_KILLED", *usage["killed_jobs"], first=log_command(observation))
-    open_now, limit = usage["descriptors"], usage["descriptors_limit"]
-    if open_now and limit and open_now >= DESCRIPTORS_SHARE * limit:
+    open_descriptors, limit = usage["descriptors"], usage["descriptors_limit"]
+    if open_descriptors and limit and open_descriptors >= DESCRIPTORS_SHARE * limit:
         pid = str(observation["running"]["pid"])
-        more = _findings.command_on_node(["prlimit", f"--nofile={4 * limit}", "--pid", pid])
-        add("DESCRIPTORS_LOW", f"{open_now} of {limit} in use", first=more)
+        raise_limit = _findings.command_on_node(["prlimit", f"--nofile={4 * limit}", "--pid", pid])
+        add("DESCRIPTORS_LOW", f"{open_descriptors} of {limit} file descriptors in use", first=raise_limit)
     if (usage["zombies"] or 0) >= ZOMBIES:
         add("ZOMBIES", f"{usage['zombies']} zombies")
     service, age = observation["service"], process_age(observation)
@@ -84,7 +90,7 @@ def resources(node: str, observation: Observation, settings: Settings) -> list[F
         add("START_LIMIT_HIT", f"the unit {service['name']} is in the state failed", *last_logged(observation))
     elif loop and (age is None or age < LOOP_SECONDS):
         add("RESTART_LOOP", loop, *last_logged(observation), first=log_command(observation))
-    return found
+    return findings
 
 
 def _hit_start_limit(service: Service) -> bool:
@@ -94,13 +100,13 @@ def _hit_start_limit(service: Service) -> bool:
 
 
 def last_logged(observation: Observation) -> list[str]:
-    """The last reason that the orchestrator logged for its end, as evidence. Empty if there is none."""
+    """Return the last exit reason that the orchestrator logged, as evidence. The list is empty if there is none."""
     log = reasons(observation["service"]["log"])
     return [f"last logged: {line}" for line in log[-1:]]
 
 
 def log_command(observation: Observation | None) -> str | None:
-    """The command that shows what the orchestrator logged last. None where nothing is known about the node."""
+    """Return the command that shows the end of the orchestrator's log, or None if the node was not observed."""
     if not observation:
         return None
     service = observation["service"]
@@ -110,14 +116,14 @@ def log_command(observation: Observation | None) -> str | None:
 
 
 def _install(observation: Observation, package: str) -> str:
-    """The command that installs a missing package."""
+    """Return the command that installs a missing package."""
     has_gpu = observation["gpus"] is not None and observation["gpus"]["present"]
     options = pytorch.pip_options(observation["machine"] or "", has_gpu) if package.startswith("torch") else []
     return _packages.install_command(observation, [*options, package])
 
 
 def imports(node: str, observation: Observation) -> list[Finding]:
-    """Whether the orchestrator is down because its imports fail."""
+    """Return a finding if the orchestrator is down because an import fails."""
     orchestrator = observation["orchestrator"]
     result = orchestrator["imports"]
     if result["ok"] is not False or answers(observation):
@@ -139,30 +145,30 @@ def imports(node: str, observation: Observation) -> list[Finding]:
 
 
 def engines(node: str, observation: Observation, protocols: t.Mapping[str, object]) -> list[Finding]:
-    """Dangerous versions and settings that are in effect. `protocols`: the section of the hosts file."""
-    # {evidence: the command that ends it}
-    found: dict[str, str] = {}
+    """Return a finding for unsafe versions and settings in use. `protocols` is that section of the hosts file."""
+    # {evidence: the command that fixes it}
+    commands: dict[str, str] = {}
     orchestrator = observation["orchestrator"]
     installed, modes = orchestrator["engines"], orchestrator["modes"]
     version = installed["pysyncobj"]
     uses_raft = switched_on("raft", "consensus", modes, protocols)
     if version and uses_raft and _version(version) < SAFE_PYSYNCOBJ:
         risk = "before 0.3.16, a restart of all voters loses the term and can overwrite committed data"
-        found[f"PySyncObj {version} with Raft on: {risk}"] = _install(observation, "pysyncobj>=0.3.16")
+        commands[f"PySyncObj {version} with Raft on: {risk}"] = _install(observation, "pysyncobj>=0.3.16")
     if installed["swim_transport"] == "tcp" and switched_on("swim", "membership", modes, protocols):
-        found["SWIM over TCP never forms a cluster: switch it off, or set its transport to UDP"] = WITHOUT_SWIM
+        commands["SWIM over TCP never forms a cluster: switch it off, or set its transport to UDP"] = WITHOUT_SWIM
     service = observation["service"]
     if service["watchdog"] and service["notify"] is False:
         unit = service["unit_path"] or service["name"]
-        why = f"{unit} has WatchdogSec, but its process never notifies: systemd keeps killing it"
-        found[why] = _without_watchdog(service["name"])
-    return [_findings.make("ENGINE_UNSAFE", node, found, first=next(iter(found.values())))] if found else []
+        evidence = f"{unit} has WatchdogSec, but its process never notifies: systemd keeps killing it"
+        commands[evidence] = _without_watchdog(service["name"])
+    return [_findings.make("ENGINE_UNSAFE", node, commands, first=next(iter(commands.values())))] if commands else []
 
 
 def _without_watchdog(unit: str) -> str:
     folder = f"/etc/systemd/system/{unit}.service.d"
     lines = "printf '[Service]\\nWatchdogSec=0\\n'"
-    # systemd reads the last name last, and `systemctl edit` writes override.conf.
+    # systemd applies drop-ins in alphabetical order, and this one must come after override.conf from `systemctl edit`.
     script = f"mkdir -p {folder} && {lines} > {folder}/zz-no-watchdog.conf && systemctl daemon-reload"
     return f'ansible NODE -b -m shell -a "{script}"'
 
@@ -173,12 +179,12 @@ def switched_on(
     modes: Modes,
     protocols: t.Mapping[str, object],
 ) -> bool:
-    """Whether an engine is on, by the node's own settings (`modes`) or, if it has none, by the hosts file."""
+    """Return whether an engine is enabled by the node's own settings (`modes`), or else by the hosts file."""
     own_switch, own_mode = modes[switch], modes[mode]
     if own_switch is not None or own_mode is not None:
         return is_true(own_switch) or str(own_mode).lower() in (switch, "hybrid")
     in_file = protocols.get(switch)
-    # Either `raft: true`, or `raft:` with settings, among them perhaps `enabled: false`.
+    # The file has either `raft: true`, or `raft:` with settings that may include `enabled: false`.
     on = is_true(in_file.get("enabled", bool(in_file))) if isinstance(in_file, dict) else is_true(in_file)
     return on or protocols.get(f"{mode}_mode") in (switch, "hybrid")
 

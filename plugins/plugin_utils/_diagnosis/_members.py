@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether the nodes that take part are those of the hosts file, and fit together. Pure."""
+"""Check that the cluster's members match the hosts file, and have the same token and revision.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -20,83 +23,99 @@ UNLISTED_SHOWN = 12
 
 
 def identity(node: str, observation: Observation) -> list[Finding]:
-    """Whether the orchestrator uses the node's name."""
+    """Return a finding if the orchestrator's node ID differs from the node's name."""
     name, identity = answering_name(observation), observation["identity"]
     if name and name != node:
-        evidence = [f"it responds as {name} (from {identity['source'] or 'an unknown place'})"]
+        evidence = [f"it responds as {name} (from {identity['source'] or 'an unknown source'})"]
     elif not name and identity["effective"] and identity["effective"] != node:
-        evidence = [f"{identity['source']} says {identity['effective']}"]
+        evidence = [f"{identity['source']} sets the node ID to {identity['effective']}"]
     else:
         return []
     return [_findings.make("NODE_ID_MISMATCH", node, evidence)]
 
 
-def unheard(node: str, observation: Observation, connected: bool, out: bool, grace: float) -> list[Finding]:
-    """Whether a node answers, but no other node hears it. `out`: it is proven to be disconnected."""
+def unheard(
+    node: str, observation: Observation, connected: bool, proven_disconnected: bool, grace: float
+) -> list[Finding]:
+    """Return a finding if a node responds, but no other node receives its heartbeats."""
     if not answers(observation) or connected:
         return []
     evidence, age = ["no other node received a heartbeat from it during the check"], process_age(observation)
     if age is not None and age < grace:
         return [_start.starting(node, age, grace, evidence)]
-    return [_findings.make("NOT_CONNECTED" if out else "NOT_HEARD", node, evidence)]
+    return [_findings.make("NOT_CONNECTED" if proven_disconnected else "NOT_HEARD", node, evidence)]
 
 
 def unlisted(observations: Observations, cluster: Cluster) -> list[Finding]:
-    """Nodes that take part in the cluster, but are not members according to the hosts file."""
+    """Return a finding for nodes that have joined the cluster, but are not members according to the hosts file."""
     hosts = cluster["hosts"]
-    # A member that answers under another name gets NODE_ID_MISMATCH instead.
-    known = {name for name, host in hosts.items() if host["belongs"]} | set(map(answering_name, observations.values()))
+    # A member that responds under another name gets NODE_ID_MISMATCH instead.
+    member_names = {name for name, host in hosts.items() if host["belongs"]} | set(
+        map(answering_name, observations.values())
+    )
     # {node: its address, and the node that reported it}
-    places: dict[str, tuple[str, str]] = {}
+    sightings: dict[str, tuple[str, str]] = {}
     for observer, observation in sorted(observations.items()):
-        for name, place in observation["unexpected"].items():
-            if name not in known and not (places.get(name) or ("",))[0]:
-                places[name] = (place, observer)
-    if not places:
+        for name, address in observation["unexpected"].items():
+            if name not in member_names and not (sightings.get(name) or ("",))[0]:
+                sightings[name] = (address, observer)
+    if not sightings:
         return []
-    # The earlier name of a member lives on in the records of others.
-    members = {address for host in hosts.values() if host["belongs"] for address in _reach.addresses(host)}
-    places = {name: found for name, found in places.items() if found[0] not in members}
+    # Other nodes may still have a record under a member's previous name.
+    member_addresses = {
+        member_address for host in hosts.values() if host["belongs"] for member_address in _reach.addresses(host)
+    }
+    sightings = {name: sighting for name, sighting in sightings.items() if sighting[0] not in member_addresses}
     evidence = []
-    for name, (place, observer) in sorted(places.items()):
-        why = "not in the hosts file"
+    for name, (address, observer) in sorted(sightings.items()):
+        reason = "not in the hosts file"
         if name in hosts:
-            why = f"excluded by the hosts file, {hosts[name]['excluded_reason']}"
-        evidence.append(f"{name} at {place or 'an unknown address'}, seen by {observer}: {why}")
+            reason = f"excluded by the hosts file, {hosts[name]['excluded_reason']}"
+        evidence.append(f"{name} at {address or 'an unknown address'}, seen by {observer}: {reason}")
     if len(evidence) > UNLISTED_SHOWN:
         evidence[UNLISTED_SHOWN:] = [f"and {len(evidence) - UNLISTED_SHOWN} more"]
-    first = next((place for _name, (place, _observer) in sorted(places.items()) if place), None)
-    return [_findings.make("NOT_LISTED", None, evidence, first=_findings.health_command(first))] if evidence else []
+    first_address = next((address for _name, (address, _observer) in sorted(sightings.items()) if address), None)
+    return (
+        [_findings.make("NOT_LISTED", None, evidence, first=_findings.health_command(first_address))]
+        if evidence
+        else []
+    )
 
 
-def tokens(observations: Observations, given: bool) -> list[Finding]:
-    """Whether all nodes have the same token, or none has one. A run can only end that if it is `given` the token."""
-    names = {node: item["token"]["fingerprint"] or "none" for node, item in observations.items()}
-    found = _difference("TOKEN_MISMATCH", {node: f"token {name}" for node, name in names.items()})
-    if given:
-        return found
-    having = [node for node, name in names.items() if name != "none"]
-    if 2 * len(having) < len(names) and all(map(is_field, observations.values())):
-        # Given to one voter after the other, a new token would part them.
+def tokens(observations: Observations, token_supplied: bool) -> list[Finding]:
+    """Return a finding unless all nodes have the same token, or none has one. A run needs the token to repair that."""
+    fingerprints = {node: observation["token"]["fingerprint"] or "none" for node, observation in observations.items()}
+    findings = _difference(
+        "TOKEN_MISMATCH", {node: f"token {fingerprint}" for node, fingerprint in fingerprints.items()}
+    )
+    if token_supplied:
+        return findings
+    with_token = [node for node, fingerprint in fingerprints.items() if fingerprint != "none"]
+    if 2 * len(with_token) < len(fingerprints) and all(map(is_field, observations.values())):
+        # Rolling out a token to one voter after another would partition them.
         remedy = "Most nodes have no token. Remove it from the startup files of the others, then restart them."
-        first = _findings.on_nodes(_catalogue.on_node("grep -rl RINGRIFT_CLUSTER_AUTH_TOKEN /etc"), having)
-        found = [{**item, "remedy": remedy, "first": first} for item in found]
-    return [{**_findings.without_repair(item), "missed": True} for item in found]
+        first = _findings.on_nodes(_catalogue.on_node("grep -rl RINGRIFT_CLUSTER_AUTH_TOKEN /etc"), with_token)
+        findings = [{**finding, "remedy": remedy, "first": first} for finding in findings]
+    return [{**_findings.without_repair(finding), "missed": True} for finding in findings]
 
 
 def revisions(observations: Observations) -> list[Finding]:
-    """Whether all nodes run the same revision of RingRift's software."""
-    of_field = {node: item["orchestrator"] for node, item in observations.items() if is_field(item)}
-    found = {node: str(item["revision"])[:12] for node, item in of_field.items() if item["revision"]}
-    return _difference("REVISION_SKEW", found)
+    """Return a finding if the nodes run different revisions of RingRift's orchestrator."""
+    upstream = {
+        node: observation["orchestrator"] for node, observation in observations.items() if is_field(observation)
+    }
+    revision_by_node = {
+        node: str(software["revision"])[:12] for node, software in upstream.items() if software["revision"]
+    }
+    return _difference("REVISION_SKEW", revision_by_node)
 
 
 def _difference(code: str, values: t.Mapping[str, str]) -> list[Finding]:
-    """A finding if nodes have different values, with the most frequent value first."""
+    """Return a finding if nodes have different values. The most frequent value is listed first."""
     nodes_by_value: dict[str, list[str]] = {}
     for node, value in sorted(values.items()):
         nodes_by_value.setdefault(value, []).append(node)
     if len(nodes_by_value) < 2:
         return []
-    ranked = sorted(nodes_by_value.items(), key=lambda item: (-len(item[1]), item[0]))
+    ranked = sorted(nodes_by_value.items(), key=lambda pair: (-len(pair[1]), pair[0]))
     return [_findings.make(code, None, [f"{value}: {_text.names(nodes, 12)}" for value, nodes in ranked])]

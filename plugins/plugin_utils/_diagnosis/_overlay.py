@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a node is in the overlay network (Tailscale) as the hosts file says, and who can bring it back. Pure."""
+"""Check that a node is on Tailscale as the hosts file says, and decide whether a run or an operator can fix it.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -17,13 +20,13 @@ from .._plan._own_addresses import ADDRESS
 from .._plan._shapes import ClusterPlan
 
 LOGIN = "ansible NODE -b -m command -a 'tailscale up --auth-key=<key>'"
-# Seconds.
+# An expiring key is reported this many seconds in advance.
 WARNED_BEFORE = 7 * 86400
-# In these states, tailscaled keeps the node's address but transports nothing.
+# In these states, tailscaled keeps the node's address but carries no traffic.
 STATES = {
-    "NeedsLogin": ("OVERLAY_DOWN", "tailscaled is logged out (NeedsLogin): `tailscale up --auth-key=<key>`"),
+    "NeedsLogin": ("OVERLAY_DOWN", "tailscaled is logged out (NeedsLogin); run `tailscale up --auth-key=<key>`"),
     "NeedsMachineAuth": ("OVERLAY_NOT_APPROVED", "tailscaled waits for an admin's approval (NeedsMachineAuth)"),
-    "Stopped": ("OVERLAY_STOPPED", "someone ran `tailscale down` (Stopped): `tailscale up`"),
+    "Stopped": ("OVERLAY_STOPPED", "someone ran `tailscale down` (Stopped); run `tailscale up`"),
 }
 
 
@@ -33,9 +36,9 @@ def _is_unknown(observation: Observation) -> bool:
 
 
 def daemon_command(observation: Observation, userspace: bool) -> list[str] | None:
-    """The command that starts the overlay's daemon. None if it runs or is not installed, or its start is unknown."""
-    overlay = observation["overlay"]
-    if overlay["daemon"] or not overlay["installed"] or _is_unknown(observation):
+    """Return the command that starts tailscaled, or None if it runs, is not installed, or can't be started by a run."""
+    tailscale = observation["overlay"]
+    if tailscale["daemon"] or not tailscale["installed"] or _is_unknown(observation):
         return None
     if observation["init"] == "systemd":
         return ["systemctl", "enable", "--now", "tailscaled"]
@@ -53,53 +56,60 @@ def _expiring_key(node: str, observation: Observation) -> list[Finding]:
 
 
 def find(node: str, observation: Observation, host: Host, connected: bool = True) -> list[Finding]:
-    """Why a node is not in the overlay at the address that the hosts file gives."""
-    wanted = host["tailscale_address"] if host["overlay"] else None
-    overlay = observation["overlay"]
-    if not wanted or _is_unknown(observation):
+    """Return why a node is not on Tailscale at the address in the hosts file."""
+    expected = host["tailscale_address"] if host["overlay"] else None
+    tailscale = observation["overlay"]
+    if not expected or _is_unknown(observation):
         return []
-    if overlay["daemon"] and overlay["expired"]:
-        return [_findings.make("OVERLAY_KEY_EXPIRED", node, ["its key has expired: `tailscale up --force-reauth`"])]
-    state = overlay["state"]
-    if overlay["daemon"] and state and state in STATES:
+    if tailscale["daemon"] and tailscale["expired"]:
+        return [_findings.make("OVERLAY_KEY_EXPIRED", node, ["its key has expired; run `tailscale up --force-reauth`"])]
+    state = tailscale["state"]
+    if tailscale["daemon"] and state and state in STATES:
         code, evidence = STATES[state]
-        found = _findings.make(code, node, [evidence])
-        return [{**found, "remedy": "Log the node in again.", "first": LOGIN} if state == "NeedsLogin" else found]
-    if overlay["daemon"] and overlay["online"] is False:
-        messages = [f"Tailscale reports: {line}" for line in overlay["health"]] or [
+        finding = _findings.make(code, node, [evidence])
+        return [{**finding, "remedy": "Log the node in again.", "first": LOGIN} if state == "NeedsLogin" else finding]
+    if tailscale["daemon"] and tailscale["online"] is False:
+        messages = [f"Tailscale reports: {line}" for line in tailscale["health"]] or [
             "Tailscale reports that it is offline"
         ]
         # Existing connections keep working for a while without the coordination server.
         return [_findings.make("OVERLAY_OFFLINE", node, messages, severity="medium" if connected else None)]
-    own = [str(item).partition("/")[0] for item in observation["addresses"]]
-    if wanted in own or (wanted in (overlay["addresses"]) and overlay["daemon"]):
+    node_addresses = [str(address).partition("/")[0] for address in observation["addresses"]]
+    if expected in node_addresses or (expected in (tailscale["addresses"]) and tailscale["daemon"]):
         findings = _expiring_key(node, observation)
-        if overlay["userspace"] and not host["userspace_tailscale"]:
+        if tailscale["userspace"] and not host["userspace_tailscale"]:
             evidence = "tailscaled runs in userspace: set needs_userspace_tailscale: true in the hosts file"
             findings.append(_findings.make("OVERLAY_DOWN", node, [evidence], severity="medium"))
         return findings
-    others = [item for item in [*own, *(overlay["addresses"])] if addresses.is_overlay(item)]
+    other_addresses = [
+        address for address in [*node_addresses, *(tailscale["addresses"])] if addresses.is_overlay(address)
+    ]
     command = daemon_command(observation, host["userspace_tailscale"])
     if command:
-        evidence, remedy = f"tailscaled is not running: `{shlex.join(command)}`", "`stabilize` starts the daemon."
+        evidence, remedy = (
+            f"tailscaled is not running; start it with `{shlex.join(command)}`",
+            "`stabilize` starts the daemon.",
+        )
         finding = _findings.make("OVERLAY_DOWN", node, [evidence], remedy=remedy, command=command)
         return [{**finding, "repairable": True, "repair": _catalogue.OVERLAY}]
-    if overlay["daemon"] and not (state or others):
+    if tailscale["daemon"] and not (state or other_addresses):
         # The daemon runs, but there is no client to query it.
         return []
-    if others:
-        evidence = f"its Tailscale address is {others[0]}, but the hosts file says {wanted}"
-    elif not overlay["installed"]:
-        evidence = f"the hosts file says {wanted}, but Tailscale is not installed: install it, then `tailscale up`"
-    elif not overlay["daemon"]:
+    if other_addresses:
+        evidence = f"its Tailscale address is {other_addresses[0]}, but the hosts file says {expected}"
+    elif not tailscale["installed"]:
+        evidence = (
+            f"the hosts file says {expected}, but Tailscale is not installed: install it, then run `tailscale up`"
+        )
+    elif not tailscale["daemon"]:
         evidence = "tailscaled is not running. Start it, or set needs_userspace_tailscale: true for a container"
     else:
-        evidence = f"tailscaled has no address (state {state or 'unknown'}): `tailscale up`"
+        evidence = f"tailscaled has no address (state {state or 'unknown'}); run `tailscale up`"
     return [_findings.make("OVERLAY_DOWN", node, [evidence])]
 
 
 def missing_addresses(plan: ClusterPlan) -> list[Finding]:
-    """Nodes in the overlay of which the hosts file has no overlay address."""
+    """Return a finding for each node on Tailscale whose Tailscale address is missing from the hosts file."""
     summary, remedy = "The hosts file lacks the node's Tailscale address", "The next run writes it into the hosts file."
     return [
         _findings.make("FILE_CONTRADICTION", node, [f"{ADDRESS}: {edit[ADDRESS]}"], summary=summary, remedy=remedy)

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which accidents a node would not survive without an operator. Pure."""
+"""Report which failures a node would not recover from without an operator.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -47,7 +50,7 @@ def find(node: str, observation: Observation, connected: bool) -> list[Finding]:
     if connected and not is_protected(observation):
         findings.append(
             _findings.make(
-                "UNPROTECTED", node, [f"it would not survive {accident}" for accident in _exposure(observation)]
+                "UNPROTECTED", node, [f"it would not survive {failure}" for failure in _exposure(observation)]
             )
         )
     return findings
@@ -55,24 +58,24 @@ def find(node: str, observation: Observation, connected: bool) -> list[Finding]:
 
 def _exposure(observation: Observation) -> list[str]:
     service = observation["service"]
-    has_watchdog = any(rival["active"] for rival in observation["rivals"])
-    accidents = ["a hang: nothing on the node restarts a frozen orchestrator"]
+    has_watchdog = any(watchdog["active"] for watchdog in observation["rivals"])
+    failures = ["a hang: nothing on the node restarts a frozen orchestrator"]
     if observation["running"]["generation"]:
-        return accidents
+        return failures
     if service["active"]:
-        accidents.append("repeated crashes, if its service gives up after a few starts")
+        failures.append("repeated crashes, if its service gives up after a few starts")
     elif not has_watchdog:
-        accidents.append("a crash: nothing on the node restarts the orchestrator")
+        failures.append("a crash: nothing on the node restarts the orchestrator")
     if not (observation["next_start"]["kind"] or has_watchdog or (service["active"] and service["enabled"])):
-        accidents.append("a reboot: nothing starts the orchestrator")
-    accidents.append("a stale lock, which blocks its next start")
-    return accidents
+        failures.append("a reboot: nothing starts the orchestrator")
+    failures.append("a stale lock, which blocks its next start")
+    return failures
 
 
 def single_leader(observations: t.Mapping[str, Observation], cluster: Cluster, leader: str | None) -> list[Finding]:
     """Return a finding if RingRift's software has one leader and no host that is meant to replace it."""
     if not leader or not any(
-        _facts.is_field(item) and is_protected(item) is not None for item in observations.values()
+        _facts.is_field(observation) and is_protected(observation) is not None for observation in observations.values()
     ):
         return []
     has_standby = any(

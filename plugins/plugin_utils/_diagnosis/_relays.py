@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which nodes others can't dial, and whether they have relays. Pure."""
+"""Report nodes that other nodes can't dial, and check that they have relays.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -16,41 +19,41 @@ from .._plan._shapes import ClusterPlan
 
 
 def find(node: str, observation: Observation, planned: NodePlan) -> list[Finding]:
-    """Whether a node that others can't dial uses a relay. `planned`: its part of the plan."""
-    names, running = planned["relays"], observation["running"]
+    """Return a finding if a node that needs a relay uses none. `planned` is the node's part of the plan."""
+    relays, running = planned["relays"], observation["running"]
     view = observation["view"]
     uses_relay = (view and view["relay_via"]) or "--relay-peers" in (running["argv"])
-    if not names or not running["pid"] or uses_relay:
+    if not relays or not running["pid"] or uses_relay:
         return []
-    evidence = [f"planned relays: {', '.join(names)}"]
+    evidence = [f"planned relays: {', '.join(relays)}"]
     return [_findings.make("NAT_WITHOUT_RELAY", node, evidence)]
 
 
 def nat(plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
-    """Nodes for which `nat_blocked` in the hosts file contradicts what other nodes observed."""
-    found = []
+    """Return a finding for each node whose `nat_blocked` in the hosts file contradicts the probes of other nodes."""
+    findings = []
     for node, nat in sorted(plan["nat"].items()):
         declared = nat["declared"]
         if nat["observed"] is True and not declared:
             evidence = f"nat_blocked is not set, but {nat['asked']} nodes could not connect to it"
             remedy = "The next run writes `nat_blocked: true` into the hosts file."
-            found.append(_findings.make("FILE_CONTRADICTION", node, [evidence], remedy=remedy))
+            findings.append(_findings.make("FILE_CONTRADICTION", node, [evidence], remedy=remedy))
         elif nat["closed_by"] and not declared and nat["asked"] >= _proof.WITNESSES and not nat["reached"]:
             chain, port = nat["closed_by"][0], cluster["hosts"][node]["port"]
             evidence = f"{nat['asked']} nodes could not connect to it; the chain {chain} drops packets by default"
             rule = f"nft insert rule {chain} tcp dport {port} accept"
             first = _findings.command_on_node(rule.split())
-            found.append(_findings.make("PORT_CLOSED", node, [evidence, rule], first=first))
+            findings.append(_findings.make("PORT_CLOSED", node, [evidence, rule], first=first))
         elif nat["observed"] is False and declared:
             evidence = f"nat_blocked is set, but {nat['reached']} of {nat['asked']} nodes could connect to it"
             summary = "The node is marked nat_blocked, but other nodes can connect to it"
             remedy = "Remove nat_blocked from its entry in the hosts file."
-            found.append(_findings.make("FILE_CONTRADICTION", node, [evidence], summary=summary, remedy=remedy))
-    return found
+            findings.append(_findings.make("FILE_CONTRADICTION", node, [evidence], summary=summary, remedy=remedy))
+    return findings
 
 
 def is_refuted(finding: Finding, plan: ClusterPlan, cluster: Cluster) -> bool:
-    """Return whether a voter is called unfit only for `nat_blocked`, although other nodes have just connected to it."""
+    """Return whether a voter is reported as unfit only for `nat_blocked`, although other nodes just connected to it."""
     name = finding["node"] or ""
     if finding["code"] != "VOTER_UNFIT" or name not in plan["nat"] or plan["nat"][name]["observed"] is not False:
         return False
@@ -58,12 +61,12 @@ def is_refuted(finding: Finding, plan: ClusterPlan, cluster: Cluster) -> bool:
 
 
 def shortage(plan: ClusterPlan) -> list[Finding]:
-    """Whether nodes lack relays."""
+    """Return a finding if there are too few relays."""
     lacking = plan["relays"]["shortage"]
     if not lacking:
         return []
     evidence = [
-        f"{lacking['missing']} more needed: {lacking['reason']}",
-        f"possible relays: {', '.join(lacking['candidates']) or 'none'}",
+        f"more relays needed ({lacking['missing']}): {lacking['reason']}",
+        f"nodes that could become relays: {', '.join(lacking['candidates']) or 'none'}",
     ]
     return [_findings.make("RELAY_SHORTAGE", None, evidence)]

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether nodes can join the cluster with the seeds that they dial or should dial. Pure."""
+"""Check that nodes can join the cluster with their current or planned seeds.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -15,40 +18,42 @@ from .._plan._shapes import ClusterPlan
 
 
 def find(node: str, observation: Observation, planned: NodePlan | None) -> list[Finding]:
-    """Whether the node can join with the seeds that it dials. `planned`: its part of the plan, if there is one yet."""
-    found = []
+    """Check that the node can join with its current seeds. `planned` is its part of the plan, if that exists yet."""
+    findings = []
     effective = observation["seeds"]["effective"]
-    first = effective[:SEEDS_TRIED]
-    tried = observation["candidates"]
-    is_outside = planned is not None and planned["class"] == "outside"
-    if effective and is_outside and all(addresses.is_overlay(item) for item in effective):
-        found.append(_findings.make("SEEDS_OVERLAY_ONLY", node, [f"current seeds: {', '.join(first)}"]))
-    elif effective and all(item in tried and not tried[item]["health"] for item in first):
-        evidence = [tried[item]["error"] or f"{item}: no answer" for item in first]
+    dialled = effective[:SEEDS_TRIED]
+    probes = observation["candidates"]
+    lacks_tailscale = planned is not None and planned["class"] == "outside"
+    if effective and lacks_tailscale and all(addresses.is_overlay(seed) for seed in effective):
+        findings.append(_findings.make("SEEDS_OVERLAY_ONLY", node, [f"current seeds: {', '.join(dialled)}"]))
+    elif effective and all(seed in probes and not probes[seed]["health"] for seed in dialled):
+        evidence = [probes[seed]["error"] or f"{seed}: no response" for seed in dialled]
         finding = _findings.make("SEEDS_UNREACHABLE", node, evidence)
         # If the plan has no other seeds, a run can't repair this.
-        better = [item for item in (planned["peers"] if planned else []) if item not in first]
+        better = [seed for seed in (planned["peers"] if planned else []) if seed not in dialled]
         remedy = "There are no better seeds. Check the node's firewall and routes, and those of its provider."
-        dial = _findings.command_on_node(["curl", "-m", "3", f"http://{first[0]}/health"])
-        found.append(finding if better else {**_findings.without_repair(finding), "remedy": remedy, "first": dial})
+        command = _findings.command_on_node(["curl", "-m", "3", f"http://{dialled[0]}/health"])
+        findings.append(
+            finding if better else {**_findings.without_repair(finding), "remedy": remedy, "first": command}
+        )
     updating = observation["orchestrator"]["self_updating"]
     if updating:
-        evidence = [f"{item['location']}:{item['line']}: {item['command']}" for item in updating]
-        found.append(_findings.make("SEEDS_NOT_LASTING", node, evidence))
-    return found
+        evidence = [f"{update['location']}:{update['line']}: {update['command']}" for update in updating]
+        findings.append(_findings.make("SEEDS_NOT_LASTING", node, evidence))
+    return findings
 
 
 def in_plan(plan: ClusterPlan) -> list[Finding]:
-    """Classes of nodes for which there are too few seeds, and seeds that can't be used."""
-    found = []
-    for name, seeds in sorted(plan["seeds"].items()):
+    """Return findings for classes of nodes with too few seeds, and for seeds that can't be used."""
+    findings = []
+    for node_class, seeds in sorted(plan["seeds"].items()):
         if seeds["refused"]:
-            found.append(_findings.make("SEEDS_REFUSED", None, [f"class {name}: {seeds['refused']}"]))
-        for item in seeds["left_out"]:
-            tried = f"; tried by {', '.join(item['tried_by'])}" if item["tried_by"] else ""
-            # Pinned seeds that are unfit for another reason, such as NAT, are no finding.
-            if item["cause"] in ("unreached", "not_member"):
-                evidence = [f"class {name}: {item['address']}: {item['reason']}{tried}"]
-                first = _findings.health_command(item["address"])
-                found.append(_findings.make("SEED_DEAD", None, evidence, first=first))
-    return found
+            findings.append(_findings.make("SEEDS_REFUSED", None, [f"class {node_class}: {seeds['refused']}"]))
+        for seed in seeds["left_out"]:
+            tried = f"; tried by {', '.join(seed['tried_by'])}" if seed["tried_by"] else ""
+            # Pinned seeds that are unfit for another reason, such as NAT, are not reported.
+            if seed["cause"] in ("unreached", "not_member"):
+                evidence = [f"class {node_class}: {seed['address']}: {seed['reason']}{tried}"]
+                first = _findings.health_command(seed["address"])
+                findings.append(_findings.make("SEED_DEAD", None, evidence, first=first))
+    return findings

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The types of a diagnosis and of what it needs besides the cluster, its plan and the observations."""
+"""The types of a diagnosis, and of its inputs other than the cluster, its plan and the observations."""
 
 from __future__ import annotations
 
@@ -17,28 +17,31 @@ from .._observation._status import Status
 
 
 class Target(_node_files.Target):
-    """What a node should have."""
+    """The desired state of a node."""
 
-    # What the operator asked for and the node does not have yet. It is a reason for a restart.
+    # Settings that the operator requested and the node does not have yet. They justify a restart.
     asked: list[str]
-    # New files can be written while the old process runs: every way to start the next one uses them.
+    # Whether new files can be written while the old process runs, because every startup method would use them.
     keeps_files: bool
 
 
 class Context(t.NamedTuple):
-    """What the run knows besides the observations. Reasons are sentences for people."""
+    """The inputs of a diagnosis other than the observations. Reasons are sentences for the operator.
 
-    # The nodes that this run may change. None: all.
+    The field names are also keys of the `settings` argument of the filter `cluster_diagnosis`.
+    """
+
+    # The nodes that this run may change. None means all.
     scope: t.Collection[str] | None = None
     targets: t.Mapping[str, Target] = {}
     unreachable: t.Mapping[str, Failure] = {}
-    # {node: why its answer is not an observation}
+    # {node: why its response is not a valid observation}
     invalid: t.Mapping[str, str] = {}
-    # {node: since when it could not be reached}, of those for which that is long.
+    # {node: since when it has been unreachable}, for nodes that have been unreachable for a long time.
     lost_long: t.Mapping[str, str] = {}
     # The views of voters outside the scope.
     views: Views = {}
-    # The result of a second look at who leads, if there was one.
+    # The result of a second check of who leads, if there was one.
     leaders: ReachedState | None = None
     disable_rivals: bool = False
     reset_leader: bool = False
@@ -51,9 +54,9 @@ class Context(t.NamedTuple):
     bare: t.Mapping[str, str] = {}
     # HOSTS_FILE_OLDER, if the voters have a newer hosts file.
     older_hosts_file: t.Sequence[Finding] = ()
-    # {node that runs leave alone: the finding that says why}
+    # {node that runs skip: the finding with the reason}
     left_alone: t.Mapping[str, Finding] = {}
-    # At the end of a run: {node: why it could not be started}, and {node: the jobs that it was left to}.
+    # At the end of a run: {node: why it could not be started}, and {node: the jobs for which it was skipped}.
     not_started: t.Mapping[str, str] = {}
     busy: t.Mapping[str, str] = {}
     # Why runs are paused, and why this one does nothing.
@@ -66,9 +69,9 @@ class Work(t.TypedDict):
 
     configure: list[str]
     restart: list[str]
-    # Those of `restart` that are down.
+    # The nodes in `restart` that run no orchestrator.
     down: list[str]
-    # Those that have to restart although nothing about them changes.
+    # The nodes that must restart although their configuration does not change.
     forced: list[str]
 
 
@@ -84,12 +87,12 @@ class GpuCount(t.TypedDict):
 class _NodeDiagnosis(t.TypedDict):
     connected: bool
     status: Status
-    # The codes.
+    # The codes of its findings.
     findings: list[str]
 
 
 class NodeDiagnosis(_NodeDiagnosis, total=False):
-    # A restart ends no training.
+    # Its trainings survive a restart.
     keeps_jobs: bool
     # It recovers from a crash and a hang by itself. Missing if that is unknown.
     protected: bool
@@ -100,7 +103,7 @@ class NodeDiagnosis(_NodeDiagnosis, total=False):
 
 
 class _Unevaluated(t.TypedDict, total=False):
-    # False if an error kept the run from looking for findings. Otherwise the key is missing.
+    # False if an error prevented the diagnosis. Otherwise the key is missing.
     evaluated: bool
 
 
@@ -108,7 +111,7 @@ class _Conclusions(_Unevaluated):
     findings: list[Finding]
     quorum_status: Status
     work: Work
-    # Why the run has not reached its aim.
+    # The reasons why the run has failed to repair the cluster.
     problems: list[str]
     # There are neither problems nor findings of severity high or critical.
     healthy: bool
@@ -116,6 +119,8 @@ class _Conclusions(_Unevaluated):
 
 
 class Diagnosis(_Conclusions):
+    """The findings, the state of the cluster, and the work that follows from them."""
+
     state: State
 
 

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether the node's orchestrator runs and answers, and what starts it. Pure."""
+"""Check that a node's orchestrator runs and responds, and that exactly one mechanism starts it.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -15,23 +18,25 @@ from .._observation import _proof
 from .._observation._facts import answering_name, answers, is_field, orchestrators, process_age
 from . import _machine
 
-_STARTS = ("unit", "supervisord", "cron", "on_start")
+_STARTUP_KINDS = ("unit", "supervisord", "cron", "on_start")
 # After this many failed probes and no successful one, even a node that still sends heartbeats needs attention.
 UNRESPONSIVE_PROBES = 6
 UNRESPONSIVE = "The orchestrator failed every probe; it is hung or overloaded"
 
 
-def find(node: str, observation: Observation, grace: float, out: bool, connected: bool = True) -> list[Finding]:
-    """Whether the orchestrator runs and answers. One that does not answer is only slow, unless the others prove that it
-    is `out` of the cluster. `connected`: other nodes receive its heartbeats.
+def find(node: str, observation: Observation, grace: float, has_failed: bool, connected: bool = True) -> list[Finding]:
+    """Return findings if the orchestrator does not run or does not respond.
+
+    One that does not respond only counts as slow, unless other nodes prove that it `has_failed`. `connected` means that
+    other nodes receive its heartbeats.
     """
     owner = observation["port_owner"]
     if owner:
         unit = f", unit {owner['unit']}" if owner["unit"] else ""
         evidence = [f"port {owner['port']} is held by {owner['command']} (pid {owner['pid']}{unit})"]
-        show = _findings.command_on_node(["ps", "-f", "-p", str(owner["pid"])])
+        command = _findings.command_on_node(["ps", "-f", "-p", str(owner["pid"])])
         down = [] if orchestrators(observation) else [_findings.make("SERVICE_DOWN", node, ["no orchestrator process"])]
-        return [*down, _findings.make("PORT_TAKEN", node, evidence, first=show)]
+        return [*down, _findings.make("PORT_TAKEN", node, evidence, first=command)]
     if observation["status_error"]:
         return [_findings.make("STATUS_UNREADABLE", node, [str(observation["status_error"])])]
     if answers(observation) or answering_name(observation):
@@ -46,12 +51,12 @@ def find(node: str, observation: Observation, grace: float, out: bool, connected
     if not _proof.is_silent(observation):
         return []
     view = observation["view"]
-    silence = f"{view['failures']} of {view['samples']} probes failed" if view else "it did not respond"
-    runs = "it is running" if age is None else f"it has been running for {age:.0f} s"
+    probe_summary = f"{view['failures']} of {view['samples']} probes failed" if view else "it did not respond"
+    uptime = "it is running" if age is None else f"it has been running for {age:.0f} s"
     load = observation["resources"]["load_per_core"] or 0.0
-    starved = [f"the machine is overloaded: load {load:g} per core"] if load > STARVED else []
-    evidence = [f"{runs}; {silence}", *starved, error]
-    if out:
+    overload = [f"the machine is overloaded: load {load:g} per core"] if load > STARVED else []
+    evidence = [f"{uptime}; {probe_summary}", *overload, error]
+    if has_failed:
         return [_findings.make("SERVICE_HUNG", node, evidence)]
     never_responded = view is not None and view["failures"] == view["samples"]
     if view and never_responded and (not connected or view["samples"] >= UNRESPONSIVE_PROBES):
@@ -60,61 +65,63 @@ def find(node: str, observation: Observation, grace: float, out: bool, connected
 
 
 def starting(node: str, age: float, grace: float, evidence: t.Sequence[str]) -> Finding:
-    """The finding about a process that may need more time."""
+    """Return the finding for a process that may need more time to start."""
     evidence = [f"started {age:.0f} s ago and may need {grace:.0f} s", *evidence]
     return _findings.make("STARTING", node, evidence, starting=True)
 
 
 def _without_lsof(observation: Observation) -> list[str]:
-    """The evidence that RingRift's software can't start, because it needs lsof."""
-    starts = [item["arguments"] or [] for item in observation["start_mechanisms"] if item["active"]]
+    """Return evidence if RingRift's orchestrator can't start because lsof is missing."""
+    command_lines = [
+        mechanism["arguments"] or [] for mechanism in observation["start_mechanisms"] if mechanism["active"]
+    ]
     if not is_field(observation) or observation["tools"]["lsof"] is not False:
         return []
-    if any("--no-zombie-check" in arguments for arguments in starts):
+    if any("--no-zombie-check" in arguments for arguments in command_lines):
         return []
-    return ["lsof is not installed: without it, the orchestrator crashes at its start unless it has --no-zombie-check"]
+    return ["lsof is not installed: without it, the orchestrator crashes on startup unless it has --no-zombie-check"]
 
 
 def conflicts(node: str, observation: Observation) -> list[Finding]:
-    """Whether several orchestrators run on the node, or several things start one, or none would after a reboot."""
-    found = []
+    """Return findings if several orchestrators run, several mechanisms start one, or none would after a reboot."""
+    findings = []
     running = orchestrators(observation)
     if len(running) > 1:
-        evidence = [f"pid {item['pid']}: {' '.join(item['argv'])}" for item in running]
-        found.append(_findings.make("DUPLICATE_PROCESS", node, evidence))
-    # A cron job that looks after the orchestrator is a rival already.
-    rivals = {rival["location"] for rival in observation["rivals"] if rival["kind"] == "cron"}
+        evidence = [f"pid {process['pid']}: {' '.join(process['argv'])}" for process in running]
+        findings.append(_findings.make("DUPLICATE_PROCESS", node, evidence))
+    # A cron job that monitors the orchestrator is already reported as a watchdog.
+    cron_watchdogs = {watchdog["location"] for watchdog in observation["rivals"] if watchdog["kind"] == "cron"}
     starts = [
-        item
-        for item in observation["start_mechanisms"]
-        if item["active"]
-        and not item["alone"]
-        and item["kind"] in _STARTS
-        and not (item["kind"] == "cron" and item["location"] in rivals)
+        start
+        for start in observation["start_mechanisms"]
+        if start["active"]
+        and not start["alone"]
+        and start["kind"] in _STARTUP_KINDS
+        and not (start["kind"] == "cron" and start["location"] in cron_watchdogs)
     ]
-    active = sorted({f"{item['name'] or item['kind']} in {item['location']}" for item in starts})
+    active = sorted({f"{start['name'] or start['kind']} in {start['location']}" for start in starts})
     if len(active) > 1:
-        found.append(_findings.make("START_CONFLICT", node, active, first=_end_conflict(observation, starts)))
-    return found + (_disabled(node, observation, starts) if running else [])
+        findings.append(_findings.make("START_CONFLICT", node, active, first=_conflict_command(observation, starts)))
+    return findings + (_disabled(node, observation, starts) if running else [])
 
 
-def _end_conflict(observation: Observation, starts: t.Sequence[StartMechanism]) -> str:
-    """The command that disables the other units if our service runs, or shows what a person has to change."""
+def _conflict_command(observation: Observation, starts: t.Sequence[StartMechanism]) -> str:
+    """Return the command that disables the other units if the service runs, or else shows the files to edit."""
     service = observation["service"]
-    others = [item for item in starts if item["name"] not in (service["name"], f"{service['name']}.service")]
-    if others and service["active"] and all(item["kind"] == "unit" for item in others):
-        return _findings.command_on_node(["systemctl", "disable", "--now", *(str(item["name"]) for item in others)])
-    return _findings.command_on_node(["tail", "-n", "+1", *(str(item["location"]) for item in starts)])
+    others = [start for start in starts if start["name"] not in (service["name"], f"{service['name']}.service")]
+    if others and service["active"] and all(start["kind"] == "unit" for start in others):
+        return _findings.command_on_node(["systemctl", "disable", "--now", *(str(start["name"]) for start in others)])
+    return _findings.command_on_node(["tail", "-n", "+1", *(str(start["location"]) for start in starts)])
 
 
 def _disabled(node: str, observation: Observation, starts: t.Sequence[StartMechanism]) -> list[Finding]:
-    """Whether the unit of the running orchestrator is disabled, and nothing else would start it."""
+    """Return a finding if the running orchestrator's unit is disabled, and nothing else would start it."""
     service = observation["service"]
     unit = service["name"]
-    others = [item for item in starts if item["name"] not in (unit, f"{unit}.service")]
-    rivals = [rival for rival in observation["rivals"] if rival["active"]]
+    others = [start for start in starts if start["name"] not in (unit, f"{unit}.service")]
+    watchdogs = [watchdog for watchdog in observation["rivals"] if watchdog["active"]]
     installed = service["manager"] == "systemd" and service["installed"]
-    if not installed or service["enabled"] or others or rivals:
+    if not installed or service["enabled"] or others or watchdogs:
         return []
     evidence = [
         f"the unit {unit} is disabled" + ("" if service["active"] else ", and did not start the running process")

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the nodes' views say together about the cluster, and whether they have to be asked again. Pure."""
+"""Combine the views of all nodes into the state of the cluster, and decide whether a second check is needed.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -14,21 +17,21 @@ from .._observation._facts import Views, has_heard
 
 def views_and_state(
     views: Views,
-    second_look: ReachedState | None,
+    second_check: ReachedState | None,
     members: t.Sequence[str],
     voters: t.Sequence[str],
     lost: t.Sequence[str] = (),
 ) -> tuple[dict[str, View | None], State]:
-    """The views and the state of the cluster.
+    """Return the views and the state of the cluster.
 
-    `second_look`: what `cluster_health` returned if the first views left open who leads. It replaces what they report
-    about the leader.
+    `second_check` is the result of `cluster_health`, if the first views left it unclear who leads. It overrides what
+    they report about the leader.
     """
-    found = {name: _view.over_window(view) for name, view in views.items()}
-    for name, node in (second_look["nodes"] if second_look else {}).items():
-        view, role, leader = found.get(name), node["role"], node["leader_id"]
+    merged = {name: _view.over_window(view) for name, view in views.items()}
+    for name, node in (second_check["nodes"] if second_check else {}).items():
+        view, role, leader = merged.get(name), node["role"], node["leader_id"]
         if view and node["answers"]:
-            found[name] = {
+            merged[name] = {
                 **view,
                 "roles_seen": [role] if role else [],
                 "leaders_seen": [leader] if leader else [],
@@ -36,63 +39,63 @@ def views_and_state(
                 "leader_id": leader,
                 "term": node["term"],
             }
-    state = _view.judge(found, members, voters, lost)
-    if second_look and not second_look["reached"] and len(second_look["leaders_seen"]) > 1:
-        # Two leaders take turns, so none is agreed on, even if all nodes name the same one now.
-        return found, {**state, "leader_agreed": False, "leaders_seen": second_look["leaders_seen"]}
-    return found, _with_leader_out_of_reach(_with_only_witness(state, members, set(lost)), answering(found))
+    state = _view.judge(merged, members, voters, lost)
+    if second_check and not second_check["reached"] and len(second_check["leaders_seen"]) > 1:
+        # Two leaders take turns, so there is no agreement, even if all nodes report the same one right now.
+        return merged, {**state, "leader_agreed": False, "leaders_seen": second_check["leaders_seen"]}
+    return merged, _with_unreachable_leader(_with_only_witness(state, members, set(lost)), answering(merged))
 
 
 def _with_only_witness(state: State, members: t.Sequence[str], lost: t.Container[str]) -> State:
-    """The state with the only node that answers as connected, if it sees others: nobody else can tell."""
-    answering = [name for name, node in state["nodes"].items() if node["answers"] and name not in lost]
-    sees_others = any(node["seen_by"] == answering for node in state["nodes"].values())
-    if len(answering) != 1 or not sees_others or answering[0] not in state["missing"]:
+    """Count the only responding node as connected if it receives heartbeats, because no other node can confirm it."""
+    responding = [name for name, node in state["nodes"].items() if node["answers"] and name not in lost]
+    sees_others = any(node["seen_by"] == responding for node in state["nodes"].values())
+    if len(responding) != 1 or not sees_others or responding[0] not in state["missing"]:
         return state
-    own = state["nodes"][answering[0]].copy()
-    own["connected"] = True
-    nodes = {**state["nodes"], answering[0]: own}
+    witness = state["nodes"][responding[0]].copy()
+    witness["connected"] = True
+    nodes = {**state["nodes"], responding[0]: witness}
     connected = [name for name in members if nodes[name]["connected"]]
-    missing = [name for name in state["missing"] if name not in answering]
+    missing = [name for name in state["missing"] if name not in responding]
     return {**state, "nodes": nodes, "connected": len(connected), "connected_ids": connected, "missing": missing}
 
 
-def _with_leader_out_of_reach(state: State, answers: t.Mapping[str, View]) -> State:
-    """The state with the leader as agreed on, if all voters name it, and only the run gets no answer from it.
+def _with_unreachable_leader(state: State, responses: t.Mapping[str, View]) -> State:
+    """Count the leader as agreed if all voters report it, and only the run gets no response from it.
 
     The guard is stricter, because a leader that was just stopped looks the same.
     """
     node = state["nodes"].get(state["leader"] or "")
-    claimed = any(view["role"] == "leader" for name, view in answers.items() if name != state["leader"])
+    claimed = any(view["role"] == "leader" for name, view in responses.items() if name != state["leader"])
     agreed = state["leader_agreed"] or bool(node and node["connected"] and not node["answers"] and not claimed)
     return {**state, "leader_agreed": agreed}
 
 
 def in_doubt(state: State, views: Views) -> bool:
-    """Whether a second look is needed, because the nodes saw anything but one leader for the whole window.
+    """Return whether a second check is needed, because the nodes did not all see one leader for the whole window.
 
-    There may just have been an election. If all have said the same for LEADER_SECONDS since, it is over. If two nodes
-    have led for as long, there was none.
+    There may just have been an election. It is over if all nodes have since reported the same leader for
+    LEADER_STABLE_SECONDS. If two nodes have both led for that long, it was not an election.
     """
-    answers = answering(views)
-    if not state["quorum"]["ok"] or _leader_out_of_reach(state, answers):
+    responses = answering(views)
+    if not state["quorum"]["ok"] or _is_leader_unreachable(state, responses):
         return False
-    claiming = [name for name, view in answers.items() if "leader" in view["roles_seen"]]
-    asked = [answers[name] for name in {*claiming, *state["quorum"]["alive_ids"]} if name in answers]
-    # The time between the first and last answer can be a little shorter than that between the questions.
-    lasting = [view for view in asked if view["leader_for"] >= 0.9 * _view.LEADER_SECONDS]
-    if asked and (len(lasting) == len(asked) or sum(view["role"] == "leader" for view in lasting) > 1):
+    claiming = [name for name, view in responses.items() if "leader" in view["roles_seen"]]
+    relevant = [responses[name] for name in {*claiming, *state["quorum"]["alive_ids"]} if name in responses]
+    # The time between the first and the last response can be slightly shorter than that between the requests.
+    stable = [view for view in relevant if view["leader_for"] >= 0.9 * _view.LEADER_SECONDS]
+    if relevant and (len(stable) == len(relevant) or sum(view["role"] == "leader" for view in stable) > 1):
         return False
-    terms = {answers[name]["term"] for name in state["quorum"]["alive_ids"] if name in answers} - {None}
+    terms = {responses[name]["term"] for name in state["quorum"]["alive_ids"] if name in responses} - {None}
     return not state["leader_agreed"] or len(claiming) > 1 or len(terms) > 1
 
 
 def answering(views: Views) -> dict[str, View]:
-    """The views of the nodes that answer."""
+    """Return the views of the nodes that respond."""
     return {name: view for name, view in views.items() if view and view["answers"]}
 
 
-def _leader_out_of_reach(state: State, answers: t.Mapping[str, View]) -> bool:
-    """Whether the leader does not answer the run, although other nodes see its heartbeat move."""
+def _is_leader_unreachable(state: State, responses: t.Mapping[str, View]) -> bool:
+    """Return whether the leader does not respond to the run, although other nodes receive its heartbeats."""
     leader = state["leader"] or ""
-    return leader not in answers and any(has_heard(view, leader) for view in answers.values())
+    return leader not in responses and any(has_heard(view, leader) for view in responses.values())

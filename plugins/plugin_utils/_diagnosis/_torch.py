@@ -16,7 +16,7 @@ from .._observation._facts import is_field
 from . import _packages
 
 NO_BUILD = "No published PyTorch build suits this driver and GPU. Upgrade NVIDIA's driver, or replace the machine."
-# A build from source, such as `2.5.0a0+872d972`, has the GPU architectures that its maker chose.
+# A build from source, such as `2.5.0a0+872d972`, supports whichever GPU architectures its builder chose.
 _CUSTOM_BUILD = re.compile(r"\da\d|\+git")
 
 

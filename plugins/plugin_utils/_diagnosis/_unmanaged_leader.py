@@ -57,7 +57,7 @@ def _folder(path: str | None) -> str:
 def _reset_command(name: str, cluster: Cluster, observations: Observations) -> str:
     """Return the command that clears the forced-leader flag as soon as the restarted orchestrator responds."""
     host = cluster["hosts"].get(name)
-    has_token = any(item["token"]["fingerprint"] for item in observations.values())
+    has_token = any(observation["token"]["fingerprint"] for observation in observations.values())
     header = " -H 'Authorization: Bearer <token>'" if has_token else ""
     url = f"http://127.0.0.1:{host['port'] if host else DEFAULT_PORT}/election/reset"
     return f"curl -fsS --retry 60 --retry-delay 2 --retry-all-errors -d '{{}}'{header} {url}"
@@ -84,8 +84,8 @@ def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observati
     # A leader whose heartbeats arrive is not down, whatever keeps the run from checking it.
     if not name or not witnesses or _presence.of(name, views) in _presence.MAY_LEAD:
         return []
-    still_named = name in _presence.named_leaders(views)
-    if name not in cluster["hosts"] and not still_named and _presence.named_leaders(views):
+    still_reported = name in _presence.named_leaders(views)
+    if name not in cluster["hosts"] and not still_reported and _presence.named_leaders(views):
         # The name is probably misspelt, which LEADER_UNKNOWN reports.
         return []
     standby = plan["standby"]
@@ -99,12 +99,12 @@ def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observati
     else:
         headline = f"The leader {name} is down."
         evidence = [f"{name} does not respond, and none of {len(witnesses)} nodes received a heartbeat from it"]
-        if still_named:
-            evidence.append("nodes still name it as leader, and none takes over by itself")
+        if still_reported:
+            evidence.append("the nodes still report it as leader, and none takes over automatically")
     if _providers.managed(cluster["hosts"].get(name)):
         remedy += f" `stabilize` starts {name} if SSH reaches it, --limit includes it and it is not in maintenance."
     if standby and any(observations[standby]["jobs"].values()):
-        remedy += f" The run waits for the jobs on {standby}; add `-e p2p_busy=restart` to end them instead."
+        remedy += f" The run waits for the jobs on {standby}; add `-e p2p_busy=restart` to kill them instead."
     finding = _findings.make("LEADER_DOWN", None, evidence, headline=headline, remedy=remedy)
     return [_findings.for_person(finding, command)]
 

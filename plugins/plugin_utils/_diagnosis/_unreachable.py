@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes that could not be observed. Pure."""
+"""Report nodes that could not be observed.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -29,9 +32,9 @@ def find(name: str, code: str, failure: Failure, state: State) -> Finding:
 
 
 def controller_offline(failures: t.Mapping[str, Failure], members: t.Iterable[Host]) -> list[Finding]:
-    """Whether the controller seems to have no network: it reaches none of several nodes, and no node says why.
+    """Return a finding if the controller seems to be offline: it reaches none of several nodes, and none responded.
 
-    `failures`: {node: why it could not be observed}.
+    `failures` has the reason for each node that could not be observed.
     """
     managed = [host["name"] for host in members if _providers.managed(host)]
     causes = [failures[name].cause for name in managed if name in failures]

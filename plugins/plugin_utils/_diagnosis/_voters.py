@@ -1,7 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether the voters have a majority, and what a run or a person can do about those that are missing. Pure."""
+"""Check that the voters have quorum, and decide what a run or an operator can do about missing voters.
+
+All functions are pure.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ from .._plan import _voter_change
 
 
 class Absence(enum.Enum):
-    """Why a voter does not count towards quorum. The values are the words of the evidence."""
+    """The reason why a voter does not count towards quorum. The values appear in the evidence."""
 
     STARTING = "still starting"
     STARTABLE = "stopped; `stabilize` starts them before it stops anything"
@@ -39,7 +42,7 @@ class Absence(enum.Enum):
     SILENT = "not sending heartbeats, and could not be checked directly"
 
 
-# These voters need a person.
+# Voters with these reasons need an operator.
 FOR_PEOPLE = (
     Absence.STUCK,
     Absence.SLOW,
@@ -52,7 +55,7 @@ FOR_PEOPLE = (
 )
 # The voters for each reason.
 DownVoters = t.Mapping[Absence, t.Sequence[str]]
-# How a voter whose machine is gone for good is replaced with the fewest changes.
+# The way to replace a voter whose machine is permanently gone that needs the fewest changes.
 NEW_MACHINE = (
     "give its entry in the hosts file the address of a new one, then run "
     f"`{_catalogue.STABILIZE}`: no other voter restarts."
@@ -64,23 +67,25 @@ def _is_member(name: str, cluster: Cluster) -> bool:
 
 
 def other_list(node: str, observation: Observation, cluster: Cluster) -> list[Finding]:
-    """Whether the node uses the voters of the hosts file. It may leave out those that are not part of the cluster."""
+    """Return a finding if the node's voter list differs from the hosts file. It may omit non-members."""
     used, listed = reported_voters(observation), cluster["voters"]
-    needed = [name for name in listed if _is_member(name, cluster)]
-    if not used or same_voters(used, listed, needed):
+    members = [name for name in listed if _is_member(name, cluster)]
+    if not used or same_voters(used, listed, members):
         return []
     # A node that does not vote can keep its list until its next start, if most of its voters are still voters.
     most_are_listed = len(set(used) & set(listed)) > len(set(used)) // 2
     if is_field(observation) and node not in (*used, *listed) and most_are_listed:
         return []
-    evidence = [f"it uses {_text.names(sorted(used), 12)}; the file lists {_text.names(sorted(listed), 12)}"]
+    evidence = [
+        f"its voters are {_text.names(sorted(used), 12)}; the hosts file lists {_text.names(sorted(listed), 12)}"
+    ]
     if _voter_change.has_own_voters(observation):
-        evidence.append(f"{VOTERS} is set in its environment, and overrides the file")
+        evidence.append(f"{VOTERS} is set in its environment, and overrides the hosts file")
     return [_findings.make("VOTERS_DIFFER", node, evidence)]
 
 
 def not_voting(node: str, observation: Observation, cluster: Cluster) -> list[Finding]:
-    """Whether the node is a voter that answers, but does not vote."""
+    """Return a finding if the node is a voter that responds but does not vote."""
     view = observation["view"]
     if node not in cluster["voters"] or view is None or not view["answers"] or not abstains(view):
         return []
@@ -92,25 +97,28 @@ def majority(
     voters: t.Sequence[str],
     cluster: Cluster,
     observations: Observations,
-    bare: t.Container[str],
-    ways_out: t.Mapping[str, str | None],
+    not_installed: t.Container[str],
+    host_key_commands: t.Mapping[str, str | None],
     starting: t.Container[str | None],
     unknown: t.Container[str],
     spare: int,
 ) -> list[Finding]:
     """Return a finding unless it is confirmed that the cluster has quorum and can lose a voter.
 
-    It is QUORUM_AT_RISK if failed voters account for that, and QUORUM_UNKNOWN if it depends on unverified ones.
+    The code is QUORUM_AT_RISK if failed voters account for that, and QUORUM_UNKNOWN if it depends on unverified ones.
 
-    `voters`: those that the nodes use now. `bare`, `ways_out`: the settings with these names. `starting`: nodes that
-    were started a moment ago. `unknown`: nodes with that status. `spare`: see `_status.spare_voters`.
+    - `voters` are the voters that the nodes currently use.
+    - `not_installed` are the nodes without an orchestrator.
+    - `host_key_commands` has the command that removes the old SSH host key of each replaced machine.
+    - `starting` are the nodes that have just started, and `unknown` those with that status.
+    - `spare` is the result of `_status.spare_voters`.
     """
     quorum = state["quorum"]
     if quorum["ok"] and not quorum["alive"] == quorum["majority"] < quorum["voters"]:
         return []
-    down = _down_voters(state, voters, cluster, observations, bare, starting, unknown)
+    absent = _absent_voters(state, voters, cluster, observations, not_installed, starting, unknown)
     evidence = [f"{quorum['alive']} of {quorum['voters']} voters confirmed up, {quorum['majority']} needed"]
-    evidence += [f"{_text.names(names, 12)}: {reason.value}" for reason, names in down.items() if names]
+    evidence += [f"{_text.names(names, 12)}: {reason.value}" for reason, names in absent.items() if names]
     if spare < 0:
         finding = _findings.make("QUORUM_AT_RISK", None, evidence, summary="Quorum is lost")
     elif spare == 0 and quorum["majority"] < quorum["voters"]:
@@ -121,53 +129,50 @@ def majority(
         finding = _findings.make("QUORUM_UNKNOWN", None, evidence, summary=summary)
     else:
         finding = _findings.make("QUORUM_UNKNOWN", None, evidence)
-    returning = [*down[Absence.STARTING], *down[Absence.STARTABLE], *down[Absence.RESTARTABLE]]
+    returning = [*absent[Absence.STARTING], *absent[Absence.STARTABLE], *absent[Absence.RESTARTABLE]]
     enough_to_start = quorum["alive"] + len(returning) >= quorum["majority"]
-    if enough_to_start and (returning or not any(down[reason] for reason in FOR_PEOPLE)):
+    if enough_to_start and (returning or not any(absent[reason] for reason in FOR_PEOPLE)):
         # The run that starts these voters resolves it.
         return [{**finding, "repairable": True, "repair": _catalogue.RESTART}]
-    unreachable = [*down[Absence.SEEN], *down[Absence.UNCHECKED], *down[Absence.SILENT]]
-    replaced = next((name for name in voters if name in unreachable and ways_out.get(name)), None)
+    unreachable = [*absent[Absence.SEEN], *absent[Absence.UNCHECKED], *absent[Absence.SILENT]]
+    replaced = next((name for name in voters if name in unreachable and host_key_commands.get(name)), None)
     if replaced:
         remedy = f"A different machine responds at the address of {replaced}. If you replaced it, remove its old key:"
-        first = ways_out[replaced] or ""
+        first = host_key_commands[replaced] or ""
     else:
         running = [
             *quorum["alive_ids"],
             *returning,
-            *down[Absence.STUCK],
-            *down[Absence.SLOW],
-            *down[Absence.UNVERIFIED],
+            *absent[Absence.STUCK],
+            *absent[Absence.SLOW],
+            *absent[Absence.UNVERIFIED],
         ]
-        remedy, first = _remedy(down, [name for name in voters if name in running], voters)
+        remedy, first = _remedy(absent, [name for name in voters if name in running], voters)
     return [_findings.for_person({**finding, "remedy": remedy}, first)]
 
 
-def _down_voters(
+def _absent_voters(
     state: State,
     voters: t.Sequence[str],
     cluster: Cluster,
     observations: Observations,
-    bare: t.Container[str],
+    not_installed: t.Container[str],
     starting: t.Container[str | None],
     unknown: t.Container[str],
 ) -> DownVoters:
-    """The voters that don't count towards the majority, by what can be done about them."""
-    found: dict[Absence, list[str]] = {reason: [] for reason in Absence}
+    """Group the voters that don't count towards quorum by the reason, which decides what can be done."""
+    absent: dict[Absence, list[str]] = {reason: [] for reason in Absence}
     for name in voters:
         if name in state["quorum"]["alive_ids"]:
             continue
         if not _is_member(name, cluster):
             reason = Absence.GONE
         elif name not in observations:
-            reason = (
-                Absence.SEEN
-                if state["nodes"][name]["seen_by"]
-                else Absence.UNCHECKED
-                if name in unknown
-                else Absence.SILENT
-            )
-        elif name in bare:
+            if state["nodes"][name]["seen_by"]:
+                reason = Absence.SEEN
+            else:
+                reason = Absence.UNCHECKED if name in unknown else Absence.SILENT
+        elif name in not_installed:
             reason = Absence.BARE
         elif abstains(observations[name]["view"]):
             reason = Absence.ABSTAINING
@@ -179,51 +184,55 @@ def _down_voters(
             reason = Absence.UNVERIFIED
         else:
             reason = Absence.STARTABLE if _proof.is_down(observations[name]) else Absence.STUCK
-        found[reason].append(name)
-    others = [*state["quorum"]["alive_ids"], *found[Absence.STARTING], *found[Absence.STARTABLE]]
-    least = FIELD_VOTERS_NEEDED if runs_field(observations, {}) else None
-    found[Absence.RESTARTABLE] = [name for name in found[Absence.STUCK] if guard.enough(name, others, [voters], least)]
-    found[Absence.STUCK] = [name for name in found[Absence.STUCK] if name not in found[Absence.RESTARTABLE]]
-    return found
+        absent[reason].append(name)
+    others = [*state["quorum"]["alive_ids"], *absent[Absence.STARTING], *absent[Absence.STARTABLE]]
+    minimum = FIELD_VOTERS_NEEDED if runs_field(observations, {}) else None
+    absent[Absence.RESTARTABLE] = [
+        name for name in absent[Absence.STUCK] if guard.enough(name, others, [voters], minimum)
+    ]
+    absent[Absence.STUCK] = [name for name in absent[Absence.STUCK] if name not in absent[Absence.RESTARTABLE]]
+    return absent
 
 
-def _remedy(down: DownVoters, usable: t.Sequence[str], voters: t.Sequence[str]) -> tuple[str, str]:
-    """What a person can do about the voters that a run can't bring back, and the command for it.
+def _remedy(absent: DownVoters, usable: t.Sequence[str], voters: t.Sequence[str]) -> tuple[str, str]:
+    """Return the remedy and the command for voters that a run can't bring back.
 
-    `usable`: the voters that run or that a run can start.
+    `usable` are the voters that are running or that a run can start.
     """
-    maybe_running = [*down[Absence.SEEN], *down[Absence.UNCHECKED]]
-    lost, enough = [*down[Absence.SILENT], *down[Absence.ABSTAINING]], 2 * len(usable) > len(voters)
+    maybe_running = [*absent[Absence.SEEN], *absent[Absence.UNCHECKED]]
+    lost, has_quorum = [*absent[Absence.SILENT], *absent[Absence.ABSTAINING]], 2 * len(usable) > len(voters)
     bring_back = f"Bring {_text.names(lost, 12)} back."
-    if down[Absence.BARE]:
-        put = f"Install your orchestrator on {_text.names(down[Absence.BARE], 12)}. Replace <url> with its repository."
-        return put, _findings.on_nodes(_catalogue.DEPLOY, down[Absence.BARE])
-    if down[Absence.STUCK]:
-        check = (
-            "Check that the voters reach each other at their HTTP ports. If they do, restart "
-            f"{_text.names(down[Absence.STUCK], 12)} manually, one at a time. This command shows their logs."
+    if absent[Absence.BARE]:
+        remedy = (
+            f"Install your orchestrator on {_text.names(absent[Absence.BARE], 12)}. Replace <url> with its repository."
         )
-        return check, _findings.on_nodes(_catalogue.LOG, down[Absence.STUCK])
-    if down[Absence.UNVERIFIED] and not (lost or maybe_running):
+        return remedy, _findings.on_nodes(_catalogue.DEPLOY, absent[Absence.BARE])
+    if absent[Absence.STUCK]:
+        remedy = (
+            "Check that the voters reach each other at their HTTP ports. If they do, restart "
+            f"{_text.names(absent[Absence.STUCK], 12)} manually, one at a time. This command shows their logs."
+        )
+        return remedy, _findings.on_nodes(_catalogue.LOG, absent[Absence.STUCK])
+    if absent[Absence.UNVERIFIED] and not (lost or maybe_running):
         return _catalogue.CATALOGUE["QUORUM_UNKNOWN"].remedy, _catalogue.DIAGNOSE
-    if down[Absence.SLOW] and not (lost or maybe_running):
-        return f"Reduce the load on {_text.names(down[Absence.SLOW], 12)}, then check again.", _catalogue.DIAGNOSE
-    if not usable or (maybe_running and not (enough and down[Absence.SILENT])):
-        # The machines run, or it is the controller that has no connection.
+    if absent[Absence.SLOW] and not (lost or maybe_running):
+        return f"Reduce the load on {_text.names(absent[Absence.SLOW], 12)}, then check again.", _catalogue.DIAGNOSE
+    if not usable or (maybe_running and not (has_quorum and absent[Absence.SILENT])):
+        # Either the machines are running, or the controller itself has no connection.
         names = maybe_running or lost
         return f"Restore SSH access to {_text.names(names, 12)}.", _findings.on_nodes(_catalogue.PING, names)
-    if not enough:
+    if not has_quorum:
         return f"{bring_back} Only if they are permanently gone:", removal_command(
-            lost or down[Absence.GONE], usable, voters
+            lost or absent[Absence.GONE], usable, voters
         )
-    if lost == down[Absence.ABSTAINING]:
+    if lost == absent[Absence.ABSTAINING]:
         return "They vote again as soon as the others agree on a leader. Check again later.", _catalogue.DIAGNOSE
     remedy = f"{bring_back} If a machine is permanently gone, {NEW_MACHINE} Without a new machine:"
-    return remedy, removal_command(down[Absence.SILENT], usable, voters)
+    return remedy, removal_command(absent[Absence.SILENT], usable, voters)
 
 
 def removal_command(lost: t.Sequence[str], usable: t.Sequence[str], voters: t.Sequence[str]) -> str:
-    """The command that removes lost voters, so that only the usable ones count."""
+    """Return the command that removes the lost voters, so that only the usable ones count."""
     # The names may come from other nodes.
     survivors, gone = shlex.quote(",".join(usable)), shlex.quote(",".join(lost))
     if 2 * len(usable) > len(voters):
@@ -231,39 +240,41 @@ def removal_command(lost: t.Sequence[str], usable: t.Sequence[str], voters: t.Se
     return f"{_catalogue.RECOVER} -e p2p_survivors={survivors} -e p2p_gone={gone}"
 
 
-def beyond_limit(risk: Finding, names: t.Sequence[str]) -> Finding:
-    """The risk for the majority, if these voters outside the run's limit may only be down."""
-    if not names or risk["repairable"]:
-        return risk
+def beyond_limit(finding: Finding, names: t.Sequence[str]) -> Finding:
+    """Adapt the remedy of a quorum finding if these voters outside the run's limit may merely be stopped."""
+    if not names or finding["repairable"]:
+        return finding
     remedy = f"Run without --limit: {_text.names(names, 12)} may merely be stopped, and a run can start them."
-    return {**risk, "remedy": remedy, "first": _catalogue.STABILIZE}
+    return {**finding, "remedy": remedy, "first": _catalogue.STABILIZE}
 
 
 def with_replacements(
-    findings: t.Sequence[Finding], cluster: Cluster, state: State, working: Observations, online: bool
+    findings: t.Sequence[Finding], cluster: Cluster, state: State, observations: Observations, online: bool
 ) -> list[Finding]:
-    """The findings, with ways to replace voters that are gone or unfit. A new machine needs the fewest changes.
+    """Add to the findings how to replace voters that are gone or unfit. A new machine needs the fewest changes.
 
-    `online`: any node was observed. Otherwise the controller is probably cut off.
+    `online` means that at least one node was observed. Otherwise, the controller is probably offline.
     """
-    dead = {name for name in cluster["voters"] if not state["nodes"][name]["connected"]}
+    disconnected = {name for name in cluster["voters"] if not state["nodes"][name]["connected"]}
 
-    def is_gone(item: Finding) -> bool:
-        return online and item["code"] in ("UNREACHABLE", "MACHINE_GONE") and item["node"] in dead
+    def is_gone(finding: Finding) -> bool:
+        return online and finding["code"] in ("UNREACHABLE", "MACHINE_GONE") and finding["node"] in disconnected
 
-    def is_replaceable(item: Finding) -> bool:
-        return item["code"] == "VOTER_UNFIT" or is_gone(item)
+    def is_replaceable(finding: Finding) -> bool:
+        return finding["code"] == "VOTER_UNFIT" or is_gone(finding)
 
-    voters = list(dict.fromkeys(item["node"] for item in findings if item["node"] and is_replaceable(item)))
-    proposed = _voter_change.replacements(cluster, state, working, voters)
-    found = []
-    for item in findings:
-        ways = []
-        if is_gone(item):
-            ways.append(f"If the machine is permanently gone, {NEW_MACHINE}")
-        if is_replaceable(item) and item["node"] and item["node"] in proposed:
-            member, why = proposed[item["node"]]
-            ways.append(f"{'Or put' if ways else 'Put'} {member} in its place in `p2p_voters`, then run `stabilize`.")
-            item = {**item, "evidence": [*item["evidence"], why]}
-        found.append({**item, "remedy": " ".join([item["remedy"], *ways])} if ways else item)
-    return found
+    voters = list(dict.fromkeys(finding["node"] for finding in findings if finding["node"] and is_replaceable(finding)))
+    proposed = _voter_change.replacements(cluster, state, observations, voters)
+    updated = []
+    for finding in findings:
+        suggestions = []
+        if is_gone(finding):
+            suggestions.append(f"If the machine is permanently gone, {NEW_MACHINE}")
+        if is_replaceable(finding) and finding["node"] and finding["node"] in proposed:
+            member, explanation = proposed[finding["node"]]
+            suggestions.append(
+                f"{'Or put' if suggestions else 'Put'} {member} in its place in `p2p_voters`, then run `stabilize`."
+            )
+            finding = {**finding, "evidence": [*finding["evidence"], explanation]}
+        updated.append({**finding, "remedy": " ".join([finding["remedy"], *suggestions])} if suggestions else finding)
+    return updated

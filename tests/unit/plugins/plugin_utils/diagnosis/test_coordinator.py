@@ -22,7 +22,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.
 )
 
 
-def test_a_coordinator_switch_on_a_gpu_node_is_reported_with_its_place():
+def test_a_coordinator_variable_on_a_gpu_node_is_reported_with_its_location():
     places = [{"location": "/root/ringrift/ai-service/.env.local", "line": 3, "value": "true", "effective": True}]
     result = diagnose({"gpu1": observation("gpu1", coordinator_environment=places)})
     assert codes(result, "gpu1") == ["COORDINATOR_ENV"]
@@ -83,11 +83,11 @@ def test_an_unknown_preferred_leader_is_reported(preferred, found):
     assert ("LEADER_UNKNOWN" in all_codes(result)) is found
 
 
-def test_a_forced_leader_is_only_a_fault_if_it_is_not_the_coordinator():
+def test_a_forced_leader_is_only_reported_if_it_is_not_the_coordinator():
     changed = {name: field(name, view=view(name, leader=name), forced_leader=name != "v3") for name in VOTERS}
     result = diagnose(changed, plan(v1={"coordinator": True}), targets={})
     assert codes(result, "v2")[:1] == ["LEADER_FORCED"] and "LEADER_FORCED" not in codes(result, "v1")
     (found,) = [item for item in result["findings"] if item["code"] == "LEADER_DISAGREEMENT"]
-    assert "forced to be leader: v2" in found["evidence"]
+    assert "nodes with the forced-leader flag: v2" in found["evidence"]
     preferred = {**cluster(), "preferred_leader": "v2"}
     assert "LEADER_FORCED" not in codes(diagnose(changed, the_cluster=preferred, targets={}), "v2")

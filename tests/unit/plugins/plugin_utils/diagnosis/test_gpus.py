@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is said of a node's GPUs, from the answers of a stand-in for `nvidia-smi`."""
+"""The findings about a node's GPUs, from the output of a stand-in for `nvidia-smi`."""
 
 from __future__ import annotations
 
@@ -96,11 +96,11 @@ NONE = {"present": False, "found": [], "error": None}
 
 
 @pytest.mark.parametrize("gpu", [None, "none", "MPS", "Radeon RX 7900 XTX", "4x MI300X", "Intel Arc A770"])
-def test_gpus_of_other_makers_are_not_missed(gpu: str | None) -> None:
+def test_gpus_of_other_vendors_are_not_reported_as_missing(gpu: str | None) -> None:
     assert judged(seen(NONE, CPU), host(gpu)) == (None, [])
 
 
-def test_what_is_not_known_is_neither_ready_nor_a_fault() -> None:
+def test_an_unknown_gpu_is_neither_ready_nor_failed() -> None:
     assert judged(seen(None), host("H100")) == ((1, 0, 0, 1), [])
     hanging = {"present": True, "found": [], "error": "no answer within 10 s"}
     assert judged(seen(hanging), host("4x H100")) == ((4, 0, 0, 4), ["GPU_UNKNOWN"])
@@ -113,13 +113,13 @@ def test_what_is_not_known_is_neither_ready_nor_a_fault() -> None:
     assert judged(seen(corrupt), host("H100")) == ((1, 1, 0), [])
 
 
-def test_a_gpu_that_the_hosts_file_names_and_the_node_lacks_is_missed() -> None:
+def test_a_gpu_that_only_the_hosts_file_lists_is_reported_as_missing() -> None:
     (found,) = _gpus.find("n", seen(NONE, CPU), host("GH200"))
-    assert found["severity"] == "medium" and "the hosts file names GH200" in found["evidence"][0]
+    assert found["severity"] == "medium" and "the hosts file lists GH200" in found["evidence"][0]
     assert judged(seen(NONE), host("GH200")) == ((1, 0, 0), BROKEN)
 
 
-def test_who_can_end_it_depends_on_whose_machine_it_is(tmp_path) -> None:
+def test_the_remedy_differs_between_a_machine_and_a_rented_container(tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM}, "mismatch")
     (own,) = _gpus.find("n", seen(gpus), host("H100", "nebius"))
     (rented,) = _gpus.find("n", seen(gpus), host("RTX 5090", "vast"))
@@ -159,7 +159,7 @@ def test_text_of_a_node_is_no_part_of_a_command(tmp_path) -> None:
     assert "torch==2.9.1+cu128" in shlex.split(words) and "; reboot" not in words
 
 
-def test_a_command_names_only_the_nodes_that_it_is_right_for(tmp_path) -> None:
+def test_a_command_only_lists_the_nodes_that_it_applies_to(tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM})
     others = [seen(gpus, {"version": version, "cuda": None}) for version in ("2.9.1+cpu", "2.8.0+cpu", "2.9.1+cpu")]
     found = [item for name, one in zip("abc", others) for item in _gpus.find(name, one, host("GH200"))]
@@ -167,7 +167,7 @@ def test_a_command_names_only_the_nodes_that_it_is_right_for(tmp_path) -> None:
     assert command.startswith("ansible a,c ") and "torch==2.9.1+cu128" in command
 
 
-def test_no_run_works_on_a_node_or_fails_for_its_gpu(tmp_path) -> None:
+def test_a_gpu_finding_causes_no_work_and_does_not_fail_a_run(tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM}, "reboot")
     result = clusters.diagnose({"gpu1": clusters.observation("gpu1", gpus=gpus)})
     assert clusters.codes(result, "gpu1") == BROKEN and result["problems"] == []
@@ -179,7 +179,7 @@ def test_no_run_works_on_a_node_or_fails_for_its_gpu(tmp_path) -> None:
     assert clusters.codes(resting, "gpu1") == ["MAINTENANCE"] and "gpus" not in resting["nodes"]["gpu1"]
 
 
-def test_a_broken_gpu_takes_no_time_from_a_node_that_is_joining(tmp_path) -> None:
+def test_a_broken_gpu_does_not_end_the_grace_period_of_a_joining_node(tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM}, "reboot")
     process = {"pid": 10, "ppid": 1, "kind": "orchestrator", "started_at": clusters.NOW - 30, "argv": []}
     changed = {"/etc/ringrift/node.conf": {"exists": True, "sha256": "other"}}
@@ -233,7 +233,7 @@ def test_a_build_that_may_work_in_spite_of_its_version_is_unknown() -> None:
         assert judged(observation, host("H100")) == ((1, 0, 0, 1), ["GPU_UNKNOWN"])
 
 
-def test_a_gpu_that_only_the_kernel_still_shows_is_missed(tmp_path) -> None:
+def test_a_gpu_that_only_the_kernel_still_shows_is_reported_as_lost(tmp_path) -> None:
     attached = {f"/sys/bus/pci/drivers/nvidia/0000:0{number}:00.0/class": "0x030200\n" for number in (1, 2)}
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM, **attached})
     assert judged(seen(gpus), host("H100")) == ((2, 1, 1), BROKEN)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a run does if the voters do not agree on a leader, and when it needs a person."""
+"""What a run does if the voters do not agree on a leader, and when it needs an operator."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def observed():
 
 
 def says(observed, name, leader, **more):
-    """Makes a node name this leader for the whole window."""
+    """Make a node report this leader for the whole window."""
     role = "leader" if leader == name else "follower"
     changed = {"leader_id": leader, "leaders_seen": [leader] if leader else [], "role": role, "roles_seen": [role]}
     observed[name]["observation"]["view"].update(changed, **more)
@@ -43,7 +43,7 @@ def test_of_three_leaders_the_two_with_fewer_followers_restart(observed):
         says(observed, name, name)
     waves, found = judge(observed)
     assert sorted(waves) == sorted([SECOND, THIRD]) and found["repairable"]
-    assert f"to be restarted for it, one at a time: {THIRD}, {SECOND}" in found["evidence"]
+    assert f"nodes to restart, one at a time: {THIRD}, {SECOND}" in found["evidence"]
 
 
 def test_a_voter_that_follows_another_leader_restarts(observed):
@@ -56,7 +56,7 @@ def test_a_voter_in_an_older_term_restarts(observed):
     assert judge(observed) == ([SECOND], None)
 
 
-def test_a_missing_leader_with_all_voters_up_needs_a_person(observed):
+def test_a_missing_leader_with_all_voters_up_needs_an_operator(observed):
     for name in observed:
         says(observed, name, None)
     waves, found = judge(observed)
@@ -71,7 +71,7 @@ def test_a_voter_that_names_no_leader_for_a_moment_does_not_disagree(observed):
 
 
 def in_the_field(observed, raft="true", jobs=()):
-    """Makes all nodes run RingRift's software, with Raft installed and the first voter as coordinator."""
+    """Make all nodes run RingRift's software, with Raft installed and the first voter as coordinator."""
     for name, item in observed.items():
         seen = item["observation"]
         engines = {"pysyncobj": "0.3.17", "swim": None, "swim_transport": None}
@@ -138,7 +138,7 @@ def test_raft_that_still_elects_without_a_majority_is_switched_off_everywhere(ob
     assert without_raft(healthy.judge(TEXT, list(observed), observed)) == {LEADER, "hetzner-4"}
 
 
-def test_a_majority_lost_to_unreachable_voters_needs_a_person(observed):
+def test_quorum_lost_to_unreachable_voters_needs_an_operator(observed):
     for name in (SECOND, THIRD):
         observed[name] = {"unreachable": True, "msg": "no route to host"}
     judgement = healthy.judge(TEXT, list(observed), healthy.unheard(observed, SECOND, THIRD))
@@ -208,7 +208,7 @@ def test_two_leaders_that_take_turns_are_reported(observed):
         (SECOND, {"lasting": 40.0}, False),
     ],
 )
-def test_a_second_look_is_taken_unless_one_leader_led_all_the_time(observed, leader, more, doubt):
+def test_a_second_check_runs_unless_one_leader_led_all_the_time(observed, leader, more, doubt):
     lasting, more = more.get("lasting", 2.0), {key: more[key] for key in more if key != "lasting"}
     says(observed, SECOND, leader, **more)
     for item in observed.values():
@@ -221,8 +221,8 @@ def test_a_second_look_is_taken_unless_one_leader_led_all_the_time(observed, lea
     assert set(VOTERS) == set(look["endpoints"]) and look["asked"] == LEADER and look["timeout"] > look["seconds"] > 30
 
 
-def test_two_that_lead_for_long_enough_need_no_second_look(observed):
-    """Even if those that follow change sides all the time."""
+def test_two_stable_leaders_need_no_second_check(observed):
+    """This holds even if the followers keep switching between them."""
     says(observed, SECOND, SECOND)
     begun = _questions.prepare(TEXT.encode(), "hosts.yaml", healthy.SETTINGS, list(observed))
     views = {name: item["observation"]["view"] for name, item in observed.items()}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the machine below an orchestrator lacks."""
+"""The findings about the resources, packages and settings of a node's machine."""
 
 from __future__ import annotations
 
@@ -137,8 +137,8 @@ def test_only_a_missing_package_is_to_be_installed(own, repairable, command):
     assert finding["repairable"] is repairable and command in _findings.first_command([finding])
 
 
-def test_the_first_command_ends_what_was_found():
-    """It names the package, the folder and the log of this node."""
+def test_the_first_command_resolves_the_finding():
+    """The command has the package, the folder and the log of this node."""
     broken = {"imports": {"ok": False, "missing": "yaml.nodes"}, "interpreter": "/v/bin/python"}
     sick = down(
         "gpu1",
@@ -159,7 +159,7 @@ def test_the_first_command_ends_what_was_found():
     assert f"{run}'journalctl -n 50 -u p2p'" in [item.get("first") for item in result["findings"]]
 
 
-def test_a_firewall_that_was_taken_out_is_loaded_again():
+def test_a_firewall_that_was_removed_is_loaded_again():
     def first(why):
         found = diagnose({}, unfiltered={"gpu1": why})["findings"]
         return next(_findings.first_command([item]) for item in found if item["code"] == "FIREWALL_MISSING")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes that are not those of the hosts file, or don't fit together."""
+"""Nodes that don't match the hosts file, or differ in token or revision."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def test_a_missing_token_on_one_node_is_reported():
     assert not result["findings"][0]["repairable"] and result["problems"] == ["cluster: TOKEN_MISMATCH"]
 
 
-def test_a_token_that_few_nodes_have_is_taken_out_there():
+def test_a_token_that_few_nodes_have_must_be_removed_from_them():
     """RingRift's software knows one token at a time, so no run can give it to one voter after the other."""
     nodes = {name: field(name, token={"configured": False, "fingerprint": None}) for name in NODES}
     nodes["gpu1"] = field("gpu1", token={"configured": True, "fingerprint": "ab"})

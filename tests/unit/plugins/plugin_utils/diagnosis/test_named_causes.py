@@ -59,7 +59,7 @@ def next_step(result):
 
 
 @pytest.mark.parametrize("body", ["<html>", '{"status": "ok"}'])
-def test_another_program_on_the_port_is_named_and_nothing_is_started(tmp_path, body):
+def test_another_program_on_the_port_is_reported_and_nothing_is_started(tmp_path, body):
     with serving(tmp_path, body) as (process, probed):
         result = clusters.diagnose(clusters.unheard("gpu1", gpu1=clusters.down("gpu1", **probed)))
     (evidence,) = finding(result, "PORT_TAKEN")["evidence"]
@@ -67,7 +67,7 @@ def test_another_program_on_the_port_is_named_and_nothing_is_started(tmp_path, b
     assert result["work"]["restart"] == [] and next_step(result).why.startswith("PORT_TAKEN on gpu1")
 
 
-def test_a_status_above_the_size_limit_names_the_limit(tmp_path):
+def test_a_status_above_the_size_limit_is_reported_with_the_limit(tmp_path):
     with serving(tmp_path, '{"node_id": "gpu1"}', 5 * 2**20) as (_process, probed):
         result = clusters.diagnose({"gpu1": clusters.observation("gpu1", **probed)})
     assert clusters.codes(result, "gpu1") == ["STATUS_UNREADABLE"] and result["work"]["restart"] == []

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes that are not in the overlay as the hosts file says."""
+"""Nodes that are not on Tailscale as the hosts file says."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def test_an_overlay_that_is_down_is_reported_with_the_command_that_helps(address
         ({"state": "Running", "expired": True}, "OVERLAY_KEY_EXPIRED"),
     ],
 )
-def test_a_node_with_its_overlay_address_can_still_be_disconnected(changes, code):
+def test_a_node_with_its_tailscale_address_can_still_be_disconnected(changes, code):
     the_cluster = cluster()
     the_cluster["hosts"]["gpu1"].update(overlay=True, tailscale_address="100.64.0.9")
     overlay = {"installed": True, "daemon": True, "addresses": ["100.64.0.9"], **changes}

@@ -14,7 +14,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.
 )
 
 
-def test_rival_managers_are_only_disabled_on_request():
+def test_watchdogs_are_only_disabled_on_request():
     rival = [{"kind": "cron", "name": "p2p_keepalive.sh", "location": "/etc/cron.d/p2p", "line": 2, "active": True}]
     result = diagnose({"gpu1": observation("gpu1", rivals=rival)})
     assert not result["findings"][0]["repairable"] and not result["problems"] and result["work"]["configure"] == []
@@ -24,14 +24,14 @@ def test_rival_managers_are_only_disabled_on_request():
     assert result["findings"][0]["repairable"] and result["work"]["configure"] == ["gpu1"] and not result["healthy"]
 
 
-def test_a_cron_job_beside_the_service_is_a_rival_and_nothing_more():
+def test_a_cron_job_beside_the_service_is_only_reported_as_a_watchdog():
     cron = {"kind": "cron", "name": "ensure.sh", "location": "/etc/cron.d/p2p", "line": 2, "active": True}
     unit = {"kind": "unit", "name": "ringrift-p2p.service", "location": "/etc/systemd/system/a", "active": True}
     seen = observation("gpu1", rivals=[cron], start_mechanisms=[{**cron, "name": "*/5 * * * *"}, unit])
     assert codes(diagnose({"gpu1": seen}), "gpu1") == ["RIVAL_MANAGER"]
 
 
-def test_a_rival_that_an_earlier_run_paused_is_not_reported():
+def test_a_watchdog_that_an_earlier_run_paused_is_not_reported():
     left = [
         {
             "kind": "cron",

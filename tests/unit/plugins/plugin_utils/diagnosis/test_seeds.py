@@ -16,7 +16,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.
 )
 
 
-def test_overlay_seeds_are_only_a_fault_outside_the_overlay():
+def test_tailscale_seeds_are_only_reported_on_nodes_without_tailscale():
     seeds = {"effective": ["100.64.0.1:8770", "100.64.0.2:8770"]}
     result = diagnose({"vast1": observation("vast1", seeds=seeds), "gpu1": observation("gpu1", seeds=seeds)})
     assert codes(result, "vast1") == ["SEEDS_OVERLAY_ONLY"] and codes(result, "gpu1") == []

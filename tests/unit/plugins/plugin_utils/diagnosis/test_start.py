@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether an orchestrator that does not answer is down, starting, slow or hung, and what starts it."""
+"""Whether an orchestrator that does not respond is down, starting, slow or hung, and what starts it."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ def test_a_new_process_has_time_to_start_before_it_counts_as_hung(age, code, res
     assert result["work"]["restart"] == restarted and result["work"]["down"] == []
 
 
-def test_a_frozen_process_is_hung_after_a_minute_in_which_nobody_heard_it():
-    """Only its own silence and that of others together prove it."""
+def test_a_frozen_process_is_hung_after_a_minute_without_heartbeats():
+    """The proof needs both failed probes and missing heartbeats."""
 
     def found(own_window, others_window, heard=False, load=1.0):
         process = {"pid": 10, "ppid": 1, "kind": "orchestrator", "started_at": NOW - 900, "argv": []}
@@ -90,7 +90,7 @@ def test_a_second_orchestrator_is_reported_but_not_a_child_process():
         ({"processes": []}, False),
     ],
 )
-def test_an_orchestrator_that_no_reboot_would_bring_back_is_reported(changes, reported):
+def test_an_orchestrator_that_would_not_start_after_a_reboot_is_reported(changes, reported):
     service = {"manager": "systemd", "name": "p2p", "installed": True, "enabled": False, "active": False, "log": []}
     changes = {**changes, "service": {**service, **changes.get("service", {})}}
     found = diagnose({"gpu1": observation("gpu1", **changes)}, disable_rivals=True)["findings"]
@@ -98,7 +98,7 @@ def test_an_orchestrator_that_no_reboot_would_bring_back_is_reported(changes, re
     assert commands == (["ansible NODE -b -m command -a 'systemctl enable p2p'"] if reported else [])
 
 
-def test_other_starts_are_disabled_or_shown():
+def test_conflicting_startup_mechanisms_are_disabled_or_shown():
     def first(active, *others):
         starts = [{"kind": "unit", "name": "ringrift-p2p.service", "location": "/etc/systemd/p2p"}, *others]
         seen = observation(

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Voters that are missing, or that count others than the hosts file lists."""
+"""Voters that are missing, or whose voter list differs from the hosts file."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.
 )
 
 
-def test_voters_outside_the_scope_count_towards_the_majority():
+def test_voters_outside_the_scope_count_towards_quorum():
     views = {name: view(name) for name in VOTERS}
     settings = {"scope": ["vast1"], "views": views, "targets": targets()}
     result = diagnose_only({"vast1": observation("vast1")}, **settings)
@@ -34,7 +34,7 @@ def test_an_unreachable_voter_never_counts_as_alive():
     assert codes(result, None) == ["QUORUM_UNKNOWN"] and "v3" not in result["work"]["restart"]
 
 
-def test_a_lost_voter_is_no_failure_of_a_run_for_another_node():
+def test_a_lost_voter_does_not_fail_a_run_for_another_node():
     there = {name: observation(name) for name in NODES if name != "v3"}
     settings = {"unreachable": {"v3": "timed out"}, "targets": targets()}
     assert "cluster: QUORUM_UNKNOWN" in diagnose_only(there, **settings)["problems"]
@@ -56,7 +56,7 @@ def test_a_voter_that_does_not_vote_is_reported_and_counts_as_down():
     ]
 
 
-def test_a_lost_majority_is_critical():
+def test_lost_quorum_is_critical():
     result = diagnose({name: down(name) for name in ("v2", "v3")})
     assert [item["severity"] for item in result["findings"] if item["code"] == "QUORUM_AT_RISK"] == ["critical"]
     assert any(item.startswith("quorum is lost: 1 of 3") for item in result["problems"])
