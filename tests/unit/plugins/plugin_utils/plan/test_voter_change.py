@@ -72,7 +72,7 @@ def test_with_the_upstream_orchestrator_only_voters_restart_for_a_new_list():
 
 
 def test_new_voters_restart_first_and_the_leader_last():
-    cluster = {"hosts": dict.fromkeys("abcdefw"), "voters": ["a", "b", "f"]}
+    cluster = {"hosts": {name: {"name": name} for name in "abcdefw"}, "voters": ["a", "b", "f"]}
     waves = partial.waves("abcdefw", cluster, {}, {"leader": "a", "nodes": {}}, {"former": list("abcde")})
     assert waves == [["w"], ["f"], ["b"], ["c"], ["d"], ["e"], ["a"]]
 
