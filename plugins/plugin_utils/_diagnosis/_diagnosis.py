@@ -306,7 +306,7 @@ class _Diagnosis:
         if self.context.paused:
             reported.append(_findings.make("PAUSED", None, self.context.paused))
         missing_voters = set(self.cluster["voters"]) - set(self.state["quorum"]["alive_ids"])
-        return _findings.order(_left_alone.with_maintenance(reported, self.maintenance, missing_voters))
+        return _findings.order(_left_alone.with_maintenance(reported, self.maintenance, missing_voters, self.observed))
 
 
 def _without_skipped(state: State, skipped: t.Container[str]) -> State:

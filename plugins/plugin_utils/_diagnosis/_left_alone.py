@@ -13,8 +13,11 @@ import typing as t
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._observation._facts import Observations, answering_name, answers
+from . import _protection
 
 QUORUM_CODES = ("QUORUM_AT_RISK", "QUORUM_UNKNOWN")
+# While this file exists on a node, its keeper does not restart a hung orchestrator.
+KEEPER_MAINTENANCE_FILE = "/etc/ringrift/maintenance"
 
 
 def same_machine(observations: Observations) -> dict[str, Finding]:
@@ -57,7 +60,10 @@ def no_orchestrator(name: str, path: str, is_voter: bool) -> Finding:
 
 
 def with_maintenance(
-    findings: t.Sequence[Finding], maintenance: t.Mapping[str, str], missing_voters: t.Collection[str]
+    findings: t.Sequence[Finding],
+    maintenance: t.Mapping[str, str],
+    missing_voters: t.Collection[str],
+    observations: Observations,
 ) -> list[Finding]:
     """Replace the findings of each node in maintenance with a single MAINTENANCE finding."""
     voters_in_maintenance = {*missing_voters} & {*maintenance}
@@ -76,8 +82,26 @@ def with_maintenance(
     for name, reason in maintenance.items():
         codes = sorted({finding["code"] for finding in findings if finding["node"] == name})
         evidence = [reason, f"suppressed findings: {', '.join(codes)}"] if codes else [reason]
-        reported.append(_findings.make("MAINTENANCE", name, evidence))
+        if name in observations and _protection.detects_hangs(observations[name]):
+            reported.append(_maintenance_with_keeper(name, evidence))
+        else:
+            reported.append(_findings.make("MAINTENANCE", name, evidence))
     return reported
+
+
+def _maintenance_with_keeper(name: str, evidence: t.Sequence[str]) -> Finding:
+    """Return the MAINTENANCE finding for a node whose keeper detects hangs, which `p2p_maintenance` does not stop."""
+    create = f"ansible NODE -b -m file -a 'path={KEEPER_MAINTENANCE_FILE} state=touch'"
+    # The console prints only the evidence of a finding that is not the next step, so that has the command, too.
+    warning = [
+        f"the keeper still restarts a hung orchestrator on the node, unless {KEEPER_MAINTENANCE_FILE} exists there",
+        f"to create that file, run `{_findings.on_nodes(create, [name])}`",
+    ]
+    remedy = (
+        f"To keep the keeper from restarting a hung orchestrator, create {KEEPER_MAINTENANCE_FILE} on the node. When "
+        "maintenance is finished, delete that file, remove the node's `p2p_maintenance` and run again."
+    )
+    return _findings.make("MAINTENANCE", name, [*evidence, *warning], remedy=remedy, first=create)
 
 
 def _end_maintenance(

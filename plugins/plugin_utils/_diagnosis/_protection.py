@@ -32,6 +32,12 @@ def is_protected(observation: Observation) -> bool | None:
     return protection["keeper"] or protection["watcher"] or bool(has_watchdog and observation["running"]["generation"])
 
 
+def detects_hangs(observation: Observation) -> bool:
+    """Return whether a keeper or a watcher runs on the node, and its hang timeout is set and not 0."""
+    protection = observation["protection"]
+    return bool(protection and (protection["keeper"] or protection["watcher"]) and protection["hang_seconds"])
+
+
 def find(node: str, observation: Observation, connected: bool) -> list[Finding]:
     """Return the last hang of a node, and what a connected node would not survive."""
     protection = observation["protection"]

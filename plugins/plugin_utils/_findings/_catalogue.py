@@ -753,7 +753,8 @@ CATALOGUE: dict[str, Code] = {
         "info",
         "The node is in maintenance, so runs check it but do not change it",
         "When maintenance is finished, remove the node's `p2p_maintenance` and run again.",
-        "The node gets no repairs, and no alert is sent when it is down.",
+        "The node gets no repairs, and no alert is sent when it is down. Its keeper still restarts a hung "
+        "orchestrator, unless /etc/ringrift/maintenance exists on the node.",
         rank=CAUSE,
         first=f"{DIAGNOSE} -l NODE",
     ),
