@@ -46,22 +46,22 @@ def arm(inventory: str, extra_vars: t.Mapping[str, object], render: t.Callable[[
             value = render(name)
             if value is not None:
                 return _settings.plain(value)
-        value = _settings.plain(extra_vars.get(name, _salvaged(os.path.dirname(inventory), name)))
+        value = _settings.plain(extra_vars.get(name, _read_from_group_vars(os.path.dirname(inventory), name)))
         return None if "{{" in str(value) else value
 
     def destination() -> tuple[str, str] | None:
         try:
-            address = _channel.address_of(setting("p2p_notify"))
+            webhook_url = _channel.address_of(setting("p2p_notify"))
         except (AnsibleError, ValueError):
             return None
         directory = str(setting("p2p_reports_directory") or _folder.usual(inventory))
-        return (os.path.abspath(os.path.expanduser(directory)), address) if address else None
+        return (os.path.abspath(os.path.expanduser(directory)), webhook_url) if webhook_url else None
 
     inventory = os.path.abspath(inventory)
     _telling.alert_at_exit(destination)
 
 
-def _salvaged(folder: str, name: str) -> object:
+def _read_from_group_vars(folder: str, name: str) -> object:
     """Return a setting from its own line in group_vars, because Ansible rejects a file with an error as a whole."""
     value = None
     for pattern in ("all", "all.*", "all/*", "p2p", "p2p.*", "p2p/*"):

@@ -1,10 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Starts workers that are down while the run still listens for other nodes. Pure.
+"""Start workers that are down while the run still waits for other nodes' heartbeats. Pure.
 
-Listening may take minutes, and teaches nothing about a node without a process. So the first look is judged by itself,
-and the work on such nodes is done at once. The judgement after the listening takes that work over as its first wave.
+The wait can take minutes, and reveals nothing about a node that runs no orchestrator. So the first check is evaluated
+on its own, and such nodes are repaired at once. The run plan that is made after the wait includes that work as its
+first wave.
 """
 
 from __future__ import annotations
@@ -19,78 +20,80 @@ from . import _listening
 from ._shapes import ClusterWatch
 
 
-def is_worthwhile(setup: Setup, observed: t.Mapping[str, ObserveResult], watch: ClusterWatch | None) -> bool:
-    """Whether workers are down, and the listening may take long."""
+def is_worthwhile(setup: Setup, observed: t.Mapping[str, ObserveResult], heartbeat_wait: ClusterWatch | None) -> bool:
+    """Return whether workers are down and the heartbeat wait may take long."""
     settings = setup["settings"]
-    # A run with one of these settings has to know all before its first act.
-    all_first = settings["p2p_plan"] or settings["p2p_gone"] or settings["p2p_leader"] or settings["p2p_rotation"]
-    if not watch or watch["patience"] <= _listening.SHORT_LOOK or all_first:
+    # With one of these settings, a run needs the complete state of the cluster before its first change.
+    needs_full_state = (
+        settings["p2p_plan"] or settings["p2p_gone"] or settings["p2p_leader"] or settings["p2p_rotation"]
+    )
+    if not heartbeat_wait or heartbeat_wait["patience"] <= _listening.SHORT_LOOK or needs_full_state:
         return False
     return not set(_listening.down(observed)) <= set(setup["voters"])
 
 
-def workers_to_start(judgement: Judgement, plan: ClusterPlan) -> list[str]:
-    """The workers that are down and idle, and whose start depends on nothing that is still open."""
-    diagnosis = judgement["before"]
-    if not diagnosis["state"]["quorum"]["ok"] or judgement["former_voters"]:
+def workers_to_start(run_plan: Judgement, plan: ClusterPlan) -> list[str]:
+    """Return the workers that are down and idle, and whose start does not depend on the heartbeat wait."""
+    diagnosis = run_plan["before"]
+    if not diagnosis["state"]["quorum"]["ok"] or run_plan["former_voters"]:
         return []
-    later = {*judgement["voters"], *judgement["jobs"], *plan["edits"], plan["coordinator"]}
+    deferred = {*run_plan["voters"], *run_plan["jobs"], *plan["edits"], plan["coordinator"]}
     connected, relays = set(diagnosis["state"]["connected_ids"]), plan["relays"]["assignments"]
-    restarted = {name for wave in judgement["waves"] for name in wave}
+    restarted = {name for wave in run_plan["waves"] for name in wave}
     return [
         name
         for name in diagnosis["work"]["down"]
-        if name in restarted and name not in later and connected.issuperset(relays.get(name) or ())
+        if name in restarted and name not in deferred and connected.issuperset(relays.get(name) or ())
     ]
 
 
-def only_early(judgement: Judgement) -> Judgement:
-    """The judgement of the first look, with no other work than that on its `early` nodes."""
-    names = set(judgement["early"])
-    return {**_with_work_on(judgement, lambda name: name in names), "act": bool(names), "misspelt": [], "edits": {}}
+def only_early(run_plan: Judgement) -> Judgement:
+    """Return the run plan of the first check, reduced to the work on its `early` nodes."""
+    names = set(run_plan["early"])
+    return {**_with_work_on(run_plan, lambda name: name in names), "act": bool(names), "misspelt": [], "edits": {}}
 
 
-def without_early(judgement: Judgement, early: Judgement) -> Judgement:
-    """The work that is left after that of the `early` judgement."""
+def without_early(run_plan: Judgement, early: Judgement) -> Judgement:
+    """Return the run plan without the work that the `early` plan has already done."""
     started = set(early["early"])
-    return _with_work_on(judgement, lambda name: name not in started)
+    return _with_work_on(run_plan, lambda name: name not in started)
 
 
-def merged(early: Judgement, rest: Judgement) -> Judgement:
-    """The judgement of the whole run: the `early` work, which is done, and the `rest`."""
-    touched = sorted({*early["touched"], *rest["touched"]})
+def merged(early: Judgement, remaining: Judgement) -> Judgement:
+    """Return the plan of the whole run: the completed `early` work, followed by the `remaining` work."""
+    touched = sorted({*early["touched"], *remaining["touched"]})
     return {
-        **rest,
+        **remaining,
         "act": True,
         "lease": True,
         "started_early": early["early"],
         "touched": touched,
         "at_work": touched,
-        "nodes": {**rest["nodes"], **early["nodes"]},
-        "configure": sorted({*early["configure"], *rest["configure"]}),
-        "left_paused": sorted({*early["left_paused"], *rest["left_paused"]}),
-        "waves": early["waves"] + rest["waves"],
+        "nodes": {**remaining["nodes"], **early["nodes"]},
+        "configure": sorted({*early["configure"], *remaining["configure"]}),
+        "left_paused": sorted({*early["left_paused"], *remaining["left_paused"]}),
+        "waves": early["waves"] + remaining["waves"],
     }
 
 
-def _with_work_on(judgement: Judgement, kept: t.Callable[[str], bool]) -> Judgement:
-    def of(names: t.Iterable[str]) -> list[str]:
-        return list(filter(kept, names))
+def _with_work_on(run_plan: Judgement, is_included: t.Callable[[str], bool]) -> Judgement:
+    def included(names: t.Iterable[str]) -> list[str]:
+        return list(filter(is_included, names))
 
-    diagnosis, planned = judgement["before"], judgement["before"]["work"]
+    diagnosis, planned = run_plan["before"], run_plan["before"]["work"]
     work: Work = {
-        "configure": of(planned["configure"]),
-        "restart": of(planned["restart"]),
-        "down": of(planned["down"]),
-        "forced": of(planned["forced"]),
+        "configure": included(planned["configure"]),
+        "restart": included(planned["restart"]),
+        "down": included(planned["down"]),
+        "forced": included(planned["forced"]),
     }
     return {
-        **judgement,
+        **run_plan,
         "before": {**diagnosis, "work": work},
-        "touched": of(judgement["touched"]),
-        "nodes": {name: work for name, work in judgement["nodes"].items() if kept(name)},
-        "configure": of(judgement["configure"]),
-        "left_paused": of(judgement["left_paused"]),
-        "evidence": of(judgement["evidence"]),
-        "waves": list(filter(None, map(of, judgement["waves"]))),
+        "touched": included(run_plan["touched"]),
+        "nodes": {name: work for name, work in run_plan["nodes"].items() if is_included(name)},
+        "configure": included(run_plan["configure"]),
+        "left_paused": included(run_plan["left_paused"]),
+        "evidence": included(run_plan["evidence"]),
+        "waves": list(filter(None, map(included, run_plan["waves"]))),
     }

@@ -26,12 +26,12 @@ def refusals(
     if observations and not _facts.runs_field(observations, {}):
         reasons = ["the embedded orchestrator elects its own leader. Run again without p2p_leader."]
     else:
-        reasons = _of_new_leader(leader, cluster, observations, untouchable)
-        reasons += _of_former_leader(leader, cluster, observations, untouchable)
+        reasons = _new_leader_problems(leader, cluster, observations, untouchable)
+        reasons += _former_leader_problems(leader, cluster, observations, untouchable)
     return [f"{leader} cannot become the leader: {reason}" for reason in reasons]
 
 
-def _of_new_leader(
+def _new_leader_problems(
     leader: str, cluster: Cluster, observations: t.Mapping[str, Observation], untouchable: t.Mapping[str, str]
 ) -> list[str]:
     if _providers.managed(cluster["hosts"].get(leader)):
@@ -50,14 +50,14 @@ def _of_new_leader(
         return [f"it is not in {cluster['source']}, and no node receives its heartbeats. Check the name."]
     if presence is Presence.SILENT:
         return ["it does not respond, and no node receives its heartbeats. Start its orchestrator, then run again."]
-    how = "Name it as `preferred_leader` in its own hosts file and restart it, then run again."
+    advice = "Name it as `preferred_leader` in its own hosts file and restart it, then run again."
     if _unmanaged_leader.is_mac(leader, cluster):
         commands = _unmanaged_leader.commands_on_mac(leader, leader, cluster, observations)
-        how = f"Run this on it, then run again: {commands}"
-    return [f"it runs as a follower, and runs cannot configure it. {how}"]
+        advice = f"Run this on it, then run again: {commands}"
+    return [f"it runs as a follower, and runs cannot configure it. {advice}"]
 
 
-def _of_former_leader(
+def _former_leader_problems(
     leader: str, cluster: Cluster, observations: t.Mapping[str, Observation], untouchable: t.Mapping[str, str]
 ) -> list[str]:
     former = cluster["preferred_leader"]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a run knows before it asks any node: the hosts file, the settings and the newest report. Pure."""
+"""Read the inputs of a run: the hosts file, the settings, the observations and the newest report. Pure."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ from .._report._shapes import EarlierReport
 
 
 class RunError(ValueError):
-    """The run can't go on. The message has one line for each reason."""
+    """The run can't continue. The message has one line for each reason."""
 
 
 # --- the hosts file ---
 
 
 def read_cluster(text: bytes, source: str, settings: Settings) -> Cluster:
-    """The content of the hosts file. Raises RunError."""
+    """Parse the hosts file. Raises RunError."""
     try:
         return _cluster_file.parse(text, source, settings["p2p_providers"], gpu_role=settings["p2p_gpu_role"])
     except _cluster_file.ClusterFileError as exc:
@@ -39,7 +39,7 @@ def read_cluster(text: bytes, source: str, settings: Settings) -> Cluster:
 
 
 def without_gone_hosts(text: bytes, source: str, settings: Settings) -> _gone.WithoutGone:
-    """The hosts file without the machines in `p2p_gone`. Raises RunError."""
+    """Return the hosts file without the machines in `p2p_gone`. Raises RunError."""
     try:
         return _gone.without_gone(text, source, settings["p2p_gone"])
     except _hosts_edit.HostsEditError as exc:
@@ -55,23 +55,23 @@ def with_leader(text: bytes, source: str, leader: str) -> bytes:
 
 
 def members(cluster: Cluster) -> list[str]:
-    """The nodes that belong to the cluster, in the order of the file."""
+    """Return the members of the cluster, in the order of the hosts file."""
     return [name for name, host in cluster["hosts"].items() if host["belongs"]]
 
 
 def endpoints(names: t.Iterable[str], cluster: Cluster) -> dict[str, list[str]]:
-    """`{node: its addresses}`, the public one first. Nodes without an address are left out."""
+    """Return the addresses of each node, the public one first. Nodes without an address are omitted."""
     hosts = cluster["hosts"]
-    found = {name: _reach.addresses(hosts[name]) for name in names if name in hosts}
-    return {name: addresses for name, addresses in found.items() if addresses}
+    addresses_by_node = {name: _reach.addresses(hosts[name]) for name in names if name in hosts}
+    return {name: addresses for name, addresses in addresses_by_node.items() if addresses}
 
 
 # --- the nodes ---
 
 
 def observations(observed: t.Mapping[str, ObserveResult]) -> dict[str, Observation]:
-    """The valid observations among what the tasks that observed the nodes registered."""
-    return {name: item["observation"] for name, item in observed.items() if item.get("observation")}
+    """Return the valid observations among the results of checking the nodes."""
+    return {name: result["observation"] for name, result in observed.items() if result.get("observation")}
 
 
 def views(observed: t.Mapping[str, ObserveResult]) -> dict[str, View | None]:
@@ -89,7 +89,7 @@ def view_of(result: ObserveResult) -> View | None:
 
 
 def plan_settings(settings: Settings) -> _plan.Options:
-    """The settings that the plan needs, without their prefix."""
+    """Return the settings that the cluster plan needs, without their prefix."""
     return {
         "pinned_seeds": settings["p2p_pinned_seeds"],
         "seeds_count": settings["p2p_seeds_count"],
@@ -104,12 +104,12 @@ def plan_setting_faults(settings: Settings) -> list[str]:
     try:
         _plan.checked_settings(plan_settings(settings))
     except _plan.PlanError as exc:
-        return [f"p2p_{fault}" for fault in exc.faults]
+        return [f"p2p_{error}" for error in exc.faults]
     return []
 
 
 def make_plan(cluster: Cluster, observations: Observations, settings: _plan.Options) -> ClusterPlan:
-    """The plan for the cluster. Raises RunError."""
+    """Compute the cluster plan. Raises RunError."""
     try:
         return _plan.plan(cluster, observations, settings)
     except _plan.PlanError as exc:
@@ -117,39 +117,39 @@ def make_plan(cluster: Cluster, observations: Observations, settings: _plan.Opti
 
 
 def resolve_names(settings: Settings, text: bytes, source: str) -> Settings:
-    """The settings with the names of hosts in place of patterns (`vast-3*`) and other spellings. Raises RunError."""
+    """Return the settings with host patterns (`vast-3*`) and alternative spellings resolved. Raises RunError."""
     hosts = list(read_cluster(text, source, settings)["hosts"])
-    known = Names(hosts, kind=MACHINES)
-    found: dict[str, list[str]] = {}
-    faults = []
+    host_names = Names(hosts, kind=MACHINES)
+    resolved: dict[str, list[str]] = {}
+    errors = []
     for setting, names in {"p2p_gone": settings["p2p_gone"], "p2p_survivors": settings["p2p_survivors"]}.items():
-        found[setting] = []
+        resolved[setting] = []
         for name in names:
-            meant = known.meant(name)
+            match = host_names.meant(name)
             if re.search(r"[*?\[]", name):
                 matching = fnmatch.filter(hosts, name)
-                faults += [] if matching else [f"{setting}: no host of {source} matches {name}"]
-                found[setting] += matching
-            elif meant.close:
-                faults.append(f"{setting}: {name} is no host of {source}; {' or '.join(meant.close)} is probably meant")
+                errors += [] if matching else [f"{setting}: no host of {source} matches {name}"]
+                resolved[setting] += matching
+            elif match.close:
+                errors.append(f"{setting}: {name} is no host of {source}; {' or '.join(match.close)} is probably meant")
             else:
-                found[setting].append(meant.name or name)
+                resolved[setting].append(match.name or name)
     leader = (settings["p2p_leader"] or "").strip()
-    meant = known.meant(leader)
-    if leader and meant.close:
-        faults.append(f"p2p_leader: {leader} is not a host in {source}. Did you mean {' or '.join(meant.close)}?")
-    elif leader and not (meant.name or re.fullmatch(r"[\w.+@~-]+", leader)):
-        faults.append(f"p2p_leader: expected the name of one node, found {leader!r}")
-    if faults:
-        raise RunError("\n".join(faults))
-    gone, survivors = found.values()
-    return {**settings, "p2p_gone": gone, "p2p_survivors": survivors, "p2p_leader": leader and (meant.name or leader)}
+    match = host_names.meant(leader)
+    if leader and match.close:
+        errors.append(f"p2p_leader: {leader} is not a host in {source}. Did you mean {' or '.join(match.close)}?")
+    elif leader and not (match.name or re.fullmatch(r"[\w.+@~-]+", leader)):
+        errors.append(f"p2p_leader: expected the name of one node, found {leader!r}")
+    if errors:
+        raise RunError("\n".join(errors))
+    gone, survivors = resolved.values()
+    return {**settings, "p2p_gone": gone, "p2p_survivors": survivors, "p2p_leader": leader and (match.name or leader)}
 
 
 # --- the newest report ---
 
 
-def _unreached(report: EarlierReport | None) -> dict[str, str]:
+def _unreachable_since(report: EarlierReport | None) -> dict[str, str]:
     """Return the nodes that could not be reached when the report was written, and since when."""
     history = report.get("history") if report else None
     records = (history.get("findings") if history else None) or {}
@@ -161,24 +161,24 @@ def _unreached(report: EarlierReport | None) -> dict[str, str]:
 
 
 def lost_long(report: EarlierReport | None, now: float, lost_after: float) -> dict[str, str]:
-    """`{node: since when}` of the nodes that could not be reached for `lost_after` seconds."""
+    """Return the nodes that have been unreachable for at least `lost_after` seconds, and since when."""
     return {
-        name: moment
-        for name, moment in _unreached(report).items()
-        if now - (epoch_seconds(moment) or now) >= lost_after
+        name: since
+        for name, since in _unreachable_since(report).items()
+        if now - (epoch_seconds(since) or now) >= lost_after
     }
 
 
 def seen_lately(report: EarlierReport | None, now: float, lost_after: float) -> list[str]:
-    """The nodes that the report saw less than `lost_after` seconds ago."""
-    unreached = _unreached(report)
-    found = []
+    """Return the nodes that, according to the report, were seen less than `lost_after` seconds ago."""
+    unreachable_since = _unreachable_since(report)
+    names = []
     after = report.get("after") if report else None
     for name, node in ((after.get("nodes") if after else None) or {}).items():
-        lost_since = unreached.get(name) if "UNREACHABLE" in node["findings"] else None
+        lost_since = unreachable_since.get(name) if "UNREACHABLE" in node["findings"] else None
         last_seen = epoch_seconds(lost_since)
         if last_seen is None and node["connected"] and report:
             last_seen = epoch_seconds(report["run"].get("finished"))
         if last_seen is not None and now - last_seen < lost_after:
-            found.append(name)
-    return found
+            names.append(name)
+    return names

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The judgement of the cluster, once for all nodes: what was found, and what a run does about it. Pure.
+"""Evaluate the whole cluster once, and produce the run plan: the findings and the work to do. Pure.
 
-`_Judgement.judge` lists the steps. `_shapes.Judgement` describes the result, which the later stages go by.
+`_Evaluation.run` lists the steps. `_run_types.RunPlan` describes the result, which all later stages follow.
 """
 
 from __future__ import annotations
@@ -41,44 +41,44 @@ from . import _early_start, _failover, _inputs, _node_work, _outlook, _pause, _p
 from ._inputs import RunError
 from ._wanted_nodes import FindRelease, SettingsOf, WantedNodes, wanted_nodes
 
-# With one of these, a node that has just been started joins late or never, and no run waits for it.
+# With one of these findings, a node that has just started joins late or never, so the run does not wait for it.
 KEPT_OUT = {"CLOCK_SKEW", "IMPORTS_BROKEN", "RESTART_LOOP"}
 # mypy only accepts a TypedDict that is made of parts if one of the parts has its optional keys.
 _NOTHING_OPTIONAL: OptionalPart = {}
 
 
 class Inputs(t.NamedTuple):
-    """What a judgement depends on, besides the hosts file and the settings."""
+    """The inputs of an evaluation, apart from the hosts file and the settings."""
 
-    # {node: what the task that observed it registered}
+    # The result of checking each node.
     observed: t.Mapping[str, ObserveResult]
-    # The views of voters that the run may not touch.
+    # The views of voters that the run may not change.
     outside: t.Mapping[str, View | None] = {}
-    # See `_shapes.Setup`.
+    # See `_run_types.RunSetup`.
     seen_lately: t.Collection[str] = ()
     lost_long: t.Mapping[str, str] = {}
-    # {node: the variable `p2p_maintenance`}, if it is set.
+    # The value of `p2p_maintenance` for each node that sets it.
     maintenance: t.Mapping[str, object] = {}
-    # The revisions for checkouts, as `_update.agreed_revisions` returns them.
+    # The revisions for checkouts, from `_checkout_update.agreed_revisions`.
     updates: t.Mapping[str, Offered] = {}
-    # With a rollback: what `node_config` would do on each node.
+    # In a rollback, what `node_config` would do on each node.
     previews: t.Mapping[str, ConfigResult] | None = None
-    # The hosts file has a new list of voters around survivors (`_recovery`).
+    # The hosts file has a new voter list that is built from survivors (`_recovery`).
     recovering: bool = False
-    # What `cluster_health` returned, if the cluster was watched again to find out who leads.
+    # The result of `cluster_health`, if the cluster was monitored to identify the leader.
     leaders: ReachedState | None = None
-    # The digest of the hosts file as its operator saved it, and when. A recovery is judged by another text.
+    # The digest and modification time of the hosts file on disk. A recovery evaluates a different text.
     saved: tuple[str, float] | None = None
     check_mode: bool = False
-    # The run has not listened yet, so the hosts file stays as it is (`_early_start`).
+    # The run has not waited for heartbeats yet, so the hosts file is not edited (`_early_start`).
     early: bool = False
-    # Say what all nodes should have, also those that need nothing.
+    # Include the desired state of all nodes, even of those that need no change.
     all_files: bool = False
-    # The nodes that tags have chosen (`_tags`), once that is decided.
+    # The nodes that tags have selected (`_tags`), if that has been decided.
     selected: t.Sequence[str] | None = None
-    # The run is at its end, and corrects nothing any more.
+    # This is the final evaluation of the run, which makes no more corrections.
     last: bool = False
-    # At the end of a run: what `_waves.not_started` and `_waves.skipped_for_jobs` return.
+    # For the final evaluation, the results of `_waves.not_started` and `_waves.skipped_for_jobs`.
     not_started: t.Mapping[str, str] = {}
     busy: t.Mapping[str, str] = {}
 
@@ -92,32 +92,32 @@ def judge(
     settings_of: SettingsOf,
     find_release: FindRelease,
 ) -> Judgement:
-    """The judgement. `text` and `source`: the hosts file and its path. Raises RunError."""
+    """Return the run plan. `text` is the content of the hosts file, and `source` its path. Raises RunError."""
     choice, selected = _tags.Choice(settings.get("p2p_tags")), inputs.selected
     if choice.is_partial and selected is None:
-        whole = _Judgement(text, source, {**settings, "p2p_tags": None}, scope, inputs)
-        diagnosis = whole.judge(settings_of, find_release)["before"]
+        unfiltered = _Evaluation(text, source, {**settings, "p2p_tags": None}, scope, inputs)
+        diagnosis = unfiltered.run(settings_of, find_release)["before"]
         if _protect.is_only_goal(settings):
             selected = _protect.healthy_nodes(scope, diagnosis)
         else:
-            selected = choice.nodes(scope, diagnosis["findings"], whole.plan["edits"])
+            selected = choice.nodes(scope, diagnosis["findings"], unfiltered.plan["edits"])
     scope = scope if selected is None else selected
-    judgement = _Judgement(text, source, settings, scope, inputs).judge(settings_of, find_release)
+    run_plan = _Evaluation(text, source, settings, scope, inputs).run(settings_of, find_release)
     if selected is not None:
-        judgement["selected"] = list(selected)
-    if not (judgement.get("held") and settings["p2p_gone"]):
-        return judgement
+        run_plan["selected"] = list(selected)
+    if not (run_plan.get("held") and settings["p2p_gone"]):
+        return run_plan
     # The removal was refused, so the report must show the cluster as it is, with those nodes.
-    actual = _Judgement(text, source, {**settings, "p2p_gone": []}, scope, inputs).judge(settings_of, find_release)
-    before, held = actual["before"], judgement["held"]
-    problems = list(dict.fromkeys([*held, *before["problems"]]))
-    return {**without_work({**actual, "before": {**before, "problems": problems}}), "held": held}
+    actual = _Evaluation(text, source, {**settings, "p2p_gone": []}, scope, inputs).run(settings_of, find_release)
+    before, refusals = actual["before"], run_plan["held"]
+    problems = list(dict.fromkeys([*refusals, *before["problems"]]))
+    return {**without_work({**actual, "before": {**before, "problems": problems}}), "held": refusals}
 
 
 def without_judgement(
     expected: t.Sequence[str], voters: t.Sequence[str], observed: t.Mapping[str, ObserveResult]
 ) -> Judgement:
-    """The result if judging failed: no work, and the state of the nodes for the report."""
+    """Return the run plan for a failed evaluation. It has no work, only the state of the nodes for the report."""
     views = _inputs.views(observed)
     _views, state = _state.views_and_state(views, None, expected, voters)
     # If only one voter was checked, no other node can confirm it. No work depends on this count.
@@ -171,8 +171,8 @@ def why_unobserved(result: ObserveResult) -> Failure:
     return _changes.connection_failure(result)
 
 
-class _Judgement:
-    """The data that the steps share. Each step uses the results of those before it."""
+class _Evaluation:
+    """The state that the steps of an evaluation share. Each step uses the results of the earlier ones."""
 
     def __init__(self, text: bytes, source: str, settings: Settings, scope: t.Sequence[str], inputs: Inputs) -> None:
         self.settings, self.inputs, self.source = settings, inputs, source
@@ -180,16 +180,18 @@ class _Judgement:
         # The new value of `preferred_leader`, if the run changes it.
         self.new_leader: str | None = None
         self.observations = _inputs.observations(observed)
-        # {node: why its answer is not an observation}
+        # For each node with an invalid response, the reason why it is invalid.
         self.invalid: dict[str, str] = {
-            name: item["observation_invalid"] for name, item in observed.items() if item.get("observation_invalid")
+            name: result["observation_invalid"]
+            for name, result in observed.items()
+            if result.get("observation_invalid")
         }
-        shared = _left_alone.same_machine(self.observations)
-        for name in shared:
+        same_machine = _left_alone.same_machine(self.observations)
+        for name in same_machine:
             del self.observations[name]
-        self.left_alone = {**shared, **_left_alone.started_elsewhere(self.observations)}
+        self.report_only = {**same_machine, **_left_alone.started_elsewhere(self.observations)}
         self.views: dict[str, View | None] = {**inputs.outside}
-        self.views.update((name, item["view"]) for name, item in self.observations.items())
+        self.views.update((name, observation["view"]) for name, observation in self.observations.items())
         text, self.misspelt = _spelling.corrected_file(text)
         self.gone = _inputs.without_gone_hosts(text, source, settings)
         still_alive = _gone.still_alive(settings["p2p_gone"], self.observations, self.views)
@@ -206,44 +208,53 @@ class _Judgement:
         self.older_file = (
             _files.older_hosts_file(self.observations, self.cluster, *inputs.saved) if inputs.saved else []
         )
-        # If no node could be observed, or if the voters have a newer file, the hosts file stays as it is.
+        # The hosts file is not edited if no node could be observed, or if the voters have a newer one.
         self.may_edit = bool(self.observations) and not self.older_file and not inputs.early
-        # After a recovery, some nodes of the scope are no members any more.
+        # After a recovery, some nodes in the scope are no longer members.
         self.scope = [name for name in scope if name in members]
         self.in_scope = frozenset(self.scope)
         self.voters = [name for name in self.cluster["voters"] if name in members]
-        # A majority that SSH doesn't reach can still be alive, by what other nodes report.
-        reported = _cluster_view.judge(self.views, self.members, self.voters, self.invalid)
-        self.working, self.serving = _proof.working(reported, self.observations), reported["quorum"]["ok"]
+        # Other nodes' reports can prove a quorum that SSH doesn't reach.
+        reported_state = _cluster_view.judge(self.views, self.members, self.voters, self.invalid)
+        self.working, self.has_quorum = (
+            _proof.working(reported_state, self.observations),
+            reported_state["quorum"]["ok"],
+        )
         self.all_voters_work = set(self.voters) <= set(self.working)
-        responded = {*self.observations, *self.invalid, *shared}
-        # {node: why it could not be observed}
+        responded = {*self.observations, *self.invalid, *same_machine}
+        # For each member that could not be observed, the reason.
         self.unreachable = {
-            name: why_unobserved(item) for name, item in observed.items() if name in members and name not in responded
+            name: why_unobserved(result)
+            for name, result in observed.items()
+            if name in members and name not in responded
         }
-        self.in_maintenance, self.faults = _pause.in_maintenance(self.cluster, inputs.maintenance)
-        self.skipped = {*self.in_maintenance, *self.left_alone}
-        # Nodes in `p2p_gone` may answer again, but are no members.
-        self.touchable = {
-            name: item for name, item in self.observations.items() if name in members and name not in self.skipped
+        self.in_maintenance, self.maintenance_errors = _pause.in_maintenance(self.cluster, inputs.maintenance)
+        self.skipped = {*self.in_maintenance, *self.report_only}
+        # Nodes in `p2p_gone` may respond again, but they are not members.
+        self.changeable = {
+            name: observation
+            for name, observation in self.observations.items()
+            if name in members and name not in self.skipped
         }
 
-    def judge(self, settings_of: SettingsOf, find_release: FindRelease) -> Judgement:
-        """All steps, in order. Raises RunError."""
+    def run(self, settings_of: SettingsOf, find_release: FindRelease) -> Judgement:
+        """Run all steps in order, and return the run plan. Raises RunError."""
         refused_failover = self._change_leader()
         self.plan = self._make_plan()
         self.edits, hosts_content = self._edited_hosts_file()
-        wanted = self._wanted_nodes(hosts_content, settings_of, find_release)
-        self.nodes = wanted.nodes
-        self.change = self._requested_change()
-        reachable = list(self.touchable)
-        held = _voter_change.refusals(self.change, self.members, self.scope, reachable) if self.change else []
-        held += refused_failover
-        self.diagnosis = self._diagnose(wanted.bare, held)
+        desired = self._desired_nodes(hosts_content, settings_of, find_release)
+        self.nodes = desired.nodes
+        self.voter_change = self._requested_change()
+        reachable = list(self.changeable)
+        refusals = (
+            _voter_change.refusals(self.voter_change, self.members, self.scope, reachable) if self.voter_change else []
+        )
+        refusals += refused_failover
+        self.diagnosis = self._diagnose(desired.not_installed, refusals)
 
         previews: dict[str, ConfigResult] = {}
         if self.inputs.previews is None:
-            work, refused = self._with_protection(*self._repairs(wanted.refused))
+            work, refused = self._with_protection(*self._repairs(desired.refused))
         else:
             work, refused, previews = self._rollback(self.inputs.previews)
 
@@ -251,11 +262,13 @@ class _Judgement:
         generations = {name: node.generation for name, node in self.nodes.items()}
         node_work = _node_work.of_nodes(self.nodes, self.diagnosis, work, previews)
         connected = set(self.diagnosis["state"]["connected_ids"])
-        filtered = {name: node.generation["generation"] for name, node in self.nodes.items() if node.has_firewall}
+        firewall_generations = {
+            name: node.generation["generation"] for name, node in self.nodes.items() if node.has_firewall
+        }
         observations = {name: node.observation for name, node in self.nodes.items()}
         leader_part = self._leader_part(work)
-        rolls_back_to_leader = all(item["back"] is None or item["back"]["leader_agreed"] for item in node_work.values())
-        judgement: Judgement = {
+        rolls_back_to_leader = all(task["back"] is None or task["back"]["leader_agreed"] for task in node_work.values())
+        run_plan: Judgement = {
             **_NOTHING_OPTIONAL,
             **leader_part,
             **self._cluster_part(),
@@ -263,8 +276,8 @@ class _Judgement:
             **self._work_part(work),
             **file_part,
             "act": bool(work.touched or any(file_part.values())),
-            "serving": self.serving,
-            "filtered": _firewall.confirmed(filtered, observations, connected),
+            "serving": self.has_quorum,
+            "filtered": _firewall.confirmed(firewall_generations, observations, connected),
             "refused": refused,
             "behind": _cluster_secrets.outdated_nodes(self.members, generations, self.observations),
             "makes_secrets": any(_cluster_secrets.uses_generated(self.nodes[name].settings) for name in work.configure),
@@ -272,12 +285,10 @@ class _Judgement:
             "expects_leader": rolls_back_to_leader and not leader_part["moves_leader"],
         }
         if self.inputs.all_files:
-            judgement["wanted"] = {name: _node_work.wanted(node) for name, node in self.nodes.items()}
-        judgement = {**without_work(judgement), "held": held} if held else judgement
+            run_plan["wanted"] = {name: _node_work.wanted(node) for name, node in self.nodes.items()}
+        run_plan = {**without_work(run_plan), "held": refusals} if refusals else run_plan
         return (
-            {**judgement, "early": _early_start.workers_to_start(judgement, self.plan)}
-            if self.inputs.early
-            else judgement
+            {**run_plan, "early": _early_start.workers_to_start(run_plan, self.plan)} if self.inputs.early else run_plan
         )
 
     # --- the steps ---
@@ -289,7 +300,7 @@ class _Judgement:
             return []
         if self.inputs.previews is not None or self.inputs.recovering:
             return ["p2p_leader cannot be combined with a rollback or a recovery. Run `stabilize` with it afterwards."]
-        refusals = _failover.refusals(leader, self.cluster, self.observations, self._untouchable())
+        refusals = _failover.refusals(leader, self.cluster, self.observations, self._unchangeable_nodes())
         if refusals or leader == self.cluster["preferred_leader"]:
             return refusals
         if self.older_file:
@@ -300,52 +311,56 @@ class _Judgement:
         self.cluster["findings"] += _file_findings.misspelt(self.misspelt, self.source)
         return []
 
-    def _untouchable(self) -> dict[str, str]:
+    def _unchangeable_nodes(self) -> dict[str, str]:
         """Return why the run cannot change a member, for each such member."""
-        reasons = {name: f"{name} could not be checked over SSH" for name in self.members if name not in self.touchable}
-        reasons.update((name, f"runs skip {name} ({item['code']})") for name, item in self.left_alone.items())
+        reasons = {
+            name: f"{name} could not be checked over SSH" for name in self.members if name not in self.changeable
+        }
+        reasons.update((name, f"runs skip {name} ({finding['code']})") for name, finding in self.report_only.items())
         reasons.update((name, f"{name} is in maintenance") for name in self.in_maintenance)
         reasons.update((name, f"--limit leaves out {name}") for name in self.members if name not in self.in_scope)
         return reasons
 
     def _make_plan(self) -> ClusterPlan:
-        """The plan. Raises RunError."""
-        # Nodes that can't be observed keep their place if others see them, if an earlier report saw them not long ago,
-        # and in maintenance.
+        """Compute the cluster plan. Raises RunError."""
+        # A node that can't be observed keeps its place if other nodes receive its heartbeats, if a recent report saw
+        # it, or if it is in maintenance.
         views = {name: view for name, view in self.views.items() if view}
-        seen_by_others = {peer for view in views.values() for peer, record in view["peers"].items() if record["moved"]}
-        answering = {name for name, view in views.items() if view["answers"]}
-        away = {*seen_by_others, *self.inputs.seen_lately, *self.in_maintenance} - {*self.observations, *answering}
-        chosen = {*self.scope, *self.in_maintenance}
-        outside_limit = [name for name in self.voters if name not in chosen]
+        seen_by_others = {
+            peer for view in views.values() for peer, peer_status in view["peers"].items() if peer_status["moved"]
+        }
+        responding = {name for name, view in views.items() if view["answers"]}
+        away = {*seen_by_others, *self.inputs.seen_lately, *self.in_maintenance} - {*self.observations, *responding}
+        within_limit = {*self.scope, *self.in_maintenance}
+        outside_limit = [name for name in self.voters if name not in within_limit]
         settings: _plan.Options = {
             **_inputs.plan_settings(self.settings),
             "touch": [name for name in self.scope if name not in self.skipped],
             "working": self.working,
             "away": sorted(away),
-            "unresponsive": self.inputs.outside.keys() - answering - seen_by_others,
+            "unresponsive": self.inputs.outside.keys() - responding - seen_by_others,
             "limited": any(_providers.managed(self.cluster["hosts"][name]) for name in outside_limit),
         }
         plan = _inputs.make_plan(self.cluster, self.observations, settings)
-        for name in self._without_raft(plan):
+        for name in self._voters_to_disable_raft(plan):
             plan["nodes"][name]["without_raft"] = True
         return plan
 
-    def _without_raft(self, plan: ClusterPlan) -> list[str]:
+    def _voters_to_disable_raft(self, plan: ClusterPlan) -> list[str]:
         """Return the voters on which Raft has to be switched off, because it elects a second leader."""
         _views, state = _state.views_and_state(
             self.views, self.inputs.leaders, self.members, self.voters, [*self.unreachable]
         )
-        able = set(self.scope) & set(self.touchable)
-        # Raft elects again as soon as the run has started these.
-        starting = {name for name in self.voters if name in able and _proof.is_down(self.observations[name])}
+        changeable = set(self.scope) & set(self.changeable)
+        # Raft holds a new election as soon as the run has started these voters.
+        starting = {name for name in self.voters if name in changeable and _proof.is_down(self.observations[name])}
         has_quorum = len({*state["quorum"]["alive_ids"], *starting}) >= state["quorum"]["majority"]
         if not has_quorum or self.inputs.previews is not None:
             return []
-        restarting = {name for name, planned in plan["nodes"].items() if planned["steps_down"]}
+        restarting = {name for name, node_plan in plan["nodes"].items() if node_plan["steps_down"]}
         restarting.update(filter(None, [self._successor(plan)]))
         voters, agreed = self.cluster["voters"], state["leader_agreed"]
-        return _raft.to_switch_off(voters, plan["leader"], self.observations, able, agreed, restarting)
+        return _raft.to_switch_off(voters, plan["leader"], self.observations, changeable, agreed, restarting)
 
     def _successor(self, plan: ClusterPlan) -> str | None:
         """Return the preferred leader if it is a managed node that has not taken over yet."""
@@ -355,42 +370,47 @@ class _Judgement:
         return None if _succession.has_taken_over(self.observations[name]) else name
 
     def _edited_hosts_file(self) -> tuple[Edits, str]:
-        """The corrections of the hosts file, and its new content."""
-        wanted = self.choice.edits(self.plan["edits"]) if self.may_edit else {}
-        edits, blocked = _hosts_edit.possible(self.gone.text, wanted, self.source)
-        self.cluster["findings"] += _file_findings.by_hand(blocked, wanted)
-        # A run moves only some clients to other relays. What it leaves to the next one is not missing on any node.
-        made = {} if self.inputs.last else edits
-        return edits, _hosts_edit.edit(self.gone.text, made, self.source).content.decode("utf-8")
+        """Return the corrections to the hosts file, and its new content."""
+        requested = self.choice.edits(self.plan["edits"]) if self.may_edit else {}
+        edits, blocked = _hosts_edit.possible(self.gone.text, requested, self.source)
+        self.cluster["findings"] += _file_findings.by_hand(blocked, requested)
+        # A run moves only some clients to other relays. Edits that are left for the next run must not make the nodes'
+        # files look outdated.
+        applied = {} if self.inputs.last else edits
+        return edits, _hosts_edit.edit(self.gone.text, applied, self.source).content.decode("utf-8")
 
-    def _wanted_nodes(self, hosts_content: str, settings_of: SettingsOf, find_release: FindRelease) -> WantedNodes:
-        """What each node should have. Raises RunError if the settings have faults."""
-        field = _facts.runs_field(self.observations, self.views)
-        found = wanted_nodes(
+    def _desired_nodes(self, hosts_content: str, settings_of: SettingsOf, find_release: FindRelease) -> WantedNodes:
+        """Return the desired state of each node. Raises RunError if the settings are invalid."""
+        runs_upstream = _facts.runs_field(self.observations, self.views)
+        desired = wanted_nodes(
             self.cluster,
             self.plan,
-            self.touchable,
+            self.changeable,
             hosts_content,
             settings_of,
             find_release,
             self.inputs.updates,
-            field,
+            runs_upstream,
         )
-        faults = [*self.faults, *found.faults]
+        errors = [*self.maintenance_errors, *desired.errors]
         if self.settings["p2p_rotation"]:
-            faults += _cluster_secrets.rotation_faults({name: node.settings for name, node in found.nodes.items()})
-        if faults:
-            raise RunError("\n".join(faults))
-        return found
+            errors += _cluster_secrets.rotation_faults({name: node.settings for name, node in desired.nodes.items()})
+        if errors:
+            raise RunError("\n".join(errors))
+        return desired
 
     def _requested_change(self) -> _voter_change.Change | None:
-        """The change of voters that the hosts file asks for. A rollback and a recovery make none."""
+        """Return the change of voters that the hosts file requests. A rollback or a recovery makes none."""
         if self.inputs.previews is not None or self.inputs.recovering:
             return None
         return _voter_change.requested_change(self.cluster, self.views, self.observations)
 
-    def _diagnose(self, bare: t.Mapping[str, str], held: t.Sequence[str]) -> Diagnosis:
-        pauses = {name: item["pause"] for name, item in self.observations.items() if name in self.cluster["voters"]}
+    def _diagnose(self, not_installed: t.Mapping[str, str], refusals: t.Sequence[str]) -> Diagnosis:
+        pauses = {
+            name: observation["pause"]
+            for name, observation in self.observations.items()
+            if name in self.cluster["voters"]
+        }
         inputs, nodes = self.inputs, self.nodes
         targets: dict[str, Target] = {
             name: {
@@ -413,55 +433,60 @@ class _Judgement:
             token_given=any(node.settings["cluster_token"] for node in nodes.values()),
             unfiltered={name: node.missing_firewall() for name, node in nodes.items()},
             maintenance=self.in_maintenance,
-            bare=bare,
+            bare=not_installed,
             older_hosts_file=self.older_file,
-            left_alone=self.left_alone,
+            left_alone=self.report_only,
             not_started=inputs.not_started,
             busy=inputs.busy,
             paused=_pause.pause_reasons(self.settings["p2p_paused"], pauses),
-            refused=held,
+            refused=refusals,
         )
         return _diagnosis.diagnose(self.cluster, self.plan, self.observations, self.settings, context)
 
     def _requested_by_file(self, name: str) -> list[str]:
-        """What the hosts file asks of a node that works."""
-        host, observation, change = self.cluster["hosts"][name], self.observations[name], self.change
+        """Return the changes that the hosts file requires on a running node."""
+        host, observation, change = self.cluster["hosts"][name], self.observations[name], self.voter_change
         if self.inputs.recovering:
             new_voters = name in self.voters
         elif change and _facts.is_field(observation):
             new_voters = name in (*change.former, *change.wanted)
         else:
-            # A node with a list of its own gets that of the hosts file, too.
-            new_voters = bool(_voters.other_list(name, observation, self.cluster)) or self._may_miss_a_voter(name)
-        # A node that takes no work reads at its next start that it should. Until then, its GPU costs money for nothing.
+            # A node with its own voter list gets the list from the hosts file too.
+            new_voters = bool(_voters.other_list(name, observation, self.cluster)) or self._may_dial_old_voter_address(
+                name
+            )
+        # A node that takes no work only reads its new role at its next start. Until then, its GPU is idle.
         view = observation["view"]
         idle_gpu = _gpu_roles.should_work(host) and view is not None and view["capabilities"] == []
         # It would take the lead again after a reset, until it has restarted with the new file.
-        led = self.plan["nodes"][name]["steps_down"] and _succession.names_itself(name, observation)
-        return ["voters"] * new_voters + ["role"] * idle_gpu + ["leader"] * led
+        must_step_down = self.plan["nodes"][name]["steps_down"] and _succession.names_itself(name, observation)
+        return ["voters"] * new_voters + ["role"] * idle_gpu + ["leader"] * must_step_down
 
-    def _may_miss_a_voter(self, name: str) -> bool:
-        """Whether an embedded voter may dial the former address of one that is out. It reads them while it runs."""
-        node, copy = self.nodes[name], self.observations[name]["hosts_file"]
-        differs = node.generation["target"]["files"].get(copy["path"] or "") not in (None, copy["sha256"])
-        one_is_out = name in self.voters and not self.all_voters_work
-        return one_is_out and differs and node.embedded and node.files_may_wait() and not self.older_file
+    def _may_dial_old_voter_address(self, name: str) -> bool:
+        """Return whether an embedded voter may be dialling the old address of a disconnected voter.
 
-    def _to_change(self) -> set[str]:
-        """The nodes that need new files or a restart."""
+        The embedded orchestrator reads addresses from the hosts file while it runs.
+        """
+        node, hosts_file = self.nodes[name], self.observations[name]["hosts_file"]
+        differs = node.generation["target"]["files"].get(hosts_file["path"] or "") not in (None, hosts_file["sha256"])
+        voter_is_missing = name in self.voters and not self.all_voters_work
+        return voter_is_missing and differs and node.embedded and node.files_may_wait() and not self.older_file
+
+    def _nodes_to_change(self) -> set[str]:
+        """Return the nodes that need new files or a restart."""
         return {*self.diagnosis["work"]["configure"], *self.diagnosis["work"]["restart"]}
 
     def _repairs(self, refused: dict[str, list[str]]) -> tuple[_node_work.Work, dict[str, list[str]]]:
-        """The repairs, and why nodes are left as they are. `refused`: those for which that is known already."""
+        """Return the repairs, and why nodes are skipped. `refused` has the reasons that are already known."""
         if _protect.is_only_goal(self.settings):
             return _node_work.Work([], [], [], {}, [], []), {}
-        refused = {**self._refused_repairs(refused), **self._voters_left_alone(self._to_change())}
+        refused = {**self._refused_repairs(refused), **self._skipped_voters(self._nodes_to_change())}
         nodes = {name: node for name, node in self.nodes.items() if name in self.in_scope or not self.choice.is_partial}
         work, successor = _node_work.repairs(nodes, self.diagnosis, refused), self._successor(self.plan)
         if successor in self.diagnosis["work"]["restart"] and successor not in work.restart:
             # Otherwise no node would lead.
-            why = [f"it keeps leading, because this run does not restart the new leader {successor}"]
-            refused.update((name, why) for name in work.restart if self.plan["nodes"][name]["steps_down"])
+            reasons = [f"it keeps leading, because this run does not restart the new leader {successor}"]
+            refused.update((name, reasons) for name in work.restart if self.plan["nodes"][name]["steps_down"])
             work = _node_work.repairs(nodes, self.diagnosis, refused)
         return self._with_new_files(work), refused
 
@@ -478,7 +503,7 @@ class _Judgement:
             and name not in excluded
             and _protect.needs_protection(self.nodes[name], self.diagnosis["nodes"][name]["findings"], requested)
         }
-        unleased = self._voters_left_alone(candidates)
+        unleased = self._skipped_voters(candidates)
         work, skipped = _protect.with_protection(work, {n: node for n, node in candidates.items() if n not in unleased})
         self.nodes.update((name, candidates[name]) for name in work.protect)
         return work, {**refused, **unleased, **skipped}
@@ -486,55 +511,55 @@ class _Judgement:
     def _rollback(
         self, previews: t.Mapping[str, ConfigResult]
     ) -> tuple[_node_work.Work, dict[str, list[str]], dict[str, ConfigResult]]:
-        """What is rolled back, why nodes are left as they are, and the previews of the others."""
-        previews = {name: item for name, item in previews.items() if name not in self.in_maintenance}
-        left_alone = {
-            **self._voters_left_alone(previews),
+        """Return the work of a rollback, why nodes are skipped, and the previews of the other nodes."""
+        previews = {name: preview for name, preview in previews.items() if name not in self.in_maintenance}
+        skipped = {
+            **self._skipped_voters(previews),
             **_cluster_secrets.back_to_first_release(previews, self.observations),
         }
         failed = {
-            name: [f"what it would go back to can't be seen: {_changes.reason(item)}"]
-            for name, item in previews.items()
-            if item.get("failed") or item.get("unreachable")
+            name: [f"what it would go back to can't be seen: {_changes.reason(preview)}"]
+            for name, preview in previews.items()
+            if preview.get("failed") or preview.get("unreachable")
         }
-        previews = {name: item for name, item in previews.items() if name not in left_alone}
-        return _node_work.rollback(self.nodes, previews), {**failed, **left_alone}, previews
+        previews = {name: preview for name, preview in previews.items() if name not in skipped}
+        return _node_work.rollback(self.nodes, previews), {**failed, **skipped}, previews
 
     def _refused_repairs(self, refused: dict[str, list[str]]) -> dict[str, list[str]]:
-        """Why nodes are left as they are. Connected nodes that need no change are not mentioned."""
-        connected, to_change = set(self.diagnosis["state"]["connected_ids"]), self._to_change()
+        """Return why nodes are skipped. Connected nodes that need no change are omitted."""
+        connected, to_change = set(self.diagnosis["state"]["connected_ids"]), self._nodes_to_change()
         settings = {name: node.settings for name, node in self.nodes.items()}
         cut_off = {
             **_cluster_secrets.would_lose_token(settings, connected, self.observations),
             **_cluster_secrets.would_cut_off(settings, connected, self.observations),
         }
-        refused = {**refused, **{name: why for name, why in cut_off.items() if name in to_change}}
-        work_well = {name for name in connected if name in self.nodes and not self.nodes[name].embedded}
+        refused = {**refused, **{name: reasons for name, reasons in cut_off.items() if name in to_change}}
+        healthy = {name for name in connected if name in self.nodes and not self.nodes[name].embedded}
         # The operator asked for an update, so its refusal must be reported even if the node needs nothing else.
-        work_well -= {name for name, node in self.nodes.items() if node.update_refusal}
-        refused = {name: why for name, why in refused.items() if name in to_change or name not in work_well}
-        held = _cluster_secrets.held_by_first_release(
-            connected, self.diagnosis["state"]["quorum"]["ok"], self.touchable
+        healthy -= {name for name, node in self.nodes.items() if node.update_refusal}
+        refused = {name: reasons for name, reasons in refused.items() if name in to_change or name not in healthy}
+        blocked = _cluster_secrets.held_by_first_release(
+            connected, self.diagnosis["state"]["quorum"]["ok"], self.changeable
         )
-        held = {name: why for name, why in held.items() if name in to_change or name not in connected}
-        return {**refused, **held}
+        blocked = {name: reasons for name, reasons in blocked.items() if name in to_change or name not in connected}
+        return {**refused, **blocked}
 
-    def _voters_left_alone(self, names: t.Container[str]) -> dict[str, list[str]]:
-        """Why the voters among `names` are left alone, if SSH reaches no majority of the living voters.
+    def _skipped_voters(self, names: t.Container[str]) -> dict[str, list[str]]:
+        """Return why the voters among `names` are skipped if the cluster has quorum but SSH doesn't reach a quorum.
 
-        Without the leases of a majority, a second run could stop other voters at the same time.
+        Without leases on a quorum of voters, a second run could stop other voters at the same time.
         """
-        reached = sum(name not in self.unreachable for name in self.voters)
-        if not self.serving or reached > len(self.voters) // 2:
+        reachable = sum(name not in self.unreachable for name in self.voters)
+        if not self.has_quorum or reachable > len(self.voters) // 2:
             return {}
-        why = (
-            f"SSH reaches {reached} of {len(self.voters)} voters, "
+        reason = (
+            f"SSH reaches {reachable} of {len(self.voters)} voters, "
             "and no voter is touched until it reaches a majority of them"
         )
-        return {name: [why] for name in self.voters if name in names}
+        return {name: [reason] for name in self.voters if name in names}
 
     def _with_new_files(self, work: _node_work.Work) -> _node_work.Work:
-        """The work, with new files for all nodes that restart anyway."""
+        """Return the work, with up-to-date files for every node that restarts anyway."""
         outdated = [name for name in work.restart if self.nodes[name].files_stay]
         for name in outdated:
             self.nodes[name] = self.nodes[name].rewritten(self.plan["nodes"][name])
@@ -547,7 +572,7 @@ class _Judgement:
             return {"edits": {}, "misspelt": [], "listed": None, "preferred_leader": None}
         return {
             "edits": {**self.gone.edits, **self.edits},
-            "misspelt": [item.for_report() for item in self.misspelt] if self.may_edit else [],
+            "misspelt": [correction.for_report() for correction in self.misspelt] if self.may_edit else [],
             "listed": self.gone.listed,
             "preferred_leader": self.new_leader,
         }
@@ -590,7 +615,7 @@ class _Judgement:
         }
 
     def _voters_part(self) -> VotersPart:
-        listed, change, state = self.cluster["voters"], self.change, self.diagnosis["state"]
+        listed, change, state = self.cluster["voters"], self.voter_change, self.diagnosis["state"]
         former = change.former if change else []
         voting = dict.fromkeys([*self.voters, *former])
         leased = [name for name in voting if _providers.managed(self.cluster["hosts"].get(name))]
@@ -614,12 +639,12 @@ class _Judgement:
 
     def _work_part(self, work: _node_work.Work) -> WorkPart:
         state, nodes = self.diagnosis["state"], self.nodes
-        jobs = {name: _node_work.jobs_at_risk(item) for name, item in self.observations.items()}
-        jobs = {name: words for name, words in jobs.items() if words}
+        jobs = {name: _node_work.jobs_at_risk(observation) for name, observation in self.observations.items()}
+        jobs = {name: description for name, description in jobs.items() if description}
         order = _wave_order.Options(
             batch_percent=self.settings["p2p_batch"],
             busy=list(jobs),
-            former=self.change.former if self.change else (),
+            former=self.voter_change.former if self.voter_change else (),
             unresponsive=[name for name in work.restart if not _proof.is_down(self.observations[name])],
         )
         restart, configure = set(work.restart), set(work.configure)
@@ -627,17 +652,17 @@ class _Judgement:
         return {
             "touched": work.touched,
             # A correction of the hosts file needs some host to run on.
-            "at_work": work.touched or [name for name in self.scope if name in self.touchable][:1] or self.scope[:1],
-            # Nobody waits for a node that is out, unless it is restarted or has just been started.
+            "at_work": work.touched or [name for name in self.scope if name in self.changeable][:1] or self.scope[:1],
+            # The run does not wait for a disconnected node, unless it is restarted or has just started.
             "reachable": [
                 name
                 for name in self.scope
-                if name in self.touchable
+                if name in self.changeable
                 and (state["nodes"][name]["connected"] or name in restart or self._is_joining(name))
             ],
             "configure": work.configure,
             "waves": self._waves(work, order),
-            "jobs": {name: words for name, words in jobs.items() if name in restart},
+            "jobs": {name: description for name, description in jobs.items() if name in restart},
             "lease": bool(work.configure or work.restart or work.left_paused),
             "left_paused": work.left_paused,
             "evidence": [
@@ -649,7 +674,7 @@ class _Judgement:
 
 
 class _NoWork(FilePart):
-    """The keys of a judgement that make a run act."""
+    """The keys of a run plan that make a run change something."""
 
     touched: list[str]
     configure: list[str]
@@ -692,12 +717,12 @@ def _host_summary(host: Host) -> HostSummary:
     return t.cast(HostSummary, {key: value for key, value in host.items() if key in HostSummary.__annotations__})
 
 
-def without_work(judgement: Judgement) -> Judgement:
-    """The same findings for a run that does nothing."""
-    return {**judgement, **_no_work(), "before": {**judgement["before"], "work": no_work()}}
+def without_work(run_plan: Judgement) -> Judgement:
+    """Return the run plan with the same findings, but without any work."""
+    return {**run_plan, **_no_work(), "before": {**run_plan["before"], "work": no_work()}}
 
 
-def with_outdated_plan(judgement: Judgement, plan: Plan, reasons: t.Sequence[str]) -> Judgement:
-    """The judgement of a run that does nothing because the premises of its plan have changed."""
-    first = f"the cluster has changed since the plan {plan['id']} was made, so nothing was done:"
-    return {**without_work(judgement), "moved": [first, *reasons]}
+def with_outdated_plan(run_plan: Judgement, plan: Plan, reasons: t.Sequence[str]) -> Judgement:
+    """Return a run plan without work, because the preconditions of the saved plan have changed."""
+    heading = f"the cluster has changed since the plan {plan['id']} was made, so nothing was done:"
+    return {**without_work(run_plan), "moved": [heading, *reasons]}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""For which nodes a run listens again after its first look, who is asked, and for how long. Pure."""
+"""Decide whose heartbeats a run waits for after its first check, which nodes it queries, and for how long. Pure."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from .._report._run_shapes import Setup
 from . import _inputs
 from ._shapes import ClusterWatch
 
-# How many nodes one node asks at the same time.
+# The maximum number of nodes that one node queries at the same time.
 MOST_ASKED = 32
-# Seconds to listen if the run would restart none of the unheard nodes: while the majority depends on them, and
-# otherwise. Nodes send a heartbeat every 10 to 15 s.
+# How long to wait if the run would restart none of the awaited nodes. The first value applies while quorum depends on
+# them. Nodes send a heartbeat every 10 to 15 s.
 MAJORITY_LOOK = 60.0
 SHORT_LOOK = 20.0
-# Seconds to listen at least if several nodes lead: the time for which they have to, and one more answer.
+# The minimum wait if several nodes claim to lead: long enough to confirm that they do, plus one more response.
 LEADERS_LOOK = LEADER_SECONDS + 5.0
 
 
@@ -30,28 +30,28 @@ def unheard(
     observed: t.Mapping[str, ObserveResult],
     views: t.Mapping[str, View | None],
     expected: t.Sequence[str],
-    last: bool = False,
+    final: bool = False,
 ) -> list[str]:
-    """The expected nodes that nobody has heard yet, and somebody may still hear. `last`: at the end of the run.
+    """Return the expected nodes from which no heartbeat has been received yet, but still could be.
 
-    Workers outside the limit are none of the run's business.
+    Workers outside the limit are ignored. `final` is set for the check at the end of the run.
     """
     _views, state = _state.views_and_state(views, None, setup["expected"], setup["voters"])
-    # Enough nodes have proved already that they don't hear these.
+    # Enough nodes have already confirmed that they receive no heartbeats from these.
     missed = [name for name, node in state["nodes"].items() if len(node["missed_by"]) >= _proof.WITNESSES]
-    known = {*state["connected_ids"], *missed, *down(observed), *setup["in_maintenance"]}
-    if not last:
-        # Workers that were started a moment ago are left to join, whether they are heard already or not.
-        known |= set(_joining(observed, setup["settings"]["p2p_join_grace"])) - set(setup["voters"])
-    own = {*setup["scope"], *setup["voters"]}
-    found = [name for name in expected if name in own and name not in known]
-    found += [name for name in _recently_heard(setup, views) if name not in found]
-    answering = _state.answering(views)
-    # Nobody hears itself.
-    return found if any(other != name for name in found for other in answering) else []
+    decided = {*state["connected_ids"], *missed, *down(observed), *setup["in_maintenance"]}
+    if not final:
+        # Workers that have just started get time to join, whether or not they have sent a heartbeat.
+        decided |= set(_joining_nodes(observed, setup["settings"]["p2p_join_grace"])) - set(setup["voters"])
+    relevant = {*setup["scope"], *setup["voters"]}
+    awaited = [name for name in expected if name in relevant and name not in decided]
+    awaited += [name for name in _unresponsive_with_recent_heartbeat(setup, views) if name not in awaited]
+    responding = _state.answering(views)
+    # A node can't confirm its own heartbeat.
+    return awaited if any(other != name for name in awaited for other in responding) else []
 
 
-def _recently_heard(setup: Setup, views: t.Mapping[str, View | None]) -> list[str]:
+def _unresponsive_with_recent_heartbeat(setup: Setup, views: t.Mapping[str, View | None]) -> list[str]:
     """Return the leaders and unmanaged nodes that do not respond, but sent a heartbeat shortly before the check.
 
     Only their next heartbeat shows whether they are out of reach or have just died.
@@ -68,7 +68,7 @@ def _recently_heard(setup: Setup, views: t.Mapping[str, View | None]) -> list[st
 
 
 def claiming(views: t.Mapping[str, View | None]) -> list[str]:
-    """The nodes that call themselves the leader."""
+    """Return the nodes that claim to be the leader."""
     return [name for name, view in _state.answering(views).items() if view["role"] == "leader"]
 
 
@@ -78,62 +78,69 @@ def cluster_watch(
     setup: Setup,
     observed: t.Mapping[str, ObserveResult],
     views: t.Mapping[str, View | None],
-    unheard: t.Sequence[str],
-    last: bool = False,
+    awaited: t.Sequence[str],
+    final: bool = False,
     leaders_known: bool = False,
 ) -> ClusterWatch | None:
-    """How to listen for the `unheard` nodes and to those that lead. None if SSH reaches no node that could ask others.
+    """Plan how to wait for the heartbeats of the `awaited` nodes, and how to monitor the leaders.
 
-    `last`: at the end of the run, when nothing is restarted any more. `leaders_known`: several leaders are no reason
-    to listen for longer.
+    Return None if SSH reaches no node that could query the others. `final` is set at the end of the run, when nothing
+    more is restarted. With `leaders_known`, several leaders do not extend the wait.
 
     Raises RunError.
     """
-    answering = _state.answering(views)
-    able = [name for name in (*setup["voters"], *answering, *setup["scope"]) if observation_of(observed.get(name))]
-    if not able:
+    responding = _state.answering(views)
+    reachable = [
+        name for name in (*setup["voters"], *responding, *setup["scope"]) if observation_of(observed.get(name))
+    ]
+    if not reachable:
         return None
-    asked = next((name for name in able if name in answering), able[0])
-    watching = [name for name in answering if name in setup["watch"]]
-    # Asking these again would only add timeouts. Their heartbeats decide.
-    unresponsive = _recently_heard(setup, views)
-    to_ask = [name for name in unheard if name not in unresponsive]
-    listening = dict.fromkeys([*setup["voters"], *claiming(views), *watching, *to_ask])
-    not_asked = {asked, *down(observed)}
-    others = [name for name in listening if name not in not_asked][:MOST_ASKED]
+    querying_node = next((name for name in reachable if name in responding), reachable[0])
+    watchers = [name for name in responding if name in setup["watch"]]
+    # Querying these again would only add timeouts. Their heartbeats decide.
+    unresponsive = _unresponsive_with_recent_heartbeat(setup, views)
+    to_query = [name for name in awaited if name not in unresponsive]
+    observers = dict.fromkeys([*setup["voters"], *claiming(views), *watchers, *to_query])
+    excluded = {querying_node, *down(observed)}
+    others = [name for name in observers if name not in excluded][:MOST_ASKED]
     _views, state = _state.views_and_state(views, None, setup["expected"], setup["voters"])
-    expected, patience = _listening_time(setup, observed, unheard, state["quorum"]["ok"])
-    patience = min(patience, MAJORITY_LOOK) if last else patience
+    expected, timeout = _wait_condition(setup, observed, awaited, state["quorum"]["ok"])
+    timeout = min(timeout, MAJORITY_LOOK) if final else timeout
     if len(claiming(views)) > 1 and not leaders_known:
-        patience = max(patience, LEADERS_LOOK)
+        timeout = max(timeout, LEADERS_LOOK)
     cluster = _inputs.read_cluster(text, source, setup["settings"])
-    return {"asked": asked, "others": _inputs.endpoints(others, cluster), "expected": expected, "patience": patience}
+    return {
+        "asked": querying_node,
+        "others": _inputs.endpoints(others, cluster),
+        "expected": expected,
+        "patience": timeout,
+    }
 
 
-def _listening_time(
-    setup: Setup, observed: t.Mapping[str, ObserveResult], unheard: t.Sequence[str], majority: bool
+def _wait_condition(
+    setup: Setup, observed: t.Mapping[str, ObserveResult], awaited: t.Sequence[str], has_quorum: bool
 ) -> tuple[list[str], float]:
-    """The nodes whose heartbeats end the listening, and after how many seconds it ends without them.
+    """Return the nodes whose heartbeats end the wait, and the timeout in seconds.
 
-    Meanwhile, the others may be heard, too.
+    Heartbeats of other nodes that arrive during the wait count too.
     """
-    window, seen = float(setup["settings"]["p2p_window"]), _inputs.observations(observed)
-    # Only proof that they are out lets the run restart them.
-    to_prove = [name for name in unheard if name in seen and not _proof.has_full_disk(seen[name])]
-    voters = [] if majority else [name for name in unheard if name in setup["voters"]]
+    window, observations = float(setup["settings"]["p2p_window"]), _inputs.observations(observed)
+    # The run may only restart them if it can prove that they are disconnected.
+    to_prove = [name for name in awaited if name in observations and not _proof.has_full_disk(observations[name])]
+    voters = [] if has_quorum else [name for name in awaited if name in setup["voters"]]
     if to_prove:
         return list(dict.fromkeys([*to_prove, *voters])), window
     if voters:
         return voters, min(window, MAJORITY_LOOK)
-    return list(unheard) or setup["voters"], min(window, SHORT_LOOK)
+    return list(awaited) or setup["voters"], min(window, SHORT_LOOK)
 
 
 def down(observed: t.Mapping[str, ObserveResult]) -> list[str]:
-    """The nodes that run no orchestrator, as they say themselves."""
-    return [name for name, item in _inputs.observations(observed).items() if _proof.is_down(item)]
+    """Return the nodes on which the check found no orchestrator process."""
+    return [name for name, observation in _inputs.observations(observed).items() if _proof.is_down(observation)]
 
 
-def _joining(observed: t.Mapping[str, ObserveResult], grace: float) -> list[str]:
-    """The nodes whose process is younger than `grace` seconds."""
-    ages = {name: _facts.process_age(item) for name, item in _inputs.observations(observed).items()}
+def _joining_nodes(observed: t.Mapping[str, ObserveResult], grace: float) -> list[str]:
+    """Return the nodes whose process is younger than `grace` seconds."""
+    ages = {name: _facts.process_age(observation) for name, observation in _inputs.observations(observed).items()}
     return [name for name, age in ages.items() if age is not None and age < grace]

@@ -22,7 +22,9 @@ def needed_restarts(diagnosis: Diagnosis, leader: str | None) -> list[str]:
     state = diagnosis["state"]
     if state["leader_agreed"] and leader in (None, state["leader"]):
         return []
-    nodes = {item["node"] for item in diagnosis["findings"] if item["code"] in CAUSES and item["repairable"]}
+    nodes = {
+        finding["node"] for finding in diagnosis["findings"] if finding["code"] in CAUSES and finding["repairable"]
+    }
     if leader in diagnosis["work"]["restart"]:
         nodes.add(leader)
     return sorted(name for name in nodes if name)
@@ -32,9 +34,9 @@ def unsolved(diagnosis: Diagnosis, needed: t.Sequence[str], restarted: t.Contain
     """Return the problems with quorum or the leader for which the run has no step, one sentence each."""
     codes = OF_LEADER if diagnosis["state"]["quorum"]["ok"] else (*OF_LEADER, *OF_QUORUM)
     sentences = [
-        f"{item['summary']} ({item['code']})"
-        for item in diagnosis["findings"]
-        if item["code"] in codes and not item["repairable"]
+        f"{finding['summary']} ({finding['code']})"
+        for finding in diagnosis["findings"]
+        if finding["code"] in codes and not finding["repairable"]
     ]
     skipped = [name for name in needed if name not in restarted]
     if skipped and not sentences:

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pauses of all runs, and the maintenance of single nodes. Pure.
+"""Evaluate pauses, which block all runs, and the maintenance mode of single nodes. Pure.
 
-A pause is written to a majority of the voters (`module_utils/_cluster/pause.py`). A run is refused if a single voter
-has it, because every run sees a majority. A voter that comes back with an old pause refuses runs, too, until `resume`.
+A pause is written to a quorum of the voters (`module_utils/_cluster/pause.py`). Every run sees a quorum, so a run is
+refused if any voter has a pause. A voter that comes back with an old pause blocks runs too, until `resume` is run.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from . import _leases
 
 
 def faults(settings: Settings) -> list[str]:
-    """What is wrong with `p2p_paused`."""
+    """Return the validation errors of `p2p_paused`."""
     try:
         _switch.reason("p2p_paused", settings["p2p_paused"])
     except ValueError as exc:
@@ -30,89 +30,96 @@ def faults(settings: Settings) -> list[str]:
 
 
 def in_maintenance(cluster: Cluster, variables: t.Mapping[str, object]) -> tuple[dict[str, str], list[str]]:
-    """`({node: reason}, faults)`. `variables`: {node: its `p2p_maintenance`}, which overrides the hosts file."""
-    found, wrong = {}, []
+    """Return the reason for each node that is in maintenance, and the validation errors.
+
+    `variables` has each node's `p2p_maintenance`, which overrides the hosts file.
+    """
+    reasons, errors = {}, []
     for name, host in cluster["hosts"].items():
         try:
-            why = _switch.reason("p2p_maintenance", variables[name]) if name in variables else host["maintenance"]
+            reason = _switch.reason("p2p_maintenance", variables[name]) if name in variables else host["maintenance"]
         except ValueError as exc:
-            wrong.append(f"{name}: {exc}")
+            errors.append(f"{name}: {exc}")
             continue
-        if why is not None and host["belongs"]:
-            found[name] = why
-    return found, wrong
+        if reason is not None and host["belongs"]:
+            reasons[name] = reason
+    return reasons, errors
 
 
 def pause_reasons(setting: object, pauses: t.Mapping[str, Pause | None]) -> list[str]:
-    """Who paused runs, and why, one line each.
+    """Return who paused runs and why, one line for each pause.
 
-    `setting`: the value of `p2p_paused`. `pauses`: {voter: its pause}, None if it has none.
+    `setting` is the value of `p2p_paused`. `pauses` has each voter's pause, or None if it has none.
     """
-    why = _switch.reason("p2p_paused", setting)
-    found = [] if why is None else [f"p2p_paused on the controller: {why}"]
-    voters_of: dict[str, list[str]] = {}
+    reason = _switch.reason("p2p_paused", setting)
+    lines = [] if reason is None else [f"p2p_paused on the controller: {reason}"]
+    voters_by_pause: dict[str, list[str]] = {}
     for voter, pause in pauses.items():
         if pause:
             since = f" since {pause['since']}" if pause["since"] else ""
-            voters_of.setdefault(f"{pause['who']}{since}: {pause['why']}", []).append(voter)
-    found += [f"{words} (on {_text.names(voters)})" for words, voters in voters_of.items()]
-    return [_text.one_line(line) for line in found]
+            voters_by_pause.setdefault(f"{pause['who']}{since}: {pause['why']}", []).append(voter)
+    lines += [f"{description} (on {_text.names(voters)})" for description, voters in voters_by_pause.items()]
+    return [_text.one_line(line) for line in lines]
 
 
-def _pauses_seen(results: t.Iterable[PauseResult]) -> dict[str, Pause | None]:
-    """The pauses of the voters that answered. `results`: of a loop over the voters."""
+def _reported_pauses(results: t.Iterable[PauseResult]) -> dict[str, Pause | None]:
+    """Return the pause of each voter that responded. `results` comes from a loop over the voters."""
     return {
-        str(item.get("item")): item.get("pause")
-        for item in results
-        if not (item.get("failed") or item.get("unreachable") or item.get("skipped"))
+        str(result.get("item")): result.get("pause")
+        for result in results
+        if not (result.get("failed") or result.get("unreachable") or result.get("skipped"))
     }
 
 
-def refusal(setting: object, results: t.Sequence[PauseResult], judgement: Judgement, at_work: bool) -> str | None:
-    """Why a run may not continue. None if it may. `results`: what the voters answered about pauses.
+def refusal(setting: object, results: t.Sequence[PauseResult], run_plan: Judgement, holds_leases: bool) -> str | None:
+    """Return why the run may not continue, or None. `results` has the voters' responses about pauses.
 
-    A run that is `at_work` has to see as many voters as it needs leases. Before that, taking the leases checks this.
+    A run that `holds_leases` must see as many voters as it needs leases. Before that, acquiring the leases checks this.
     """
-    pauses = _pauses_seen(results)
+    pauses = _reported_pauses(results)
     reasons = pause_reasons(setting, pauses)
-    touched = "Nothing more is touched" if at_work else "Nothing was touched"
+    consequence = "Nothing more is touched" if holds_leases else "Nothing was touched"
     if reasons:
-        way_out = "To let runs act again: `ansible-playbook ringrift.p2p.resume`"
-        return f"runs are paused by {'; by '.join(reasons)}. {touched}. {way_out}"
-    if at_work and not _leases.enough(pauses, judgement):
-        voters, former = judgement["voters"], judgement["former_voters"]
+        advice = "To let runs act again: `ansible-playbook ringrift.p2p.resume`"
+        return f"runs are paused by {'; by '.join(reasons)}. {consequence}. {advice}"
+    if holds_leases and not _leases.enough(pauses, run_plan):
+        voters, former = run_plan["voters"], run_plan["former_voters"]
         needed = "a majority of the former list and of the new is" if former else f"{len(voters) // 2 + 1} are"
         return (
             f"whether runs are paused can't be seen: {len(pauses)} of {len({*voters, *former})} voters could be asked, "
-            f"{needed} needed. {touched}."
+            f"{needed} needed. {consequence}."
         )
     return None
 
 
-def outcome(state: str, answers: t.Mapping[str, PauseResult | None], setting: object = None) -> tuple[bool, str]:
-    """`(whether it worked on a majority of the voters, in words)`, after runs were `paused` or `resumed` (the `state`).
+def outcome(state: str, results: t.Mapping[str, PauseResult | None], setting: object = None) -> tuple[bool, str]:
+    """Return whether pausing or resuming succeeded on a quorum of voters, and a message about it.
 
-    `answers`: {voter: what `run_pause` returned}, None if the voter was not asked.
+    `state` is `paused` or `resumed`. `results` has each voter's result of `run_pause`, or None if it was not queried.
     """
-    pauses = _pauses_seen({"item": name, **item} for name, item in answers.items() if item)
-    done = [name for name, pause in pauses.items() if bool(pause) == (state == "paused")]
-    lost = [
-        f"{name}: {_changes.reason(item) if item else 'outside the limit of this run'}"
-        for name, item in answers.items()
+    pauses = _reported_pauses({"item": name, **result} for name, result in results.items() if result)
+    succeeded = [name for name, pause in pauses.items() if bool(pause) == (state == "paused")]
+    failures = [
+        f"{name}: {_changes.reason(result) if result else 'outside the limit of this run'}"
+        for name, result in results.items()
         if name not in pauses
     ]
-    count, needed = f"{len(done)} of {len(answers)} voters", len(answers) // 2 + 1
-    enough = len(done) >= needed
+    count, needed = f"{len(succeeded)} of {len(results)} voters", len(results) // 2 + 1
+    has_quorum = len(succeeded) >= needed
     if state == "paused":
-        by = "; by ".join(pause_reasons(None, {name: pauses[name] for name in done}))
-        sentence = f"Runs are paused by {by}." if enough else f"The pause is on {count} only, {needed} are needed."
+        reasons = "; by ".join(pause_reasons(None, {name: pauses[name] for name in succeeded}))
+        message = (
+            f"Runs are paused by {reasons}." if has_quorum else f"The pause is on {count} only, {needed} are needed."
+        )
     else:
-        sentence = f"No pause is left on {count}." if enough else f"Only {count} could be asked, {needed} are needed."
+        message = (
+            f"No pause is left on {count}." if has_quorum else f"Only {count} could be asked, {needed} are needed."
+        )
         if pause_reasons(setting, {}):
-            sentence += " p2p_paused is still set on the controller."
-    if lost:
-        sentence += f" Not reached: {_text.names(lost)}."
-    if lost and not (enough and state == "paused"):
-        may = "Runs that see it are refused all the same" if state == "paused" else "A pause may be left there"
-        sentence += f" {may}; run the same again once they can be reached."
-    return enough, sentence
+            message += " p2p_paused is still set on the controller."
+    if failures:
+        message += f" Not reached: {_text.names(failures)}."
+    if failures and not (has_quorum and state == "paused"):
+        consequence = "Runs that see it are refused all the same" if state == "paused" else "A pause may be left there"
+        message += f" {consequence}; run the same again once they can be reached."
+    return has_quorum, message

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which healthy nodes get the keeper without a restart. Pure."""
+"""Decide which healthy nodes get the keeper without a restart. Pure."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whom a run asks about the cluster, and what. Pure."""
+"""Decide which nodes a run queries about the cluster and what it asks for, and merge their responses. Pure."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ from .._report._run_shapes import Questions, Setup
 from . import _inputs, _pause
 from ._shapes import SecondLook
 
-# How many nodes ask the voters outside the scope. One of them is likely to reach them.
+# How many nodes query the voters outside the scope. At least one of them is likely to reach those voters.
 ASKERS = 3
-# Seconds of the first look at each node. What is open then is found out by a few nodes for all.
+# The duration of the first check of each node. A few nodes then resolve what is still unknown for the whole cluster.
 FIRST_LOOK = 10.0
 
 
@@ -34,23 +34,24 @@ def prepare(
     run: str = "",
     maintenance: t.Mapping[str, object] | None = None,
 ) -> Questions:
-    """What to ask. Raises RunError.
+    """Return what to probe on which nodes. Raises RunError.
 
-    `scope`: the hosts of the play, of which the run may touch the members. `maintenance`: {node: `p2p_maintenance`}.
+    `scope` lists the hosts of the play, of which the run may only change cluster members. `maintenance` has each node's
+    `p2p_maintenance`.
     """
     text = _spelling.corrected_file(text)[0]
     cluster = _inputs.read_cluster(_inputs.without_gone_hosts(text, source, settings).text, source, settings)
     plan = _inputs.make_plan(cluster, {}, _inputs.plan_settings(settings))
     members = _inputs.members(cluster)
-    heard = [name for name in members if not _providers.managed(cluster["hosts"][name])]
-    # The group of a provider also has machines that are gone.
-    managed = set(members).difference(heard)
+    unmanaged = [name for name in members if not _providers.managed(cluster["hosts"][name])]
+    # A provider's group also contains machines that no longer exist.
+    managed = set(members).difference(unmanaged)
     scope = [name for name in scope if name in managed]
     voters = [name for name in cluster["voters"] if name in members]
-    outside = [name for name in voters if name not in scope and name not in heard]
-    # The present leader and the requested one are asked even if they are outside the limit or not members.
+    outside = [name for name in voters if name not in scope and name not in unmanaged]
+    # The current leader and the requested one are queried even if they are outside the limit or not members.
     leaders = [name for name in (cluster["preferred_leader"], settings["p2p_leader"]) if name and name not in scope]
-    others = _inputs.endpoints([*outside, *heard, *leaders], cluster)
+    others = _inputs.endpoints([*outside, *unmanaged, *leaders], cluster)
     return {
         "scope": scope,
         "expected": members,
@@ -59,7 +60,7 @@ def prepare(
         "candidates": plan["candidates"],
         "voters": voters,
         "voters_outside": outside,
-        "heard": heard,
+        "heard": unmanaged,
         "leaders_outside": leaders,
         "others": others,
         "askers": ([name for name in voters if name in scope] + scope)[:ASKERS] if others else [],
@@ -68,78 +69,83 @@ def prepare(
 
 
 def with_asked_voters(
-    observed: t.Mapping[str, ObserveResult], asked: t.Sequence[ObserveResult]
+    observed: t.Mapping[str, ObserveResult], voter_results: t.Sequence[ObserveResult]
 ) -> dict[str, ObserveResult]:
-    """Return the results of the first check, with the voters that were asked over SSH among the `others` of one node.
+    """Return the check results, with the voters that were queried over SSH added to the `others` of one node.
 
-    From then on, it makes no difference how a voter outside the limit was asked.
+    From then on, it makes no difference how a voter outside the limit was queried.
     """
-    views = {item["item"]: _inputs.view_of(item) for item in asked if not item.get("skipped")}
+    views = {result["item"]: _inputs.view_of(result) for result in voter_results if not result.get("skipped")}
     holder = next(iter(_inputs.observations(observed)), None)
     if not holder or not any(views.values()):
         return dict(observed)
     observation = observed[holder]["observation"]
-    others = _with_later_views(observation["others"], views)
+    others = _merge_views_by_node(observation["others"], views)
     return {**observed, holder: {**observed[holder], "observation": {**observation, "others": others}}}
 
 
-def _with_later_views(
+def _merge_views_by_node(
     first: t.Mapping[str, View | None] | None, later: t.Mapping[str, View | None] | None
 ) -> dict[str, View | None]:
-    """Return the views of both checks. What the first one proved about a node stays."""
+    """Merge the views of two checks. What the first one proved about a node is kept."""
     merged = dict(first or {})
     for name, view in (later or {}).items():
-        merged[name] = _later_view(merged.get(name), view) if view else merged.get(name)
+        merged[name] = _merge_views(merged.get(name), view) if view else merged.get(name)
     return merged
 
 
 def views_outside(
-    setup: Questions, observed: t.Mapping[str, ObserveResult], asked: t.Sequence[ObserveResult] = ()
+    setup: Questions, observed: t.Mapping[str, ObserveResult], voter_results: t.Sequence[ObserveResult] = ()
 ) -> dict[str, View | None]:
-    """The views of voters outside the scope, and of nodes that are only `heard` by others.
+    """Return the views of voters outside the scope, and of unmanaged nodes.
 
-    `observed`: the results of the observed nodes, which asked the others. `asked`: the results of asking the voters
-    themselves. A voter that did not answer has None. A node that is only `heard` is left out then, as it may just be
-    out of reach.
+    `observed` has the results of the checked nodes, which queried the others over HTTP. `voter_results` has the results
+    of querying the voters over SSH. A voter without any view has None. An unmanaged node that did not respond is
+    omitted, because it may just be out of reach.
     """
-    answers = [item["others"] for item in _inputs.observations(observed).values() if item["others"]]
-    answers += [{item["item"]: _inputs.view_of(item)} for item in asked if not item.get("skipped")]
-    found: dict[str, View | None] = {}
+    reports = [
+        observation["others"] for observation in _inputs.observations(observed).values() if observation["others"]
+    ]
+    reports += [{result["item"]: _inputs.view_of(result)} for result in voter_results if not result.get("skipped")]
+    best_views: dict[str, View | None] = {}
     for name in [*setup["voters_outside"], *setup["heard"]]:
-        views = [view for answer in answers if (view := answer.get(name))]
-        found[name] = next((view for view in views if view["answers"]), views[0] if views else None)
-    return {name: view for name, view in found.items() if name not in setup["heard"] or (view and view["answers"])}
+        views = [view for report in reports if (view := report.get(name))]
+        best_views[name] = next((view for view in views if view["answers"]), views[0] if views else None)
+    return {name: view for name, view in best_views.items() if name not in setup["heard"] or (view and view["answers"])}
 
 
-def with_watch(observed: t.Mapping[str, ObserveResult], watched: ObserveResult | None) -> dict[str, ObserveResult]:
-    """The results of the first look, with what the nodes said when the cluster was watched after it."""
-    seen = observation_of(watched)
-    if not seen:
+def with_watch(observed: t.Mapping[str, ObserveResult], wait_result: ObserveResult | None) -> dict[str, ObserveResult]:
+    """Return the results of the first check, updated with what the nodes reported during the heartbeat wait."""
+    later = observation_of(wait_result)
+    if not later:
         return dict(observed)
-    asked, found = seen["node_id"], dict(observed)
-    for name, view in {**seen["others"], asked: seen["view"]}.items():
-        first = observation_of(found.get(name))
+    querying_node, merged = later["node_id"], dict(observed)
+    for name, view in {**later["others"], querying_node: later["view"]}.items():
+        first = observation_of(merged.get(name))
         if first and view:
-            found[name] = {**found[name], "observation": {**first, "view": _later_view(first["view"], view)}}
-    own = observation_of(found.get(asked))
-    if own:
+            merged[name] = {**merged[name], "observation": {**first, "view": _merge_views(first["view"], view)}}
+    observation = observation_of(merged.get(querying_node))
+    if observation:
         others, unexpected = (
-            _with_later_views(own["others"], seen["others"]),
-            {**own["unexpected"], **seen["unexpected"]},
+            _merge_views_by_node(observation["others"], later["others"]),
+            {**observation["unexpected"], **later["unexpected"]},
         )
-        found[asked] = {**found[asked], "observation": {**own, "others": others, "unexpected": unexpected}}
-    return found
+        merged[querying_node] = {
+            **merged[querying_node],
+            "observation": {**observation, "others": others, "unexpected": unexpected},
+        }
+    return merged
 
 
-def _later_view(first: View | None, later: View) -> View:
-    """What a node reported in both looks. If it answered in one of them, that one counts."""
+def _merge_views(first: View | None, later: View) -> View:
+    """Merge a node's views from two checks. If it responded in only one of them, that view is used."""
     if first is None or (later["answers"] and not first["answers"]):
         return later
     if not later["answers"]:
         return first if first["answers"] or first["window"] > later["window"] else later
-    heard = {name for view in (first, later) for name, peer in view["peers"].items() if peer["moved"]}
+    with_heartbeat = {name for view in (first, later) for name, peer in view["peers"].items() if peer["moved"]}
     peers: dict[str, Peer] = {
-        name: {**peer, "moved": name in heard, "silent": name not in heard and peer["silent"]}
+        name: {**peer, "moved": name in with_heartbeat, "silent": name not in with_heartbeat and peer["silent"]}
         for name, peer in {**first["peers"], **later["peers"]}.items()
     }
     return {
@@ -147,7 +153,7 @@ def _later_view(first: View | None, later: View) -> View:
         "peers": peers,
         "roles_seen": list(dict.fromkeys([*first["roles_seen"], *later["roles_seen"]])),
         "leaders_seen": list(dict.fromkeys([*first["leaders_seen"], *later["leaders_seen"]])),
-        # The later look knows these better.
+        # The later check has more recent values for these.
         "window": later["window"],
         "role": later["role"],
         "leader_id": later["leader_id"],
@@ -160,9 +166,9 @@ def _later_view(first: View | None, later: View) -> View:
 
 
 def leader_in_doubt(setup: Setup, views: t.Mapping[str, View | None]) -> bool:
-    """Whether the views leave open who leads, so that the cluster has to be watched again."""
-    seen, state = _state.views_and_state(views, None, setup["expected"], setup["voters"])
-    return _state.in_doubt(state, seen) and not _stays_without_leader(_state.answering(seen))
+    """Return whether the views do not identify the leader, so that the cluster has to be monitored."""
+    all_views, state = _state.views_and_state(views, None, setup["expected"], setup["voters"])
+    return _state.in_doubt(state, all_views) and not _stays_without_leader(_state.answering(all_views))
 
 
 def _stays_without_leader(views: t.Mapping[str, View]) -> bool:
@@ -170,8 +176,8 @@ def _stays_without_leader(views: t.Mapping[str, View]) -> bool:
     responses = list(views.items())
     if not _facts.runs_field({}, views) or any(_presence.has_led(view) for view in views.values()):
         return False
-    unasked = _presence.named_leaders(responses) - views.keys()
-    return not any(_presence.of(name, responses) in _presence.MAY_LEAD for name in unasked)
+    not_queried = _presence.named_leaders(responses) - views.keys()
+    return not any(_presence.of(name, responses) in _presence.MAY_LEAD for name in not_queried)
 
 
 def raft_explains_leaders(setup: Setup, observed: t.Mapping[str, ObserveResult]) -> bool:
@@ -180,16 +186,16 @@ def raft_explains_leaders(setup: Setup, observed: t.Mapping[str, ObserveResult])
 
 
 def second_look(text: bytes, source: str, setup: Setup, views: t.Mapping[str, View | None]) -> SecondLook:
-    """How `cluster_health` is to find out who leads. Raises RunError."""
-    answering = _state.answering(views)
-    have_led = [name for name, view in answering.items() if "leader" in view["roles_seen"]]
+    """Plan how `cluster_health` should identify the leader. Raises RunError."""
+    responding = _state.answering(views)
+    have_led = [name for name, view in responding.items() if "leader" in view["roles_seen"]]
     settings = setup["settings"]
     seconds = min(float(settings["p2p_window"]), LEADER_SECONDS)
-    answering_in_scope = answering.keys() & setup["scope"]
-    able = [name for name in (*setup["voters"], *setup["scope"]) if name in answering_in_scope]
+    responding_in_scope = responding.keys() & setup["scope"]
+    candidates = [name for name in (*setup["voters"], *setup["scope"]) if name in responding_in_scope]
     cluster = _inputs.read_cluster(text, source, settings)
     return {
-        "asked": next(iter(able), setup["scope"][0]),
+        "asked": next(iter(candidates), setup["scope"][0]),
         "endpoints": _inputs.endpoints(dict.fromkeys([*setup["voters"], *have_led]), cluster),
         "seconds": seconds,
         "timeout": min(float(settings["p2p_timeout"]), 3 * seconds),

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A new list of voters around survivors, for a cluster that has lost its majority for good. Pure.
+"""Build a new voter list from the survivors of a cluster that has permanently lost quorum. Pure.
 
-A voter that is left out may know of votes and entries that no other has, and the lost voters together could elect a
-leader of their own. So each of them has to be gone: by what this run and earlier reports saw, or because the operator
-says so.
+A voter that is dropped may know of votes and log entries that no other voter has, and the dropped voters together could
+elect their own leader. So each of them must be confirmed as gone, either by this run and earlier reports, or by the
+operator.
 """
 
 from __future__ import annotations
@@ -31,17 +31,19 @@ from . import _inputs, _judgement
 MINIMUM_VOTERS = 3
 REFUSED = "No new list of voters is made, and nothing was touched:"
 # The key in the hosts file that marks a lost voter.
-_LOST = "p2p_voter_lost"
+_LOST_KEY = "p2p_voter_lost"
 
 
 class Recovery(t.NamedTuple):
-    # The hosts file with the new list of voters, and how it was changed.
+    """The new voter list, and the changes to the hosts file that produce it."""
+
+    # The hosts file with the new voter list, and the edits that were applied.
     content: bytes
     edits: Edits
-    # The new content of `p2p_voters`. None: each host has its own entry.
+    # The new value of `p2p_voters`, or None if each host has its own entry.
     listed: list[str] | None
     survivors: list[str]
-    # What the survivors know, who votes from now on, and what may be lost.
+    # For the operator: what the survivors know, who votes from now on, and what may be lost.
     lines: list[str]
 
 
@@ -51,52 +53,54 @@ def recover(
     settings: Settings,
     scope: t.Collection[str],
     observed: t.Mapping[str, ObserveResult],
-    lost_long: t.Collection[str],
+    long_unreachable: t.Collection[str],
 ) -> Recovery:
-    """The new list of voters. Raises RunError with all reasons against it.
+    """Return the new voter list. Raises RunError with all reasons against a recovery.
 
-    `observed`: what the task that observed each node registered. `lost_long`: nodes that could not be reached for
+    `observed` has the result of checking each node. `long_unreachable` lists the nodes that have been unreachable for
     longer than `p2p_lost_after`.
     """
     cluster = _inputs.read_cluster(text, source, settings)
     hosts, survivors = cluster["hosts"], list(dict.fromkeys(settings["p2p_survivors"]))
     observations = _inputs.observations(observed)
-    views = {name: item["view"] for name, item in observations.items()}
-    # The lists of voters that the survivors use.
-    lists = [reported_voters(observations[name]) or cluster["voters"] for name in survivors if name in observations]
-    former = list(dict.fromkeys([*cluster["voters"], *(name for names in lists for name in names)]))
+    views = {name: observation["view"] for name, observation in observations.items()}
+    # The voter lists that the survivors use.
+    voter_lists = [
+        reported_voters(observations[name]) or cluster["voters"] for name in survivors if name in observations
+    ]
+    former = list(dict.fromkeys([*cluster["voters"], *(name for names in voter_lists for name in names)]))
     lost = [name for name in former if name not in survivors]
-    faults = _survivor_faults(survivors, former, observed, observations)
-    if faults:
-        raise _inputs.RunError("\n".join([REFUSED, *faults]))
+    errors = _validate_survivors(survivors, former, observed, observations)
+    if errors:
+        raise _inputs.RunError("\n".join([REFUSED, *errors]))
 
-    faults = [f"p2p_gone: {name} is no host of {source}" for name in settings["p2p_gone"] if name not in hosts]
+    errors = [f"p2p_gone: {name} is no host of {source}" for name in settings["p2p_gone"] if name not in hosts]
     outside = [name for name in former if name in hosts and hosts[name]["belongs"] and name not in scope]
     if outside:
-        faults.append(f"{', '.join(outside)} can't be asked: run it without --limit")
-    if all(2 * len(set(names) & set(survivors)) > len(set(names)) for names in lists):
-        faults.append(
+        errors.append(f"{', '.join(outside)} can't be asked: run it without --limit")
+    if all(2 * len(set(names) & set(survivors)) > len(set(names)) for names in voter_lists):
+        errors.append(
             f"{', '.join(survivors)} are a majority of the voters, so nothing has to be forced: "
             f"`{_catalogue.STABILIZE} -e p2p_gone={','.join(lost)}`"
         )
-    # New machines under the names of lost voters. They live, but know nothing of what the lost ones knew.
-    renewed = [name for name in lost if (view := views.get(name)) and view["state_lost"]]
-    faults += _still_alive([name for name in lost if name not in renewed], observations, views)
-    marked = [name for name in lost if name in hosts and hosts[name]["entry"].get(_LOST)]
-    doubtful = [name for name in lost if name not in {*settings["p2p_gone"], *lost_long, *marked, *outside}]
-    faults += _doubts(doubtful, survivors, settings)
+    # These are new machines with the names of lost voters. They are up, but have none of the lost voters' state.
+    replaced = [name for name in lost if (view := views.get(name)) and view["state_lost"]]
+    errors += _signs_of_life([name for name in lost if name not in replaced], observations, views)
+    marked = [name for name in lost if name in hosts and hosts[name]["entry"].get(_LOST_KEY)]
+    unconfirmed = [name for name in lost if name not in {*settings["p2p_gone"], *long_unreachable, *marked, *outside}]
+    errors += _unconfirmed_losses(unconfirmed, survivors, settings)
     if cluster["preferred_leader"] in lost:
-        faults.append(f"preferred_leader in {source} is {cluster['preferred_leader']}: name another, or nobody leads")
+        errors.append(f"preferred_leader in {source} is {cluster['preferred_leader']}: name another, or nobody leads")
     added = _new_voters(survivors, lost, cluster, observations, views)
     if len(survivors) + len(added) < MINIMUM_VOTERS:
-        faults.append(
+        errors.append(
             f"an election needs {MINIMUM_VOTERS} voters, and too few other members are fit to be one. Add a machine to "
             f"{source} that is no container and that the others can dial, and start its orchestrator"
         )
-    if faults:
-        raise _inputs.RunError("\n".join([REFUSED, *faults]))
+    if errors:
+        raise _inputs.RunError("\n".join([REFUSED, *errors]))
 
-    edits, listed = _changes_of_file(text, cluster, survivors, added, lost, renewed)
+    edits, listed = _hosts_file_edits(text, cluster, survivors, added, lost, replaced)
     try:
         content = _hosts_edit.edit(text, edits, source, listed).content
     except _hosts_edit.HostsEditError as exc:
@@ -104,18 +108,18 @@ def recover(
     return Recovery(content, edits, listed, survivors, _summary(survivors, added, lost, views))
 
 
-def with_new_voters(judgement: Judgement, recovery: Recovery) -> Judgement:
-    """The judgement by the new hosts file, with the changes that led to it. Survivors restart first."""
-    edits = {**judgement["edits"]}
+def with_new_voters(run_plan: Judgement, recovery: Recovery) -> Judgement:
+    """Return the run plan with the recovery's changes to the hosts file added. Survivors restart first."""
+    edits = {**run_plan["edits"]}
     for name, changes in recovery.edits.items():
         edits[name] = {**changes, **edits.get(name, {})}
-    survivors, voters = set(recovery.survivors), set(judgement["voters"])
+    survivors, voters = set(recovery.survivors), set(run_plan["voters"])
     return {
-        **judgement,
+        **run_plan,
         "edits": edits,
-        "waves": sorted(judgement["waves"], key=lambda wave: (survivors.isdisjoint(wave), voters.isdisjoint(wave))),
+        "waves": sorted(run_plan["waves"], key=lambda wave: (survivors.isdisjoint(wave), voters.isdisjoint(wave))),
         "listed": recovery.listed,
-        "listed_voters": judgement["voters"],
+        "listed_voters": run_plan["voters"],
         "recovering": True,
         "act": True,
     }
@@ -124,56 +128,58 @@ def with_new_voters(judgement: Judgement, recovery: Recovery) -> Judgement:
 # --- reasons against a recovery ---
 
 
-def _survivor_faults(
+def _validate_survivors(
     survivors: t.Sequence[str],
     former: t.Sequence[str],
     observed: t.Mapping[str, ObserveResult],
     observations: t.Mapping[str, Observation],
 ) -> list[str]:
-    """What is wrong with `p2p_survivors`, with names that are right."""
-    fit = [name for name in former if name in observations]
-    answering = f"voters that answer: {', '.join(fit) or 'none'}"
+    """Return the validation errors of `p2p_survivors`, each with the names that would be valid."""
+    reachable = [name for name in former if name in observations]
+    valid_names = f"voters that answer: {', '.join(reachable) or 'none'}"
     if not survivors:
-        lost = [name for name in former if name not in fit]
-        return [f"name the voters that are left: `{_voters.removal_command(lost, fit or ['LEFT'], former)}`"]
-    faults = []
+        lost = [name for name in former if name not in reachable]
+        return [f"name the voters that are left: `{_voters.removal_command(lost, reachable or ['LEFT'], former)}`"]
+    errors = []
     for name in survivors:
         if name not in former:
-            close = difflib.get_close_matches(name, fit or former, 1)
-            meant = f"; did you mean {close[0]}?" if close else ""
-            faults.append(f"p2p_survivors: {name} is no voter{meant} ({answering})")
+            close = difflib.get_close_matches(name, reachable or former, 1)
+            suggestion = f"; did you mean {close[0]}?" if close else ""
+            errors.append(f"p2p_survivors: {name} is no voter{suggestion} ({valid_names})")
         elif name not in observations:
-            why = _judgement.why_unobserved(observed.get(name) or {}).message
-            faults.append(f"p2p_survivors: {name} can't be reached ({why}); {answering}")
-    return faults
+            reason = _judgement.why_unobserved(observed.get(name) or {}).message
+            errors.append(f"p2p_survivors: {name} can't be reached ({reason}); {valid_names}")
+    return errors
 
 
-def _still_alive(lost: t.Sequence[str], observations: t.Mapping[str, Observation], views: Views) -> list[str]:
-    """The lost voters that are alive, with proof."""
-    faults = []
+def _signs_of_life(lost: t.Sequence[str], observations: t.Mapping[str, Observation], views: Views) -> list[str]:
+    """Return an error with the evidence for each supposedly lost voter that is alive."""
+    errors = []
     for name in lost:
-        proofs = ["its machine answers over SSH"] if name in observations else []
-        proofs += [f"its heartbeat moves for {by}" for by, view in views.items() if has_heard(view, name)][:1]
+        evidence = ["its machine answers over SSH"] if name in observations else []
+        evidence += [
+            f"its heartbeat moves for {observer}" for observer, view in views.items() if has_heard(view, name)
+        ][:1]
         addresses = [
             address
-            for item in observations.values()
-            for address, candidate in item["candidates"].items()
+            for observation in observations.values()
+            for address, candidate in observation["candidates"].items()
             if candidate["health"] and candidate["node_id"] == name
         ]
-        proofs += [f"it answers at {address}" for address in addresses[:1]]
-        if proofs:
-            faults.append(f"{name} is not lost: {', '.join(proofs)}. Name it in p2p_survivors, or repair it first")
-    return faults
+        evidence += [f"it answers at {address}" for address in addresses[:1]]
+        if evidence:
+            errors.append(f"{name} is not lost: {', '.join(evidence)}. Name it in p2p_survivors, or repair it first")
+    return errors
 
 
-def _doubts(doubtful: t.Sequence[str], survivors: t.Sequence[str], settings: Settings) -> list[str]:
-    """Why it is not certain that these voters are gone for good."""
-    if not doubtful:
+def _unconfirmed_losses(unconfirmed: t.Sequence[str], survivors: t.Sequence[str], settings: Settings) -> list[str]:
+    """Return an error if it is not certain that these voters are permanently gone."""
+    if not unconfirmed:
         return []
     hours = settings["p2p_lost_after"] / 3600
-    gone = [*settings["p2p_gone"], *doubtful]
+    gone = [*settings["p2p_gone"], *unconfirmed]
     return [
-        f"no report shows that {', '.join(doubtful)} can't be reached for {hours:g} hours (p2p_lost_after). Only "
+        f"no report shows that {', '.join(unconfirmed)} can't be reached for {hours:g} hours (p2p_lost_after). Only "
         f"where these machines are gone for good, and you know it: "
         f"`{_catalogue.RECOVER} -e p2p_survivors={','.join(survivors)} -e p2p_gone={','.join(gone)}`"
     ]
@@ -189,32 +195,38 @@ def _new_voters(
     observations: t.Mapping[str, Observation],
     views: Views,
 ) -> list[str]:
-    """Members that become voters, so that there is an odd number of voters, and at least three."""
+    """Return the members to promote, so that the number of voters is odd and at least three."""
     hosts = cluster["hosts"]
-    # If all survivors are in the overlay, the election is, too.
-    in_overlay = all(_reach.overlay_address(hosts[name]) for name in survivors if name in hosts)
-    able = {name: item for name, item in observations.items() if _reach.overlay_address(hosts[name]) or not in_overlay}
+    # If all survivors are on Tailscale, the election runs over Tailscale too.
+    uses_tailscale = all(_reach.overlay_address(hosts[name]) for name in survivors if name in hosts)
+    candidates = {
+        name: observation
+        for name, observation in observations.items()
+        if _reach.overlay_address(hosts[name]) or not uses_tailscale
+    }
     state = _cluster_view.judge(views, hosts, cluster["voters"])
     missing = max(MINIMUM_VOTERS, len(survivors) | 1) - len(survivors)
-    return [member for member, _why in _voter_change.replacements(cluster, state, able, lost[:missing]).values()]
+    return [
+        member for member, _reason in _voter_change.replacements(cluster, state, candidates, lost[:missing]).values()
+    ]
 
 
-def _changes_of_file(
+def _hosts_file_edits(
     text: bytes,
     cluster: Cluster,
     survivors: t.Sequence[str],
     added: t.Sequence[str],
     lost: t.Sequence[str],
-    renewed: t.Container[str],
+    replaced: t.Container[str],
 ) -> tuple[Edits, list[str] | None]:
-    """The edits of single hosts, and the new content of `p2p_voters` if the file has this list."""
+    """Return the edits of single hosts, and the new value of `p2p_voters` if the file has that list."""
     hosts = cluster["hosts"]
     edits: Edits = {}
     for name in lost:
         if name in hosts:
-            edits[name] = {**({} if name in renewed else _gone.STATUS), _LOST: True}
+            edits[name] = {**({} if name in replaced else _gone.STATUS), _LOST_KEY: True}
             edits[name].update({"p2p_voter": None} if "p2p_voter" in hosts[name]["entry"] else {})
-    edits.update({name: {_LOST: None} for name in [*survivors, *added] if _LOST in hosts[name]["entry"]})
+    edits.update({name: {_LOST_KEY: None} for name in [*survivors, *added] if _LOST_KEY in hosts[name]["entry"]})
     root = _yaml_lines.load(_yaml_lines.decode(text)[0]).root
     listed = [str(name) for name in root.get("p2p_voters") or ()]
     if listed:
@@ -225,7 +237,7 @@ def _changes_of_file(
 
 
 def _summary(survivors: t.Sequence[str], added: t.Sequence[str], lost: t.Sequence[str], views: Views) -> list[str]:
-    """What the operator should know before the new list takes effect."""
+    """Return what the operator should know before the new voter list takes effect."""
     lines = []
     for name in survivors:
         view = views[name]

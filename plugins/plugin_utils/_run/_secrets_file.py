@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The file on the controller with the cluster's secrets that the operator did not give (`p2p_secrets_file`)."""
+"""Read and write `p2p_secrets_file`, which holds the cluster's generated secrets on the controller."""
 
 from __future__ import annotations
 
@@ -23,15 +23,17 @@ from . import _inputs
 
 
 class SecretsFile:
+    """The file with the secrets that the operator has not set in variables."""
+
     def __init__(self, settings: Settings, hosts_file: str, loader: DataLoader) -> None:
-        """`loader`: Ansible's, which knows the vault passwords of the run."""
+        """Locate the file. `loader` is Ansible's loader, which has the run's vault passwords."""
         folder, name = os.path.split(os.path.abspath(hosts_file))
-        beside = os.path.join(folder, ".secrets", f"{os.path.splitext(name)[0]}.yml")
-        self.path = os.path.abspath(os.path.expanduser(settings["p2p_secrets_file"] or beside))
+        default_path = os.path.join(folder, ".secrets", f"{os.path.splitext(name)[0]}.yml")
+        self.path = os.path.abspath(os.path.expanduser(settings["p2p_secrets_file"] or default_path))
         self._vault = loader._vault
 
     def read(self) -> _cluster_secrets.Secrets | None:
-        """The content of the file. None if there is no file. Raises RunError."""
+        """Return the secrets in the file, or None if it does not exist. Raises RunError."""
         try:
             content = _regular_file.read(self.path)
             return _cluster_secrets.read((self._vault.decrypt(content) if is_encrypted(content) else content).decode())
@@ -40,12 +42,12 @@ class SecretsFile:
         except AnsibleError as exc:
             raise _inputs.RunError(f"{self.path} can't be decrypted: run with its vault password") from exc
         except (OSError, ValueError) as exc:
-            # The message of a UnicodeError shows the content.
+            # The message of a UnicodeError would reveal the content.
             reason = "save it as UTF-8" if isinstance(exc, UnicodeError) else str(exc)
             raise _inputs.RunError(f"{self.path}, which holds the cluster's secrets: {reason}") from None
 
     def write(self, secrets: _cluster_secrets.Secrets) -> None:
-        """Writes the file for its owner alone, encrypted if the run has a vault password. Raises RunError."""
+        """Write the file with mode 0600, encrypted if the run has a vault password. Raises RunError."""
         content = _cluster_secrets.as_text(secrets).encode()
         folder = os.path.dirname(self.path)
         try:
@@ -67,18 +69,18 @@ def judge_with_secrets(
     file: SecretsFile,
     setup: Setup,
     observed: t.Mapping[str, ObserveResult],
-    judge: t.Callable[[t.Mapping[str, str]], Judgement],
+    evaluate: t.Callable[[t.Mapping[str, str]], Judgement],
     first: bool,
-    acts: bool,
+    applies_changes: bool,
 ) -> Judgement:
-    """The judgement with the secrets of the file. Also writes new secrets, and the progress of a rotation.
+    """Evaluate the cluster with the secrets in the file. Also save new secrets and the progress of a rotation.
 
-    `judge` takes the secrets that replace those nobody gave. `first`: the run has not changed anything yet. `acts`: it
-    will carry out the judgement. Raises RunError.
+    `evaluate` takes the secrets to use where the operator has set none. `first` means that the run has not changed
+    anything yet, and `applies_changes` that it will carry out the run plan. Raises RunError.
     """
-    rotation, before = setup["settings"]["p2p_rotation"], file.read()
-    secrets = before
-    if rotation and first and before is None:
+    rotation, stored = setup["settings"]["p2p_rotation"], file.read()
+    secrets = stored
+    if rotation and first and stored is None:
         raise _inputs.RunError(
             f"there are no secrets to change in {file.path}, and a rotation changes those alone. Where "
             "variables give yours, put them there (cluster_token and election_password), and take the variables out"
@@ -88,20 +90,20 @@ def judge_with_secrets(
             secrets = _cluster_secrets.generate()
     elif rotation == _cluster_secrets.BOTH and first:
         secrets = _cluster_secrets.start_rotation(secrets)
-    judgement = judge(secrets.values if secrets else {})
+    run_plan = evaluate(secrets.values if secrets else {})
     if secrets is None:
-        return judgement
+        return run_plan
     if rotation == _cluster_secrets.NEW and first and secrets.rotation == _cluster_secrets.BOTH:
-        if judgement["behind"]:
+        if run_plan["behind"]:
             raise _inputs.RunError(
-                f"these nodes do not run with the new secrets yet: {', '.join(judgement['behind'])}. Until all "
+                f"these nodes do not run with the new secrets yet: {', '.join(run_plan['behind'])}. Until all "
                 "do, the old ones stay accepted, and nothing is lost. Bring them back, or take them out of the "
                 "hosts file, then go on from here: `ansible-playbook ringrift.p2p.rotate`"
             )
         secrets = _cluster_secrets.finish_rotation(secrets)
-        judgement = judge(secrets.values)
-    if secrets.rotation == _cluster_secrets.NEW and not judgement["behind"]:
+        run_plan = evaluate(secrets.values)
+    if secrets.rotation == _cluster_secrets.NEW and not run_plan["behind"]:
         secrets = secrets._replace(rotation=None)
-    if acts and secrets != before and (before or judgement["makes_secrets"]):
+    if applies_changes and secrets != stored and (stored or run_plan["makes_secrets"]):
         file.write(secrets)
-    return judgement
+    return run_plan

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The types of what the stages of a run hand to each other, besides `_report._run_shapes`. Times are epoch seconds."""
+"""The types that the stages of a run pass to each other; see also `_report._run_types`. Times are epoch seconds."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from .._report._run_shapes import Judgement, Setup
 
 
 class ClusterWatch(t.TypedDict):
-    """How to find out about nodes that nobody has heard during the first look."""
+    """How to wait for nodes from which no heartbeat was received during the first check."""
 
-    # The node that asks, its listeners with their addresses, the nodes to listen for, and for how many seconds.
+    # The querying node, the addresses of the nodes that it queries, the awaited nodes, and the timeout in seconds.
     asked: str
     others: dict[str, list[str]]
     expected: list[str]
@@ -22,9 +22,9 @@ class ClusterWatch(t.TypedDict):
 
 
 class SecondLook(t.TypedDict):
-    """How to ask again who leads."""
+    """How to query the cluster again for its leader."""
 
-    # The node that asks.
+    # The node that queries the others.
     asked: str
     endpoints: dict[str, list[str]]
     seconds: float
@@ -32,44 +32,44 @@ class SecondLook(t.TypedDict):
 
 
 class WavesSoFar(t.TypedDict):
-    """The waves of restarts until now, and what is known since the last one."""
+    """The restart waves so far, and the state of the cluster after the last one."""
 
-    # The nodes of the last wave, of every wave, and when each wave began.
+    # The nodes of the last wave, the nodes of every wave, and when each wave began.
     nodes: list[str]
     rolled: list[list[str]]
     times: list[float]
-    # The nodes that had their turn.
+    # The nodes that have had their turn.
     past: list[str]
     # Why no further wave may follow.
     stopped: str
     leader: str | None
     leader_agreed: bool
-    # The voters that are alive by now.
+    # The voters that are alive now.
     alive: list[str]
-    # Since when the run has waited for jobs.
+    # When the run began to wait for jobs.
     busy_since: float | None
 
 
 class Wave(WavesSoFar):
-    """Nodes that restart together, and the terms for it."""
+    """Nodes that restart together, and the conditions for their restart."""
 
     lease_due: bool
     leader_required: bool
     # For how many more seconds the run may wait for jobs.
     busy_wait: float
-    # In check mode: the voters that would be alive.
+    # In check mode, the voters that would be alive.
     foreseen: list[str]
-    # {node: how many seconds it has to join the cluster}
+    # How many seconds each node has to join the cluster.
     join_timeout: dict[str, float]
 
 
 class Unheard(t.TypedDict, total=False):
-    """What is left to find out after a look at the nodes."""
+    """What is still unknown after a check of the nodes, and how to resolve it."""
 
     open: bool
-    # The voters outside the limit that have to be asked over SSH.
+    # The voters outside the limit that have to be queried over SSH.
     voters: list[str]
-    # It is empty if nobody listens.
+    # It is empty if the run does not wait for heartbeats.
     watch: ClusterWatch
     start_early: bool
 

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Turns `--tags` and `--skip-tags` into a choice of repairs. Pure.
+"""Turn `--tags` and `--skip-tags` into a selection of repairs. Pure.
 
 Tags can't simply skip tasks here: every repair needs the same diagnosis, leases and verification, and a node's files
-are written as a whole. So the tags choose which nodes a run repairs, and which keys of the hosts file it corrects.
+are written as a whole. So the tags select which nodes a run repairs, and which keys of the hosts file it corrects.
 """
 
 from __future__ import annotations
@@ -41,9 +41,9 @@ _BY_FINDING = {
 
 
 def chosen_repairs(run_tags: t.Collection[str], skip_tags: t.Collection[str]) -> list[str] | None:
-    """Return the names of the repairs that the tags choose, or None if that is all of them.
+    """Return the names of the repairs that the tags select, or None if they select all.
 
-    Tags that are not ours belong to the operator's own playbook, and choose nothing here.
+    Unknown tags belong to the operator's own playbook, and select nothing here.
     """
     tagged = [repair.value for repair in Repair if repair is not Repair.OTHER]
     requested = [] if "all" in run_tags else [name for name in tagged if name in run_tags]
@@ -79,20 +79,22 @@ class Choice:
     def file_findings(self, findings: t.Iterable[Finding]) -> list[Finding]:
         """Return the findings about the hosts file, with those that this run won't correct marked as such."""
         return [
-            item if _BY_FINDING.get(item["code"], Repair.OTHER) in self.repairs else _findings.without_repair(item)
-            for item in findings
+            finding
+            if _BY_FINDING.get(finding["code"], Repair.OTHER) in self.repairs
+            else _findings.without_repair(finding)
+            for finding in findings
         ]
 
     def nodes(self, scope: t.Iterable[str], findings: t.Iterable[Finding], edits: Edits) -> list[str]:
         """Return the nodes to repair. `findings` and `edits` are those of a run that makes all repairs."""
-        tagged = [(item, _BY_FINDING[item["code"]]) for item in findings if item["code"] in _BY_FINDING]
+        tagged = [(finding, _BY_FINDING[finding["code"]]) for finding in findings if finding["code"] in _BY_FINDING]
         if Repair.OTHER in self.repairs:
             # Any change of a node's files would also make the repair that the operator has skipped.
             skipped = {
-                item["node"]
-                for item, repair in tagged
-                if repair not in self.repairs and item["repair"] == _catalogue.CONFIGURE
+                finding["node"]
+                for finding, repair in tagged
+                if repair not in self.repairs and finding["repair"] == _catalogue.CONFIGURE
             }
             return [name for name in scope if name not in skipped]
-        chosen = {*self.edits(edits), *(item["node"] for item, repair in tagged if repair in self.repairs)}
+        chosen = {*self.edits(edits), *(finding["node"] for finding, repair in tagged if repair in self.repairs)}
         return [name for name in scope if name in chosen]

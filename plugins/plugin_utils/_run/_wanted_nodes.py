@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What every node should have, by the operator's settings and the plan. Pure."""
+"""Compute the desired state of every node from the operator's settings and the cluster plan. Pure."""
 
 from __future__ import annotations
 
@@ -18,20 +18,22 @@ from .._node_files._source_tree import Packed
 from .._observation import _facts
 from .._plan._shapes import ClusterPlan
 
-# (node, cluster, its observation, its plan) -> the operator's variables for the node, and their faults.
+# Takes a node's name, the cluster, its observation and its plan. Returns its variables and their validation errors.
 SettingsOf = t.Callable[[str, Cluster, Observation, NodePlan], t.Tuple[t.Mapping[str, object], t.List[str]]]
-# (settings of a node) -> its release, from a repository or the controller.
+# Takes a node's settings. Returns its release, from a repository or from the controller.
 FindRelease = t.Callable[[NodeSettings], Packed]
 
 
 class WantedNodes(t.NamedTuple):
+    """The desired state of the nodes, and why some have none."""
+
     nodes: dict[str, _wanted.Node]
-    # {node: why it is left as it is}
+    # For each skipped node, the reasons.
     refused: dict[str, list[str]]
-    # {node: the path where it has no orchestrator}. It gets none.
-    bare: dict[str, str]
-    # What is wrong with the settings.
-    faults: list[str]
+    # For each node that has no orchestrator and gets none, the path that was searched.
+    not_installed: dict[str, str]
+    # The validation errors of the settings.
+    errors: list[str]
 
 
 def wanted_nodes(
@@ -42,18 +44,18 @@ def wanted_nodes(
     settings_of: SettingsOf,
     find_release: FindRelease,
     updates: t.Mapping[str, Offered] | None = None,
-    field: bool = False,
+    runs_upstream: bool = False,
 ) -> WantedNodes:
-    """What each observed node should have.
+    """Return the desired state of each observed node.
 
-    `updates`: the revisions for checkouts, as `_update.agreed_revisions` returns them. `field`: whether the cluster
-    runs RingRift's own software.
+    `updates` has the revisions for checkouts, from `_checkout_update.agreed_revisions`. `runs_upstream` is set if the
+    cluster runs RingRift's orchestrator.
     """
-    found = WantedNodes({}, {}, {}, [])
-    faults: dict[str, list[str]] = {}
+    desired = WantedNodes({}, {}, {}, [])
+    nodes_by_error: dict[str, list[str]] = {}
     paths = _adopted.paths_in_use(cluster["hosts"], observations)
 
-    # It covers all hosts, so it must not be computed for each.
+    # The result covers all hosts, so it must not be computed once for each.
     @functools.lru_cache(maxsize=None)
     def allowed(*sources: str) -> Allowed:
         return _firewall.allowed(cluster, sources)
@@ -61,17 +63,17 @@ def wanted_nodes(
     for name, observation in observations.items():
         host, node_plan = cluster["hosts"][name], plan["nodes"][name]
         if not (plan["coordinator"] or plan["leader"]) and name in cluster["coordinators"]:
-            # No node can lead. A declared one stays what it is.
+            # No node can lead, so a declared coordinator keeps its current role.
             node_plan = {**node_plan, "coordinator": bool(_facts.coordinates(observation))}
-        variables, wrong = settings_of(name, cluster, observation, node_plan)
-        for fault in wrong:
-            faults.setdefault(fault, []).append(name)
-        if wrong:
+        variables, errors = settings_of(name, cluster, observation, node_plan)
+        for error in errors:
+            nodes_by_error.setdefault(error, []).append(name)
+        if errors:
             continue
         try:
-            settings = _node_settings.node_settings(variables, host, observation, field)
+            settings = _node_settings.node_settings(variables, host, observation, runs_upstream)
             if settings["source"] == "present" and not _facts.has_orchestrator(observation):
-                found.bare[name] = settings["path"]
+                desired.not_installed[name] = settings["path"]
                 continue
             if node_plan["steps_down"]:
                 settings["reset_leader"] = True
@@ -83,23 +85,23 @@ def wanted_nodes(
                 settings["allowed"] = allowed(*settings["firewall_sources"])
             settings["neighbours"] = paths.get(host["provider"], Neighbours())
             release = find_release(settings) if settings["source"] in ("git", "local") else None
-            kind, kept = _node_kinds.kind_of(settings, observation), node_plan["kept"]
-            given = (observation, settings["hosts_content"] or hosts_content, release)
-            node = kind(name, settings, {**node_plan, **kept} if kept else node_plan, *given)
+            node_class, kept = _node_kinds.kind_of(settings, observation), node_plan["kept"]
+            node_args = (observation, settings["hosts_content"] or hosts_content, release)
+            node = node_class(name, settings, {**node_plan, **kept} if kept else node_plan, *node_args)
             if kept and not node.in_force():
                 # Its files are written for another reason, so they get the planned lists, too.
-                node = kind(name, settings, node_plan, *given)
+                node = node_class(name, settings, node_plan, *node_args)
             refusals = node.refusals()
             # Raises ValueError if a setting can't be written.
             _generation = node.generation
         except ValueError as exc:
-            faults.setdefault(str(exc), []).append(name)
+            nodes_by_error.setdefault(str(exc), []).append(name)
             continue
         except _wanted.RELEASE_ERRORS as exc:
-            found.refused[name] = [str(exc)]
+            desired.refused[name] = [str(exc)]
             continue
-        found.nodes[name] = node
+        desired.nodes[name] = node
         if refusals:
-            found.refused[name] = refusals
-    found.faults.extend(f"{_text.names(names)}: {fault}" for fault, names in faults.items())
-    return found
+            desired.refused[name] = refusals
+    desired.errors.extend(f"{_text.names(names)}: {error}" for error, names in nodes_by_error.items())
+    return desired

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node whose modules answer as a test says."""
+"""A fake node whose module results are set by the test."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ GONE = {"unreachable": True, "msg": "timed out"}
 
 
 class Node:
-    """Answers modules, and notes their calls as "module state" or "command word ...". Previews end with "?"."""
+    """Returns module results, and records calls as "module state" or "command word ...". Previews end with "?"."""
 
     def __init__(self, answers=None, check=False):
-        """`answers`: {call: result, or a list of one for each time}."""
+        """Set the results. `answers` maps each call to its result, or to a list with one result for each time."""
         self.answers, self.check = dict(answers or {}), check
         self.calls, self.given = [], []
 
@@ -35,7 +35,7 @@ class Node:
         return {"changed": True, "generation": "older", **answer}
 
     def restart(self, **work):
-        """Restarts the node, or rolls it back. Returns what its acts returned."""
+        """Restart the node or roll it back, and return the results of its steps."""
         told = {
             **{"service": SERVICE, "state": "started", "generation": "new", "duplicates": False, "ran": True},
             "back": None,
@@ -47,7 +47,7 @@ class Node:
         return acts.returned
 
     def repair(self, secrets=(), **work):
-        """Repairs the node. Returns what its acts returned."""
+        """Repair the node, and return the results of its steps."""
         told = {
             **{
                 "ran": True,

@@ -16,7 +16,7 @@ ABOUT_HOST = ("node_id", "time", "hostname", "boot_id", "pid_namespace", "machin
 
 
 def empty(observed, *names):
-    """Makes these nodes empty machines."""
+    """Turn these nodes into empty machines."""
     for name in names:
         seen = observed[name]["observation"]
         seen.update({part: nothing for part, nothing in unknown(Observation).items() if part not in ABOUT_HOST})
@@ -27,7 +27,7 @@ def empty(observed, *names):
 
 @pytest.fixture
 def observed():
-    """A cluster that runs RingRift's own software, with an empty machine."""
+    """Return a cluster that runs RingRift's orchestrator, with one empty machine."""
     found = empty(healthy.cluster(TEXT), FRESH)
     for name, item in found.items():
         item["observation"]["view"]["voting"] = None
@@ -40,7 +40,7 @@ def judge(observed, scope=None, given=healthy.given, **more):
     return healthy.judge(TEXT, scope or list(observed), observed, given=given, **more)
 
 
-def test_an_empty_machine_is_left_alone_if_others_run_their_own_software(observed):
+def test_an_empty_machine_is_skipped_if_others_run_ringrifts_orchestrator(observed):
     judgement = judge(observed)
     assert [item["code"] for item in judgement["before"]["findings"] if item["node"] == FRESH] == ["NO_ORCHESTRATOR"]
     assert (
@@ -50,7 +50,7 @@ def test_an_empty_machine_is_left_alone_if_others_run_their_own_software(observe
     assert not any(FRESH in sentence for sentence in judgement["before"]["problems"])
 
 
-def test_an_empty_machine_is_left_alone_if_the_run_is_limited_to_it(observed):
+def test_an_empty_machine_is_skipped_if_the_run_is_limited_to_it(observed):
     voter = observed["hetzner-0"]["observation"]["view"]
     judgement = judge({FRESH: observed[FRESH]}, outside={"hetzner-0": voter})
     assert judgement["touched"] == [] and judgement["before"]["nodes"][FRESH]["findings"] == ["NO_ORCHESTRATOR"]
@@ -58,7 +58,7 @@ def test_an_empty_machine_is_left_alone_if_the_run_is_limited_to_it(observed):
     assert judge({FRESH: observed[FRESH]}, outside={"hetzner-0": voter})["touched"] == [FRESH]
 
 
-def test_an_empty_machine_gets_the_software_that_the_operator_names(observed):
+def test_an_empty_machine_gets_the_software_that_the_operator_chooses(observed):
     def given(name, *arguments):
         found, faults = healthy.given(name, *arguments)
         return {**found, "orchestrator_source": "embedded"}, faults

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters at work: answers are late, cut off, missing, repeated or out of order, on any share of the nodes.
+"""Busy clusters, in which responses are late, truncated, missing, repeated or out of order on any nodes.
 
-As long as all nodes work, a run plans nothing, whatever it missed.
+As long as all nodes work, a run plans nothing, whichever responses it has missed.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ SEEDS = st.integers(0, 2**32)
 
 
 class Noise:
-    """What is lost between a node and whoever asks it."""
+    """What is lost between a node and the one that queries it."""
 
     def __init__(self, chance: random.Random, names):
         self.chance = chance
@@ -46,7 +46,7 @@ class Noise:
 
 
 def answers(name, members, noise, silent_since):
-    """The samples of one look at a node, as they come. `silent_since`: {node that is gone: its last heartbeat}."""
+    """Return the raw samples of one check of a node. `silent_since` has the last heartbeat of each dead node."""
     chance, said, time = noise.chance, [], 0.0
     leader = LEADER
     while time <= WINDOW:
@@ -79,7 +79,7 @@ def answers(name, members, noise, silent_since):
 
 
 def look(observed, noise, silent_since=None, without_ssh=()):
-    """What a run gets from a cluster whose nodes all work, except those that are silent."""
+    """Return the check results of a cluster in which all nodes work, except the silent ones."""
     gone, chance = silent_since or {}, noise.chance
     members, watch = list(observed), {*VOTERS, *chance.sample(list(observed), 3)}
     found = {}
@@ -106,7 +106,7 @@ def look(observed, noise, silent_since=None, without_ssh=()):
             for number, other in enumerate(observed)
         }
         if noise.hits(name):
-            # A machine without time to spare does not even list its processes.
+            # An overloaded machine does not even list its processes.
             seen["processes"], seen["errors"] = [], {"processes": "no result within 10 s"}
         found[name] = {"observation": seen}
     return found
@@ -128,12 +128,12 @@ def plain(observed, text):
 
 
 def plans(judgement):
-    """All that a run would change."""
+    """Return everything that a run would change."""
     return {key: judgement[key] for key in ("touched", "configure", "waves", "edits", "misspelt") if judgement[key]}
 
 
 def some(chance, names):
-    """Any share of the names."""
+    """Return a random subset of the names."""
     return [name for name in names if chance.random() < chance.choice([0.0, 0.1, 0.5])]
 
 
@@ -149,7 +149,7 @@ def test_a_run_changes_nothing_in_a_cluster_that_works(kind, seed):
 @pytest.mark.parametrize("kind", CLUSTERS)
 @settings(max_examples=50, deadline=None, derandomize=True)
 @given(seed=SEEDS)
-def test_a_node_that_is_down_is_found_and_started_all_the_same(kind, seed):
+def test_a_node_that_is_down_is_still_found_and_started(kind, seed):
     noise = Noise(random.Random(seed), CLUSTERS[kind])
     noise.level[WORKER] = 0.0
     found = look(CLUSTERS[kind], noise, {WORKER: NOW - 4000.0})
@@ -164,7 +164,7 @@ def test_a_node_that_is_down_is_found_and_started_all_the_same(kind, seed):
 
 @settings(max_examples=50, deadline=None, derandomize=True)
 @given(seed=SEEDS, seconds=st.floats(1, 120))
-def test_a_leader_whose_machine_is_gone_is_not_called_connected(seed, seconds):
+def test_a_leader_whose_machine_is_gone_is_not_reported_as_connected(seed, seconds):
     noise = Noise(random.Random(seed), CLUSTERS["field"])
     judgement = judge("field", look(CLUSTERS["field"], noise, {LEADER: NOW - seconds}, [LEADER]))
     state = judgement["before"]["state"]

@@ -25,7 +25,7 @@ def settings(hosts, **given):
 
 
 def extra_vars(monkeypatch, *texts):
-    """Gives Ansible these options -e."""
+    """Pass these -e options to Ansible."""
     monkeypatch.setattr(context, "CLIARGS", {"extra_vars": texts})
     monkeypatch.delattr(load_extra_vars, "extra_vars", raising=False)
 
@@ -59,7 +59,7 @@ def test_all_wrong_settings_of_all_hosts_are_reported_together(monkeypatch):
         (["p2p_pause_reason=disks", "verbose"], "disks"),
     ],
 )
-def test_a_value_of_the_command_line_may_have_blanks(given, whole, monkeypatch):
+def test_a_value_on_the_command_line_may_contain_spaces(given, whole, monkeypatch):
     extra_vars(monkeypatch, *given)
     assert settings({"a": {}}, **load_extra_vars(DataLoader()))["p2p_pause_reason"] == whole
 

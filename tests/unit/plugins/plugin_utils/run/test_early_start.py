@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which workers start while a run still listens, and what becomes of the rest of its work."""
+"""Which workers start during the heartbeat wait, and what happens to the rest of the run's work."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def test_only_the_workers_that_are_down_start_early():
     assert judgement["waves"] == [["nebius-6"]] and judgement["touched"] == list(judgement["nodes"]) == ["nebius-6"]
 
 
-def test_no_worker_starts_early_without_a_majority():
+def test_no_worker_starts_early_without_quorum():
     assert not early(healthy.down(healthy.cluster(TEXT), *VOTERS[2:], "nebius-6"))["act"]
 
 
@@ -40,12 +40,12 @@ def test_a_worker_with_jobs_does_not_start_early():
 
 
 @pytest.mark.parametrize(("unheard", "starts"), [("vultr-1", False), ("lambda-3", True)])
-def test_a_worker_only_starts_early_if_its_relays_are_heard(unheard, starts):
+def test_a_worker_only_starts_early_if_its_relays_are_connected(unheard, starts):
     observed = healthy.unheard(healthy.down(healthy.cluster(WITH_RELAYS), "nebius-6"), unheard)
     assert early(observed, WITH_RELAYS)["act"] is starts
 
 
-def test_the_hosts_file_is_not_corrected_before_the_listening():
+def test_the_hosts_file_is_not_corrected_before_the_heartbeat_wait():
     text = TEXT.replace("role: gpu_selfplay", "role: coordinator", 1)
     observed = healthy.down(healthy.cluster(TEXT), "vultr-5", "nebius-6")
     assert "vultr-5" in healthy.judge(text, list(observed), observed)["edits"]
@@ -65,13 +65,13 @@ def test_the_hosts_file_is_not_corrected_before_the_listening():
         ("nebius-6", 180.0, {"p2p_gone": ["lambda-7"]}, False),
     ],
 )
-def test_when_a_run_looks_for_workers_to_start_early(down, patience, settings, worthwhile):
+def test_when_a_run_considers_an_early_start(down, patience, settings, worthwhile):
     setup = {"voters": VOTERS, "settings": {**healthy.SETTINGS, **settings}}
     observed = healthy.down(healthy.cluster(TEXT), down)
     assert _early_start.is_worthwhile(setup, observed, {"patience": patience}) is worthwhile
 
 
-def test_the_waves_after_an_early_start_go_by_what_the_listening_found():
+def test_the_waves_after_an_early_start_use_the_result_of_the_heartbeat_wait():
     observed = healthy.down(healthy.cluster(TEXT), "nebius-6")
     first = early(observed)
     wave = _waves.next_wave(first, None, {}, None, 0.0, healthy.SETTINGS)

@@ -165,7 +165,7 @@ def test_a_mac_that_only_shows_in_heartbeats_is_not_down(cluster):
 
 
 @pytest.mark.parametrize(("seconds", "awaited"), [(11.0, [MAC]), (100.0, [])])
-def test_only_a_recently_heard_mac_is_listened_for_and_no_election_is_awaited(cluster, seconds, awaited):
+def test_only_a_mac_with_a_recent_heartbeat_is_waited_for_and_no_election_is_awaited(cluster, seconds, awaited):
     observed = _contacts.with_contacts(cluster.mac_died(seconds).observed, VOTERS)
     setup = _questions.prepare(hosts(MAC).encode(), "hosts.yaml", healthy.SETTINGS, list(observed))
     setup["settings"] = healthy.SETTINGS
@@ -266,14 +266,14 @@ def test_a_failover_that_would_leave_no_leader_or_two_is_refused(cluster, prepar
     assert re.search(reason, " ".join(judgement["held"]))
 
 
-def test_the_embedded_orchestrator_takes_no_leader():
+def test_the_embedded_orchestrator_does_not_accept_p2p_leader():
     text = healthy.hosts_file(5)
     observed = healthy.cluster(text)
     judgement = healthy.judge(text, list(observed), observed, settings={"p2p_leader": NEW})
     assert not judgement["act"] and "elects its own leader" in judgement["held"][0]
 
 
-def test_the_name_is_checked_before_any_node_is_asked():
+def test_the_name_is_validated_before_any_node_is_queried():
     def resolved(name):
         return _inputs.resolve_names({**healthy.SETTINGS, "p2p_leader": name}, HOSTS.encode(), "hosts.yaml")[
             "p2p_leader"
@@ -315,7 +315,7 @@ def test_a_mac_that_follows_has_to_be_made_leader_first(cluster):
 # --- --limit ---
 
 
-def test_voters_that_are_asked_over_ssh_count_by_their_recent_heartbeats(cluster):
+def test_voters_that_are_queried_over_ssh_count_by_their_recent_heartbeats(cluster):
     hung, responding = VOTERS[:2], VOTERS[2:]
     test_uncertain_states.silent(cluster.observed, *hung)
     for name in responding:

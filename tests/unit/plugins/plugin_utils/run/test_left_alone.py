@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes that a run leaves alone, and reports once."""
+"""Nodes that a run skips, and reports once."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import
 
 TEXT = healthy.hosts_file(9)
 OWN, OTHER = "nebius-6", "alpha-9"
-# An address was given out again, and the entry of the machine that had it is still there.
+# An address was reassigned, and the entry of the machine that had it is still there.
 TWICE = TEXT + f"  {OTHER}:\n    ssh_host: {healthy.address(6)}\n    ssh_user: root\n"
 
 
@@ -36,7 +36,7 @@ def codes(judgement):
 
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("first", [True, False])
-def test_a_machine_with_two_entries_keeps_its_name_and_runs_on(kind, first):
+def test_a_machine_with_two_entries_keeps_its_name_and_keeps_running(kind, first):
     observed = healthy.unheard(KINDS[kind](TWICE), OTHER)
     del observed[OTHER]
     again = copy.deepcopy(observed[OWN])
@@ -54,7 +54,7 @@ def test_containers_on_one_host_are_different_nodes(observed):
     assert codes(judge(observed)) == set()
 
 
-def test_an_orchestrator_in_a_container_of_its_own_is_left_alone(observed):
+def test_an_orchestrator_in_its_own_container_is_skipped(observed):
     seen = observed[OWN]["observation"]
     seen["running"].update(pid=None, generation=None, argv=[])
     seen.update(processes=[], files={})

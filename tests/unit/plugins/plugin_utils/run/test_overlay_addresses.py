@@ -19,7 +19,7 @@ def overlay(**changes):
 
 
 def cluster(text=TEXT, **overlays):
-    """The nodes as they run with our files, and what some say of the overlay."""
+    """Return nodes that run with the managed files. Some of them report Tailscale addresses."""
     observed = healthy.cluster(text)
     for name, item in observed.items():
         seen = item["observation"]
@@ -40,7 +40,7 @@ def judge(observed, text=TEXT):
         (GATEWAY, overlay(userspace=True), {"tailscale_ip": OWN, "needs_userspace_tailscale": True}),
     ],
 )
-def test_a_missing_address_is_written_once_and_restarts_nobody(name, found, wanted):
+def test_a_missing_address_is_written_once_and_restarts_no_node(name, found, wanted):
     observed = cluster(**{name.replace("-", "_"): found})
     first = judge(observed)
     # The node behind a gateway gets its relays at the same time.

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which nodes a run changes, if their own start runs RingRift's own software."""
+"""Which nodes a run changes if they run RingRift's orchestrator with their original startup configuration."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ FOLDER = "/root/ringrift/ai-service"
 
 
 def untouched(text):
-    """A healthy cluster that no run has changed yet."""
+    """Return a healthy cluster that no run has changed yet."""
     found = healthy.cluster(text)
     for name, item in found.items():
         seen = item["observation"]
@@ -78,14 +78,16 @@ def test_only_the_node_that_is_not_connected_is_repaired(observed):
     ("generation", "next_start", "restarts"),
     [
         ("0123456789abcdef", _paths.UNIT, True),
-        # The operator has gone back to a start of their own.
+        # The operator has returned to their own startup configuration.
         ("0123456789abcdef", "/etc/cron.d/ringrift", False),
         # Later releases write files that can wait.
         (f"{_wanted.KIND}0123456789abcd", _paths.UNIT, False),
         ("3-0123456789abcd", _paths.UNIT, False),
     ],
 )
-def test_the_restart_that_a_killed_run_of_an_earlier_release_owes(observed, generation, next_start, restarts):
+def test_a_restart_that_a_killed_run_of_an_earlier_release_left_pending_is_done(
+    observed, generation, next_start, restarts
+):
     seen = observed[WORKER]["observation"]
     written = dict.fromkeys((_paths.UNIT, _paths.START, _paths.NODE_CONF), "e" * 64)
     seen["files"] = {path: {"exists": True, "sha256": digest, "mode": "0600"} for path, digest in written.items()}
@@ -98,8 +100,8 @@ def test_the_restart_that_a_killed_run_of_an_earlier_release_owes(observed, gene
     assert judge(observed)["waves"] == []
 
 
-def test_a_connected_node_is_not_changed_for_seeds_that_do_not_answer(observed):
-    """They may only be late. If the node drops out one day, it gets others."""
+def test_a_connected_node_is_not_changed_for_seeds_that_do_not_respond(observed):
+    """They may only be slow. If the node is disconnected one day, it gets other seeds."""
     seen = observed[WORKER]["observation"]
     dead = {"tcp": False, "health": False, "node_id": None, "milliseconds": None, "tries": 3, "error": "timed out"}
     seen["seeds"]["effective"] = ["203.0.113.99:8770"]
@@ -171,7 +173,7 @@ def test_a_secret_file_that_others_may_read_is_written_again(observed):
     assert WORKER in judgement["configure"] and not any(WORKER in wave for wave in judgement["waves"])
 
 
-def test_a_node_with_our_files_only_restarts_for_other_values(observed):
+def test_a_node_with_managed_files_only_restarts_if_values_change(observed):
     first = judge(observed, extra_args=["--training-only"])["nodes"][WORKER]
     running = observed[WORKER]["observation"]["running"]
     running["generation"] = first["generation"]
@@ -180,7 +182,7 @@ def test_a_node_with_our_files_only_restarts_for_other_values(observed):
 
 
 @pytest.mark.parametrize("token, in_use, changed", [("", True, False), ("y" * 20, True, True), ("", False, True)])
-def test_a_run_without_the_token_takes_it_from_no_node_of_a_cluster_that_uses_it(observed, token, in_use, changed):
+def test_a_run_without_the_token_does_not_remove_it_from_a_cluster_that_uses_it(observed, token, in_use, changed):
     for item in observed.values():
         item["observation"]["token"]["fingerprint"] = process.fingerprint("y" * 20) if in_use else None
     seen = observed[WORKER]["observation"]
@@ -191,7 +193,7 @@ def test_a_run_without_the_token_takes_it_from_no_node_of_a_cluster_that_uses_it
     assert list(judgement["refused"]) == [WORKER] * (not changed)
 
 
-def test_a_run_with_a_limit_takes_the_token_from_no_node_that_is_down(observed):
+def test_a_limited_run_does_not_remove_the_token_from_a_node_that_is_down(observed):
     """Nobody within the limit is connected, so it is unknown whether the cluster uses a token."""
     healthy.unheard(observed, WORKER)
     seen = observed[WORKER]["observation"]

@@ -41,7 +41,7 @@ def test_other_values_of_p2p_paused_are_refused(value):
 
 
 def results(**answers):
-    """What the voters answer about pauses. Those that are not named have none."""
+    """Return the voters' responses about pauses. Voters that are not listed have none."""
     return [{"item": name, **answers.get(name, {"pause": None})} for name in VOTERS]
 
 
@@ -49,7 +49,7 @@ def has_all(text, *facts):
     return [fact for fact in facts if fact not in text] == []
 
 
-def test_during_a_change_of_voters_a_majority_of_both_lists_has_to_answer_about_pauses():
+def test_during_a_change_of_voters_a_quorum_of_both_lists_must_respond_about_pauses():
     changing = {**judgement([["a"]]), "former_voters": ["a", "x", "y"]}
     answered = results()
     assert has_all(_pause.refusal(False, answered, changing, True), "5 of 7", "former list")
@@ -83,16 +83,16 @@ def test_every_pause_is_reported_once():
     [
         ("", [["a"]], True, True, True),
         ("de", [["a"]], True, True, True),
-        # The three voters that don't answer may have the pause.
+        # The three voters that don't respond may have the pause.
         ("cde", [["a"]], True, True, False),
-        # As with leases, workers can be repaired while a majority is alive.
+        # As with leases, workers can be repaired while the voters have quorum.
         ("cde", [["w"]], True, True, True),
         ("cde", [["w"]], False, True, False),
-        # Before a run is at work, the leases check this.
+        # Before a run holds leases, acquiring them checks this.
         ("cde", [["a"]], True, False, True),
     ],
 )
-def test_a_run_at_work_has_to_see_as_many_voters_as_it_needs_leases(lost, waves, alive, at_work, goes_on):
+def test_a_run_with_leases_has_to_see_as_many_voters_as_it_needs_leases(lost, waves, alive, at_work, goes_on):
     answered = results(**dict.fromkeys(lost, GONE))
     assert (_pause.refusal(False, answered, judgement(waves, alive), at_work) is None) == goes_on
 
@@ -101,7 +101,7 @@ def answers(pause, *lost):
     return {name: GONE if name in lost else {"pause": pause} for name in VOTERS}
 
 
-def test_a_pause_needs_a_majority_of_the_voters():
+def test_a_pause_needs_a_quorum_of_the_voters():
     enough, message = _pause.outcome("paused", answers(ANNA))
     assert enough and has_all(message, ANNA["who"], ANNA["why"], "(on a, b, c, d, e)")
     enough, message = _pause.outcome("paused", answers(ANNA, "d", "e"))
@@ -110,7 +110,7 @@ def test_a_pause_needs_a_majority_of_the_voters():
     assert not enough and has_all(message, "2 of 5", "3 are needed", "c: ", "limit")
 
 
-def test_resuming_needs_a_majority_and_names_the_voters_that_were_not_reached():
+def test_resuming_needs_a_quorum_and_lists_the_unreachable_voters():
     enough, message = _pause.outcome("resumed", answers(None))
     assert enough and "5 of 5" in message and "Not reached" not in message
     enough, message = _pause.outcome("resumed", answers(None, "e"), "exams")
@@ -119,7 +119,7 @@ def test_resuming_needs_a_majority_and_names_the_voters_that_were_not_reached():
     assert not enough and has_all(message, "2 of 5", "3 are needed")
 
 
-def test_every_majority_has_a_voter_with_the_pause():
+def test_every_quorum_has_a_voter_with_the_pause():
     for number in range(2 ** len(VOTERS)):
         paused = {name for bit, name in enumerate(VOTERS) if number >> bit & 1}
         if not _pause.outcome("paused", {name: {"pause": ANNA if name in paused else None} for name in VOTERS})[0]:
@@ -133,7 +133,7 @@ def test_every_majority_has_a_voter_with_the_pause():
             assert _pause.refusal(False, answered, judgement([["a"]]), True), (paused, lost)
 
 
-def test_the_variable_p2p_maintenance_overrides_the_hosts_file_and_all_faults_are_reported():
+def test_p2p_maintenance_overrides_the_hosts_file_and_all_errors_are_reported():
     hosts = {
         "a": {"belongs": True, "maintenance": "a disk"},
         "b": {"belongs": True, "maintenance": None},

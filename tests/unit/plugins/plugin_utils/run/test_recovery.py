@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A new list of voters around survivors: when it is allowed, and who is on it."""
+"""A new voter list from the survivors: when it is allowed, and who is on it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ LEFT, GONE = VOTERS[:2], VOTERS[2:]
 
 @pytest.fixture(name="observed")
 def _observed():
-    """A cluster that has lost three of five voters."""
+    """Return a cluster that has lost three of five voters."""
     observed = copy.deepcopy(healthy.cluster(TEXT))
     for name in GONE:
         observed[name] = {"unreachable": True, "msg": "no route to host"}
@@ -52,7 +52,7 @@ def test_a_recovery_adds_a_voter_to_the_survivors_and_marks_the_lost(observed, l
     message = "\n".join(found.lines)
     assert "survivor  hetzner-0: term 3" in message and "may be lost" in message and "second leader" in message
     assert "may be wrong" not in message
-    # The judgement leads to the same hosts file, and survivors restart first.
+    # The run plan leads to the same hosts file, and survivors restart first.
     for name in set(observed) - set(GONE):
         observed[name]["observation"]["running"]["generation"] = "another"
     judged = healthy.judge(found.content.decode(), list(observed), observed)
@@ -89,7 +89,7 @@ def test_a_recovery_is_refused_if_a_lost_voter_may_be_alive(observed):
 
 
 def test_a_new_machine_with_the_name_of_a_lost_voter_does_not_stop_a_recovery(observed):
-    """It was added before the recovery, and waits for a majority that never comes."""
+    """It was added before the recovery, and waits for a quorum that never comes."""
     new = healthy.cluster(TEXT)["lambda-3"]
     new["observation"]["view"].update(voting=False, state_lost=True)
     new["observation"]["view"]["peers"] = {}
@@ -111,7 +111,7 @@ def test_wrong_names_of_survivors_are_reported_with_the_right_ones(observed):
     assert "-e p2p_survivors=hetzner-0,vultr-1" in refused(observed, p2p_survivors=[])
 
 
-def test_a_recovery_is_refused_if_there_is_a_majority():
+def test_a_recovery_is_refused_if_there_is_quorum():
     observed = healthy.cluster(TEXT)
     assert "are a majority of the voters" in refused(observed, p2p_survivors=VOTERS[:3])
 

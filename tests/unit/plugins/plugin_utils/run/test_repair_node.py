@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One node is repaired. What its modules answer is given."""
+"""The repair of one node, with module results that the test sets."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ LOCKS = {"coordination_dir": "/d", "logs_dir": "/l", "port": 8770, "quarantine_d
 FETCHES = {"path": "/p", "revision": "r", "reference": None, "interpreter": "python3", "requirements": []}
 
 
-def test_everything_that_is_needed_happens_in_its_order():
+def test_all_needed_steps_run_in_order():
     node = acts.Node({"orchestrator_bundle": {"path": "/built", "sha256": "1"}})
     releases = [{"root": "/a", "release": "1"}, {"root": "/b", "release": "2", "bundle": "/own", "sha256": "2"}]
     returned = node.repair(
@@ -36,7 +36,7 @@ def test_everything_that_is_needed_happens_in_its_order():
     assert len(returned["orchestrator_installed"]["results"]) == 2 and "p2p_failed" not in returned
 
 
-def test_a_node_without_new_files_only_gets_what_else_it_needs():
+def test_a_node_without_new_files_only_gets_the_other_steps():
     node = acts.Node()
     node.repair(None, rivals="disable", has_turn=False)
     assert node.calls == ["rival_managers disabled"]
@@ -49,17 +49,17 @@ def test_watchdog_processes_and_units_wait_for_the_turn_of_the_node(watchdogs):
     assert node.calls == ["rival_managers paused"] and node.given[0]["kinds"] == ["cron", "file"]
 
 
-def test_the_files_are_written_although_the_overlay_network_does_not_start():
+def test_the_files_are_written_even_if_tailscale_does_not_start():
     node = acts.Node({"command systemctl start tailscaled": {"failed": True, "msg": "no such unit"}})
     returned = node.repair(overlay=DAEMON)
     assert node.calls[-1] == "node_config" and "p2p_failed" not in returned
 
 
-def test_the_rest_is_left_out_after_a_failure():
+def test_the_remaining_steps_are_skipped_after_a_failure():
     node = acts.Node({"orchestrator_release": {"failed": True, "msg": "no space"}})
     returned = node.repair(installs=[{"root": "/a", "release": "1", "bundle": "/own"}], stale_locks=LOCKS)
     assert node.calls == ["orchestrator_release"] and returned["p2p_failed"]["result"]["msg"] == "no space"
-    # As a task with a loop returns it.
+    # This is the format of a task with a loop.
     assert returned["orchestrator_installed"]["results"][0]["failed"]
 
 
@@ -74,7 +74,7 @@ def test_the_rest_is_left_out_after_a_failure():
         (False, {"failed": True, "msg": "the history can't be read"}, False),
     ],
 )
-def test_a_node_that_a_killed_run_left_down_goes_back(ran, preview, told):
+def test_a_node_that_a_killed_run_left_down_is_rolled_back(ran, preview, told):
     refused = {"failed": True, "msg": "ubuntu, who would run the orchestrator, can't write to /data"}
     node = acts.Node({"node_config": refused, "node_config rolled_back": preview})
     returned = node.repair(ran=ran)
@@ -88,7 +88,7 @@ def test_a_node_that_a_killed_run_left_down_goes_back(ran, preview, told):
     assert any("ringrift.p2p.rollback -l a`" in line for line in lines) == told
 
 
-def test_such_a_node_is_restarted_with_what_it_ran_before():
+def test_a_rolled_back_node_is_restarted_with_what_it_ran_before():
     preview = {"previous": "first", "generation": None, "runs": ["20260125T030000Z"] * 2, "written_at": 1.0}
     work = _node_work.rolled_back({"service": acts.SERVICE, "ran": False, "state": "started"}, preview)
     node = acts.Node()
@@ -97,7 +97,7 @@ def test_such_a_node_is_restarted_with_what_it_ran_before():
     assert node.given[0]["generation"] == "first"
 
 
-def test_nothing_more_is_asked_of_an_unreachable_node():
+def test_an_unreachable_node_gets_no_further_calls():
     node = acts.Node({"rival_managers paused": acts.GONE})
     returned = node.repair(rivals="pause")
     assert node.calls == ["rival_managers paused"] and returned["p2p_failed"]["result"]["unreachable"]

@@ -19,7 +19,7 @@ AFTER = BEFORE.replace(f"ssh_host: {OLD}\n", f"ssh_host: {NEW}\n")
 
 
 def after(observed, *names):
-    """The cluster with new, empty machines."""
+    """Return the cluster with new, empty machines."""
     for item in observed.values():
         item["observation"]["view"]["voter_node_ids"] = VOTERS
     return empty(observed, *names)

@@ -15,11 +15,11 @@ def name(number):
 
 
 def wrote(number, since=None):
-    """The preview of a node whose newest files are of this run."""
+    """Return the preview of a node whose newest files are from this run."""
     return {"previous": "g", "generation": "g", "runs": [name(since or number), name(number)], "done": ["went back"]}
 
 
-# A node that has files of an earlier release, one that was not reached, and one without files of ours.
+# A node with files of an earlier release, one that is unreachable, and one without managed files.
 def legacy(number):
     return {**wrote(1), "runs": [f"2026020{number}T030100Z"] * 2}
 
@@ -47,16 +47,16 @@ def back(found):
     [
         # The nodes themselves know their last run.
         ({"a": wrote(1), "b": wrote(2), "c": wrote(2)}, [ran(1, "abc"), ran(2, "bc")], 2, "bc"),
-        # Also where another controller has the reports.
+        # This also works if the reports are on another controller.
         ({"a": wrote(1), "b": wrote(2)}, [], 2, "b"),
         ({"a": wrote(1), "b": wrote(2)}, [ran(1, "ab")], 2, "b"),
-        # The run that was rolled back is over, and the one before it is next.
+        # The run that was rolled back is skipped, and the one before it is next.
         ({"a": wrote(1), "b": wrote(1)}, [ran(1, "ab"), ran(2, "ab"), ran(3, "ab", rollback=True)], 1, "ab"),
         # The last run changed a node that can't be reached now. No earlier run is undone in its place.
         ({"a": wrote(1), "b": SILENT}, [ran(1, "ab"), ran(2, "b")], 2, ""),
-        # It only disabled a manager. That comes back, and no file changes.
+        # It only disabled a watchdog. That is restored, and no file changes.
         ({"a": wrote(1), "b": wrote(1)}, [ran(1, "ab"), ran(2, "b")], 2, ""),
-        # Files of earlier releases don't name their run, but reports do.
+        # Files of earlier releases have no run ID, but reports do.
         ({"a": legacy(1), "b": legacy(2)}, [ran(1, "ab"), ran(2, "b")], 2, "b"),
         ({"a": legacy(1), "b": legacy(2)}, [ran(1, "ab"), ran(2, "b"), ran(3, "b", rollback=True)], 1, "a"),
     ],
@@ -71,14 +71,14 @@ def test_with_a_limit_each_node_undoes_its_own_last_run():
     assert (found.run, back(found), found.refused) == ("", "abc", {})
 
 
-def test_a_node_that_can_not_go_back_by_one_run_alone_stays_and_names_the_command():
+def test_a_node_that_cannot_undo_one_run_alone_is_skipped_with_the_command_to_use():
     previews = {"a": wrote(3), "b": wrote(3, since=2), "c": {**legacy(3), "runs": ["20260201T030100Z", name(3)]}}
     acted = [ran(1, "abc"), ran(2, "abc"), ran(3, "abc")]
     found = undo(previews, acted)
     assert back(found) == "a"
     assert f"rollback -e p2p_run={name(2)}`" in found.refused["b"][0]
     assert f"rollback -e p2p_run={name(1)}`" in found.refused["c"][0]
-    # Who names that run gets it.
+    # An operator who requests that run can undo it.
     assert back(undo(previews, acted, asked=name(2))) == "ab"
     assert back(undo(previews, acted, asked=name(1))) == "abc"
 
@@ -91,7 +91,7 @@ def test_zero_undoes_all_runs():
     assert not undo({"a": {}}, [], asked="0").refused
 
 
-def test_a_run_that_nobody_knows_is_refused():
+def test_an_unknown_run_is_refused():
     with pytest.raises(RunError, match="p2p_run"):
         undo({"a": BARE}, [ran(1, "a")], asked=name(4))
 
@@ -103,7 +103,7 @@ EDITED = [ran(number, "a", hosts_file={"backup": f"v{number - 1}", "digest": f"v
     ("digest", "asked", "copy", "edited_since"),
     [
         ("v3", 3, "v2", False),
-        # All later changes go with it.
+        # All later changes are undone with it.
         ("v3", 1, "v0", False),
         # The last run was rolled back before.
         ("v2", 2, "v1", False),
@@ -111,7 +111,7 @@ EDITED = [ran(number, "a", hosts_file={"backup": f"v{number - 1}", "digest": f"v
         ("by hand", 1, "v0", True),
     ],
 )
-def test_the_hosts_file_comes_back_unless_somebody_else_has_edited_it(digest, asked, copy, edited_since):
+def test_the_hosts_file_is_restored_unless_it_has_been_edited_since(digest, asked, copy, edited_since):
     found = undo({"a": wrote(3)}, EDITED, asked=name(asked), digest=digest)
     assert (found.hosts_file, found.edited_since) == (copy, edited_since)
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The judgement of a run, and its decisions after that."""
+"""The run plan, and the decisions that a run makes from it."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ def test_another_name_of_the_same_python_changes_nothing(monkeypatch):
 
 
 def started_by_others(observed):
-    """Makes all nodes run the embedded orchestrator without files of ours; gives the operator's settings for them."""
+    """Make all nodes run the embedded orchestrator without managed files, and return the operator's settings."""
     for item in observed.values():
         seen = item["observation"]
         seen["running"]["generation"] = None
@@ -88,11 +88,11 @@ def started_by_others(observed):
     return given
 
 
-def test_a_working_node_without_our_files_gets_none(observed):
-    """Only the node that is out is repaired."""
+def test_a_working_node_without_managed_files_gets_none(observed):
+    """Only the disconnected node is repaired."""
     given = started_by_others(observed)
     for item in observed.values():
-        # Its seeds answered too late.
+        # Its seeds responded too late.
         item["observation"]["seeds"]["effective"] = ["192.0.0.1:8770"]
         item["observation"]["candidates"] = {
             "192.0.0.1:8770": {**dict.fromkeys(("tcp", "refused", "health"), False), "tries": 3}
@@ -100,7 +100,7 @@ def test_a_working_node_without_our_files_gets_none(observed):
     assert not judge(observed, given=given)["act"]
     healthy.unheard(observed, "nebius-6")
     assert judge(observed)["touched"] == ["nebius-6"]
-    # Another token would part it from the others.
+    # Another token would cut it off from the others.
     observed["vultr-5"]["observation"]["token"]["fingerprint"] = "another"
     assert judge(observed)["touched"] == ["nebius-6", "vultr-5"]
 
@@ -124,7 +124,7 @@ def test_all_embedded_voters_learn_the_address_of_one_that_was_replaced(observed
     assert judgement["configure"] == sorted(VOTERS) and judgement["waves"] == [["vultr-1"]]
 
 
-def test_at_its_end_a_run_misses_no_correction_that_it_leaves_to_the_next():
+def test_the_final_evaluation_does_not_report_corrections_that_are_left_for_the_next_run():
     """As after a recovery, in which more clients have lost a relay than one run moves."""
     text = TEXT.replace("  nebius-6:\n", "  nebius-6:\n    nat_blocked: true\n")
     text = text.replace("    p2p_voter: true\n", "    p2p_voter: true\n    relay_capable: true\n")
@@ -161,7 +161,7 @@ def test_a_replaced_hosts_file_is_written_again_without_a_restart(observed):
 
 
 @pytest.mark.parametrize(("ours", "older"), [(healthy.NOW - 9000, True), (healthy.NOW + 9000, False)])
-def test_an_older_copy_of_the_hosts_file_is_named_and_spreads_to_nobody(observed, ours, older):
+def test_an_older_copy_of_the_hosts_file_is_reported_and_not_distributed(observed, ours, older):
     """Another operator has given the nodes a newer one."""
     for item in observed.values():
         item["observation"]["hosts_file"].update(sha256="1" * 64, own_sha256="1" * 64, modified=healthy.NOW)
@@ -172,7 +172,7 @@ def test_an_older_copy_of_the_hosts_file_is_named_and_spreads_to_nobody(observed
 
 
 def test_nodes_with_the_operators_own_file_have_no_newer_one(observed):
-    """A recovery and a rollback judge another text than the one that was saved, and that the nodes have."""
+    """A recovery and a rollback evaluate a text that differs from the saved one, which the nodes have."""
     for item in observed.values():
         item["observation"]["hosts_file"].update(sha256="1" * 64, own_sha256="1" * 64, modified=healthy.NOW)
     judgement = judge(observed, saved=("1" * 64, healthy.NOW - 9000))
@@ -191,7 +191,7 @@ def test_a_run_waits_for_a_node_that_was_just_started_if_it_can_join(observed, o
 @pytest.mark.parametrize(
     ("free", "offset", "touched"), [(0, 0.0, []), (10**9, 0.0, ["nebius-6"]), (10**9, 10800.0, ["nebius-6"])]
 )
-def test_only_a_full_disk_makes_a_restart_vain(observed, free, offset, touched):
+def test_only_a_full_disk_makes_a_restart_pointless(observed, free, offset, touched):
     """Disks that are almost full are common, and a node with a wrong clock joins after a restart."""
     healthy.unheard(observed, "nebius-6")
     observed["nebius-6"]["observation"]["disk"].update(used_percent=99.0, free_bytes=free)
@@ -201,7 +201,7 @@ def test_only_a_full_disk_makes_a_restart_vain(observed, free, offset, touched):
 
 
 @pytest.mark.parametrize(("free", "restarts", "touched"), [(0, 4, []), (0, 0, ["nebius-6"]), (10**9, 4, ["nebius-6"])])
-def test_a_node_is_not_started_whose_service_fails_at_a_full_disk_already(observed, free, restarts, touched):
+def test_a_node_whose_service_already_fails_on_a_full_disk_is_not_started(observed, free, restarts, touched):
     seen = healthy.down(observed, "nebius-6")["nebius-6"]["observation"]
     seen["disk"].update(used_percent=99.0, free_bytes=free)
     seen["service"]["restarts"] = restarts
@@ -222,8 +222,8 @@ def test_a_node_without_the_clusters_token_gets_it(observed):
     assert "/etc/ringrift/cluster-token" in judgement["nodes"]["nebius-6"]["secrets"]
 
 
-def test_a_limit_without_overlay_nodes_says_nothing_about_their_seeds():
-    """They answer over HTTP, but only an earlier report knows them from their own observations."""
+def test_a_limit_without_tailscale_nodes_reports_nothing_about_their_seeds():
+    """They respond over HTTP, but only an earlier report has their own observations."""
     lines = healthy.hosts_file(9).splitlines()
     places = [number for number, line in enumerate(lines) if "ssh_host" in line][:8]
     for number in reversed(places):
@@ -284,11 +284,11 @@ def test_a_node_with_another_generation_restarts(observed):
     assert judge(observed, given=with_setting(orchestrator_restart=False))["waves"] == []
 
 
-def test_a_run_without_restarts_does_not_wait_for_a_majority(observed):
+def test_a_run_without_restarts_does_not_wait_for_quorum(observed):
     judgement = judge(observed, given=with_setting(orchestrator_restart=False))
     assert judgement["reachable"] == list(observed) and _ending.waits_for_cluster(judgement, {})
     assert not _ending.waits_for_cluster({**judgement, "weak": True}, {})
-    # After a recovery there is soon a majority.
+    # A recovery restores quorum soon.
     assert _ending.waits_for_cluster({**judgement, "weak": True, "recovering": True}, {})
 
 
@@ -333,7 +333,7 @@ def test_a_machine_without_a_bundle_is_refused_and_the_others_are_repaired(obser
     assert list(judgement["refused"]) == ["nebius-6"] and "sparc64" in judgement["refused"]["nebius-6"][0]
 
 
-def test_an_unreachable_voter_is_reported_and_not_asked(observed):
+def test_an_unreachable_voter_is_reported_and_not_queried(observed):
     observed["hetzner-0"] = GONE
     for item in observed.values():
         if "observation" in item:
@@ -352,13 +352,13 @@ def test_an_unreachable_voter_is_reported_and_not_asked(observed):
     )
 
 
-def test_a_node_with_an_invalid_answer_does_not_stop_the_others(observed):
+def test_a_node_with_an_invalid_response_does_not_stop_the_others(observed):
     observed["nebius-6"] = {"observation_invalid": "observation.time: a number is needed"}
     codes = [(item["code"], item["node"]) for item in judge(observed)["before"]["findings"]]
     assert ("OBSERVATION_INVALID", "nebius-6") in codes and ("UNREACHABLE", "nebius-6") not in codes
 
 
-def test_connected_nodes_keep_their_seeds_while_a_seed_is_away(observed):
+def test_connected_nodes_keep_their_seeds_while_a_seed_is_unreachable(observed):
     observed["hetzner-0"] = GONE
     assert judge(observed, seen_lately=["hetzner-0"])["configure"] == []
 
@@ -382,7 +382,7 @@ def test_connected_nodes_get_new_seeds_and_relays_without_a_restart(observed):
         ("never", [], False),
     ],
 )
-def test_the_newest_report_says_which_nodes_were_seen_lately(finished, findings, lately):
+def test_the_newest_report_shows_which_nodes_were_seen_recently(finished, findings, lately):
     now = _inputs.epoch_seconds("2026-01-25T03:00:00Z")
     gone = {"UNREACHABLE a": {"first_seen": "2026-01-24T20:00:00Z"}}
     report = {
@@ -396,7 +396,7 @@ def test_the_newest_report_says_which_nodes_were_seen_lately(finished, findings,
     assert _inputs.lost_long(report, now, 86400.0) == _inputs.lost_long(None, now, 0.0) == {}
 
 
-def test_a_node_is_away_since_it_was_last_lost():
+def test_a_node_counts_as_unreachable_from_its_latest_outage():
     """A failure a month ago does not count."""
     record = {"first_seen": "2025-12-24T20:00:00Z", "since": "2026-01-25T01:00:00Z", "present": True}
     node = {"connected": False, "findings": ["UNREACHABLE"]}
@@ -406,7 +406,7 @@ def test_a_node_is_away_since_it_was_last_lost():
 
 
 def unseen(observed, name):
-    """The cluster without a node that can't be reached or seen."""
+    """Return the cluster with one node that is unreachable and sends no heartbeats."""
     observed[name] = GONE
     return healthy.unheard(observed, name)
 
@@ -414,7 +414,7 @@ def unseen(observed, name):
 def test_a_machine_that_is_away_for_long_is_reported_as_gone_with_a_replacement_for_a_voter(observed):
     long_ago = {"vultr-1": "2026-01-20T03:00:00Z", "lambda-7": "2026-01-20T03:00:00Z"}
     found = judge(unseen(observed, "vultr-1"), lost_long=long_ago)["before"]["findings"]
-    # A node that answers is not gone.
+    # A node that responds is not gone.
     (gone,) = [item for item in found if item["code"] == "MACHINE_GONE"]
     assert gone["node"] == "vultr-1" and "unreachable since 2026-01-20T03:00:00Z" in gone["evidence"][0]
     assert "vultr-5 is fit to be a voter" in gone["evidence"][-1]
@@ -423,7 +423,7 @@ def test_a_machine_that_is_away_for_long_is_reported_as_gone_with_a_replacement_
     assert "MACHINE_GONE" not in [item["code"] for item in judge(observed, lost_long=long_ago)["before"]["findings"]]
 
 
-def test_without_any_answer_no_machine_is_reported_as_gone(observed):
+def test_without_any_response_no_machine_is_reported_as_gone(observed):
     """The controller itself may have no network."""
     long_ago = dict.fromkeys(observed, "2026-01-20T03:00:00Z")
     found = judge(dict.fromkeys(observed, GONE), lost_long=long_ago)["before"]["findings"]
@@ -468,7 +468,7 @@ def test_a_mac_is_only_asked_by_other_nodes_and_never_changed(observed):
     outside = _questions.views_outside(setup, observed)
     assert list(outside) == ["local-mac"]
     judgement = judge(observed, text=text, outside=outside)
-    # One Mac answers and is not seen. The other is seen and does not answer.
+    # One Mac responds but sends no heartbeats. The other sends heartbeats but does not respond.
     assert judgement["before"]["state"]["missing"] == ["local-mac"] and judgement["before"]["state"]["expected"] == 11
     assert not [item for item in judgement["before"]["findings"] if item["node"] in setup["heard"]]
     assert not {*setup["heard"]} & {*judgement["touched"], *judgement["reachable"], *judgement["at_work"]}
@@ -557,7 +557,7 @@ def test_a_forced_leader_is_reset_if_there_is_another_leader_or_the_operator_ask
     assert is_reset(judge(observed))
 
 
-def test_voters_outside_the_limit_are_asked_by_nodes_inside_it():
+def test_voters_outside_the_limit_are_queried_by_nodes_inside_it():
     setup = _questions.prepare(TEXT.encode(), "x", healthy.SETTINGS, ["hetzner-0", "nebius-6", "lambda-7", "hetzner-8"])
     assert setup["voters_outside"] == VOTERS[1:] == list(setup["others"])
     assert (
@@ -567,7 +567,7 @@ def test_voters_outside_the_limit_are_asked_by_nodes_inside_it():
     assert _questions.prepare(TEXT.encode(), "x", healthy.SETTINGS, setup["expected"])["askers"] == []
 
 
-def test_one_answer_of_a_voter_outside_the_limit_is_enough():
+def test_one_response_of_a_voter_outside_the_limit_is_enough():
     silent, live = {"answers": False}, {"answers": True}
     observed = {
         "a": {"observation": {"others": {"v1": silent, "v2": live, "v3": None}}},
@@ -607,24 +607,24 @@ def test_endpoints_begin_with_the_public_address():
         ),
     ],
 )
-def test_a_run_needs_the_leases_of_a_majority_and_no_refusal(results, why):
+def test_a_run_needs_the_leases_of_a_quorum_and_no_refusal(results, why):
     found = _leases.refusal(results, judgement_with_work(configure=["a"]))
     assert found is why is None or why in found
 
 
-def test_another_run_is_named_whichever_lease_it_holds():
+def test_another_run_is_reported_whichever_lease_it_holds():
     refused = {"decision": "refuse", "reason": "held by run r2 of bob on desk", "failed": True}
     assert _leases.other_run([{"held": True}, refused]) == "run r2 of bob on desk"
     assert _leases.other_run([{"held": True}, GONE]) == ""
 
 
 def judgement_with_work(**more):
-    """The judgement of a run with three voters."""
+    """Return the run plan of a run with three voters."""
     judgement = {"voters": ["a", "b", "c"], "former_voters": [], "configure": [], "waves": []}
     return partial.judgement({**judgement, "before": {"state": {"quorum": {"ok": True}}}, **more})
 
 
-def test_during_a_change_of_voters_a_run_needs_leases_of_a_majority_of_both_lists():
+def test_during_a_change_of_voters_a_run_needs_leases_of_a_quorum_of_both_lists():
     """Otherwise two runs with different lists could act at the same time."""
     judgement = judgement_with_work(waves=[["a"]], voters=["a", "b", "d"], former_voters=["a", "b", "c"])
     held = [{"item": name, "held": True} for name in "abcd"]
@@ -634,7 +634,7 @@ def test_during_a_change_of_voters_a_run_needs_leases_of_a_majority_of_both_list
     assert "2 of 3 voters, and of 2 of the 3 before them, are needed, 2 could" in _leases.refusal(lost, judgement)
 
 
-def test_workers_can_be_repaired_with_fewer_leases_while_a_majority_is_alive():
+def test_workers_can_be_repaired_with_fewer_leases_while_the_voters_have_quorum():
     results = [{"item": "a", "held": True}, {"item": "b", **GONE}, {"item": "c", **GONE}]
     judgement = judgement_with_work(configure=["w"], waves=[["w"]])
     assert _leases.refusal(results, judgement) is None
@@ -661,7 +661,7 @@ def test_a_failed_restart_has_a_reason(host, reason):
 
 
 def before(alive=("a", "b", "c"), leader="a", out=()):
-    """The state of three voters and the workers w and x. Nodes in `out` are not connected."""
+    """Return the state of three voters and the workers w and x. Nodes in `out` are not connected."""
     quorum = {"ok": len(alive) > 1, "majority": 2, "alive_ids": list(alive)}
     nodes = {name: {"connected": name not in out} for name in "abcwx"}
     state = {"leader": leader, "leader_agreed": bool(leader), "quorum": quorum}
@@ -686,7 +686,7 @@ def test_each_wave_expects_what_the_cluster_has_reached_by_then():
     )
     first = wave(judgement)
     assert first["nodes"] == ["b"] and not first["leader_required"] and first["join_timeout"] == {"b": 0.0}
-    # With b there is a majority, so the next nodes have to join.
+    # With b there is quorum, so the next nodes have to join.
     back = {"b": {"p2p_restarted": {"changed": True}}}
     second = wave(judgement, first, back)
     assert second["nodes"] == ["w"] and not second["leader_required"] and second["join_timeout"] == {"w": 180.0}
@@ -696,7 +696,7 @@ def test_each_wave_expects_what_the_cluster_has_reached_by_then():
     assert third["nodes"] == ["a"] and third["leader_required"]
 
 
-def test_a_node_that_could_not_be_repaired_has_no_turn_unless_it_goes_back():
+def test_a_node_that_could_not_be_repaired_has_no_turn_unless_it_is_rolled_back():
     failed = {"orchestrator_configured": {"failed": True}, "p2p_failed": {"result": {"failed": True, "msg": "no"}}}
     assert wave(judgement_for(), variables={"w": failed})["nodes"] == []
     back = {**failed, "p2p_back_to": {"previous": "older", "situation": {"connected": True}}}
@@ -714,7 +714,7 @@ def test_a_run_waits_for_jobs_only_once():
     assert wave(judgement, third, back, now=900.0)["busy_wait"] == 0.0
 
 
-def test_a_node_that_is_skipped_for_its_jobs_is_a_finding_and_no_failure(observed):
+def test_a_node_that_is_skipped_for_its_jobs_is_a_finding_and_not_a_failure(observed):
     left = {"left": True, "left_reason": "1 training job still runs; the orchestrator was not touched."}
     variables = {"w": {"p2p_restarted": left}}
     assert _waves.skipped_for_jobs(judgement_for(), variables) == {"w": "1 training job still runs"}
@@ -769,7 +769,7 @@ def test_check_mode_predicts_refusals_of_the_guard():
     judgement = judgement_for(before=before(alive="ab"), waves=[["c"], ["b"], ["a"]], touched=["a", "b", "c"])
     first = wave(judgement, check_mode=True)
     assert first["nodes"] == ["c"] and first["foreseen"] == ["a", "b"]
-    # After c has started, there is a majority without b.
+    # After c has started, there is quorum without b.
     second = wave(judgement, first, {"c": {"p2p_restarted": {"changed": True}}}, check_mode=True)
     assert second["nodes"] == ["b"] and second["foreseen"] == ["a", "b", "c"]
     assert wave(judgement, first, {"c": {"p2p_restarted": {"changed": True}}})["foreseen"] == []
@@ -878,7 +878,7 @@ def test_a_failed_cleanup_at_the_end_is_a_problem(observed, register):
     assert problems({"changed": True}) == []
 
 
-def test_a_rollback_names_nodes_whose_history_cannot_be_read(observed):
+def test_a_rollback_reports_nodes_whose_history_cannot_be_read(observed):
     previews = {**dict.fromkeys(observed, {}), "nebius-6": {"failed": True, "msg": "history.json can't be read"}}
     judgement = judge(observed, previews=previews)
     assert "nebius-6" not in judgement["touched"]
@@ -940,7 +940,7 @@ def test_the_hosts_file_can_put_a_node_into_maintenance(observed):
     assert "nebius-6" not in judgement["touched"]
 
 
-def test_a_voter_in_maintenance_counts_if_it_answers(observed):
+def test_a_voter_in_maintenance_counts_if_it_responds(observed):
     resting = {"hetzner-4": "a fan"}
     judgement = judge(observed, maintenance=resting)
     assert judgement["before"]["state"]["quorum"]["alive"] == 5 and "hetzner-4" in judgement["voters"]
@@ -958,7 +958,7 @@ def test_a_voter_in_maintenance_counts_if_it_answers(observed):
     assert judgement["before"]["problems"] == [] and not judgement["before"]["healthy"]
 
 
-def test_a_lost_majority_is_reported_despite_maintenance(observed):
+def test_a_lost_quorum_is_reported_despite_maintenance(observed):
     resting = dict.fromkeys(["lambda-3", "hetzner-4", "nebius-2"], True)
     observed.update(dict.fromkeys(resting, GONE))
     healthy.unheard(observed, *resting)
@@ -985,7 +985,7 @@ def test_a_pause_is_reported_and_the_work_is_still_planned(observed):
     (finding,) = judgement["before"]["findings"]
     assert finding["evidence"] == ["anna on ctl since 2026-01-25T03:00:00Z: a new disk (on vultr-1)"]
     assert finding["code"] == "PAUSED" and judgement["before"]["healthy"]
-    # A pause on a node that is no voter does not count.
+    # A pause on a node that is not a voter does not count.
     observed["vultr-1"]["observation"]["pause"] = None
     observed["nebius-6"]["observation"]["pause"] = pause
     assert judge(observed)["before"]["findings"] == []
@@ -1008,7 +1008,7 @@ def test_a_node_that_was_not_stopped_yet_is_not_reported_as_restarted():
 
 
 def test_a_run_without_the_lease_restores_nothing():
-    # A rollback of a node without our files needs no lease, and restores disabled managers.
+    # A rollback of a node without managed files needs no lease, and restores disabled watchdogs.
     judgement = judgement_for(lease=False, touched=["w"], left_paused=[])
     own = {"p2p_rollback_foreseen": {"previous": None}}
     assert _ending.rivals_to_restore(judgement, {"w": own}, False) == {"w": "restored"}
@@ -1043,7 +1043,7 @@ def test_a_run_waits_for_voters_and_for_what_it_has_restarted():
 
 
 def cluster_watch(observed, last=False, outside=()):
-    """How the cluster is watched after a first look."""
+    """Return the plan for the heartbeat wait after a first check."""
     observed = {name: item for name, item in observed.items() if name not in outside}
     setup = {**_questions.prepare(TEXT.encode(), "x", healthy.SETTINGS, list(observed)), "settings": healthy.SETTINGS}
     views = {name: (item.get("observation") or {}).get("view") for name, item in observed.items()}
@@ -1051,31 +1051,31 @@ def cluster_watch(observed, last=False, outside=()):
     return _listening.cluster_watch(TEXT.encode(), "x", setup, observed, views, unheard, last) if unheard else None
 
 
-def test_only_nodes_that_may_still_be_heard_are_listened_for(observed):
+def test_a_run_only_waits_for_heartbeats_that_can_still_arrive(observed):
     assert cluster_watch(observed) is None
     for item in observed.values():
         for name in ("nebius-6", "lambda-7"):
             item["observation"]["view"]["peers"].pop(name, None)
-    # One of them runs, and the other one says itself that it is down.
+    # One of them runs, and the check finds that the other one is down.
     observed["nebius-6"]["observation"].update(processes=[], view=None, health=None)
     found = cluster_watch(observed)
     assert found["expected"] == ["lambda-7"] and found["asked"] == VOTERS[0]
     assert set(VOTERS[1:]) | {"lambda-7"} <= set(found["others"]) and "nebius-6" not in found["others"]
     assert found["patience"] == healthy.SETTINGS["p2p_window"]
-    # One that was started a moment ago is left to join, but at the end of a run it should have.
+    # A node that has just started gets time to join, but must have joined by the end of the run.
     observed["lambda-7"]["observation"]["processes"][0]["started_at"] = healthy.NOW - 20
     assert cluster_watch(observed) is None
     at_end = cluster_watch(observed, last=True)
     assert {**at_end, "patience": found["patience"]} == found
     assert at_end["patience"] < found["patience"], "nothing is restarted any more"
     observed["lambda-7"]["observation"]["processes"][0]["started_at"] = healthy.NOW - 900
-    # With all others down, nobody could hear it.
+    # With all others down, no node could receive its heartbeats.
     for name in set(observed) - {"lambda-7"}:
         observed[name]["observation"].update(processes=[], view=None, health=None)
     assert cluster_watch(observed) is None
 
 
-def test_nodes_that_the_run_would_not_restart_are_not_listened_for_so_long(observed):
+def test_the_wait_is_shorter_for_nodes_that_the_run_would_not_restart(observed):
     def seconds(**more):
         return cluster_watch(observed, **more)["patience"]
 
@@ -1086,13 +1086,13 @@ def test_nodes_that_the_run_would_not_restart_are_not_listened_for_so_long(obser
     observed["lambda-7"]["observation"]["disk"]["free_bytes"] = 0
     short = seconds()
     assert short < long
-    # Nobody waits longer for it because another one was not heard either.
+    # A second node without a heartbeat does not extend the wait for it.
     for item in observed.values():
         item["observation"]["view"]["peers"].pop("nebius-6", None)
     assert cluster_watch(observed)["expected"] == ["nebius-6"] and seconds() == long
     observed["nebius-6"]["observation"]["disk"]["free_bytes"] = 0
     assert seconds() == short
-    # One voter of five more or less is not worth the time, but the majority is.
+    # One voter of five is not worth the wait, but quorum is.
     lost = VOTERS[2:]
     for number, name in enumerate(lost, 1):
         for item in observed.values():
@@ -1100,7 +1100,7 @@ def test_nodes_that_the_run_would_not_restart_are_not_listened_for_so_long(obser
         assert (seconds(outside=lost) > short) is (number == 3), name
 
 
-def test_what_is_heard_later_adds_to_the_first_look(observed):
+def test_later_heartbeats_are_merged_into_the_first_check(observed):
     asked, late, deaf = VOTERS[:3]
     first = observed[late]["observation"]["view"]
     first["peers"]["lambda-7"] = {"moved": False, "silent": False}
@@ -1112,9 +1112,9 @@ def test_what_is_heard_later_adds_to_the_first_look(observed):
     found = {name: item["observation"] for name, item in _questions.with_watch(observed, result).items()}
     seen = found[late]["view"]
     assert seen["peers"]["lambda-7"]["moved"] and seen["peers"]["nebius-6"]["moved"] and seen["window"] == 30.0
-    # Who seemed to lead at any time is not forgotten.
+    # A node that seemed to lead at any time is not forgotten.
     assert seen["leader_id"] == "lambda-7" and seen["leaders_seen"] == [VOTERS[0], "lambda-7"]
-    # It answered on the node, so only the way to it is closed.
+    # It responded locally, so only the route to it is blocked.
     assert found[deaf]["view"] == observed[deaf]["observation"]["view"]
     assert found[asked]["unexpected"] == {"new": "x:1"}
     assert _questions.with_watch(observed, {"unreachable": True}) == observed

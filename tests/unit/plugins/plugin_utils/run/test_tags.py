@@ -18,7 +18,7 @@ TEXT = re.sub(rf"(  {COORDINATOR}:\n(?:    .*\n)*?    role: )\w+", r"\1coordinat
 
 @pytest.fixture(scope="module")
 def observed():
-    """A cluster with one node for each kind of problem."""
+    """Return a cluster with one node for each kind of problem."""
     nodes = healthy.unheard(healthy.down(healthy.cluster(HEALTHY), LOCKED, DOWN), WITHOUT_SEEDS)
     lock = {"path": "/tmp/p2p_x.lock", "format": "flock", "owner_pid": 7, "verdict": "stale", "reason": "it is dead"}
     nodes[LOCKED]["observation"]["locks"] = [lock]

@@ -33,7 +33,7 @@ def views(observed):
 
 
 def unseen(observed, *names):
-    """No other node sees the heartbeats of these nodes."""
+    """Remove these nodes' heartbeats from the views of all other nodes."""
     return healthy.unheard(observed, *names)
 
 
@@ -42,7 +42,7 @@ def without_ssh(observed, *names):
 
 
 def silent(observed, *names):
-    """The processes of these nodes run, but don't answer."""
+    """Make the orchestrators of these nodes run without responding."""
     for name in names:
         seen = observed[name]["observation"]
         nothing = {"leader_id": None, "leaders_seen": [], "role": None, "roles_seen": [], "voter_node_ids": None}
@@ -61,14 +61,14 @@ def down(observed, *names):
 
 
 def follow(observed, leader):
-    """All nodes name this leader, or none."""
+    """Make all nodes report this leader, or none."""
     for view in views(observed):
         role = "leader" if view["observer"] == leader else "follower"
         view.update(leader_id=leader, leaders_seen=[leader] if leader else [], role=role, roles_seen=[role])
 
 
 def limited(observed, *names):
-    """What a run with `-l` gets: these nodes, and the views of the other voters."""
+    """Return what a run with `-l` gets: these nodes, and the views of the other voters."""
     outside = {name: observed[name]["observation"]["view"] for name in VOTERS if name not in names}
     tried = {"tcp": True, "health": True, "milliseconds": 1.0, "tries": 1, "error": None}
     reached = {f"{healthy.address(number)}:8770": {**tried, "node_id": name} for number, name in enumerate(observed)}
@@ -133,7 +133,7 @@ def test_a_leader_that_is_gone_is_replaced_by_a_living_voter(observed, first):
 
 
 @pytest.mark.parametrize("text", [PREFERRED, NAMED])
-def test_the_present_leader_stays_while_the_one_of_the_hosts_file_is_away(observed, text):
+def test_the_current_leader_stays_while_the_preferred_one_is_unreachable(observed, text):
     assert judge(observed, text=text)["touched"]
     assert judge(without_ssh(observed, VOTER), text=text)["touched"] == []
     gone = unseen(observed, VOTER)
@@ -213,15 +213,15 @@ def test_voters_outside_the_limit_are_not_to_be_removed(observed):
     assert judgement["touched"] == [] and command(judgement, limit=WORKER) == STABILIZE
 
 
-def test_voters_that_no_run_may_restart_need_a_person(observed):
-    """All nodes answer, and none sees another. The guard lets no voter stop."""
+def test_voters_that_no_run_may_restart_need_the_operator(observed):
+    """All nodes respond, and none receives another's heartbeats. The guard lets no voter stop."""
     judgement = judge(unseen(observed, *observed))
     (risk,) = [item for item in judgement["before"]["findings"] if item["code"] == "QUORUM_AT_RISK"]
     assert not risk["repairable"] and "journalctl" in command(judgement)
     assert "journalctl" in command(judgement, diagnose_only=False)
 
 
-def test_a_controller_without_a_network_looks_at_itself_first(observed):
+def test_an_offline_controller_suspects_its_own_network_first(observed):
     judgement = judge(without_ssh(observed, *observed))
     assert codes(judgement) == [("CONTROLLER_OFFLINE", None)] and judgement["touched"] == []
     assert "MAJORITY" not in _console.counts(_report.picture(judgement["before"]))
@@ -234,22 +234,22 @@ def test_a_controller_without_a_network_looks_at_itself_first(observed):
 # --- workers ---
 
 
-def test_a_worker_without_ssh_still_takes_part(observed):
+def test_a_worker_without_ssh_still_counts_as_connected(observed):
     judgement = judge(without_ssh(observed, WORKER))
     assert judgement["before"]["state"]["connected"] == 12 and codes(judgement) == [("UNREACHABLE", WORKER)]
     assert len(judgement["before"]["problems"]) == 1
 
 
-def test_a_node_is_not_restarted_if_no_other_could_be_asked_about_it(observed):
+def test_a_node_is_not_restarted_if_no_other_could_be_queried_about_it(observed):
     inside, outside = limited(observed, WORKER)
     judgement = judge(inside, outside=dict.fromkeys(outside))
     assert judgement["touched"] == [] and ("NOT_CONNECTED", WORKER) not in codes(judgement)
-    # It hears no other node either.
+    # It receives no heartbeats either.
     healthy.unheard(inside, *observed)
     assert judge(inside, outside=dict.fromkeys(outside))["waves"] == [[WORKER]]
 
 
-def test_the_daemon_of_the_overlay_network_is_started_without_a_restart_of_the_node(observed):
+def test_the_tailscale_daemon_is_started_without_a_restart_of_the_node(observed):
     text = TEXT.replace(f"  {WORKER}:\n", f"  {WORKER}:\n    tailscale_ip: 100.64.0.6\n")
     overlay = {"installed": True, "daemon": False, "state": None, "addresses": [], "userspace": False}
     observed[WORKER]["observation"]["overlay"] = overlay
@@ -264,7 +264,7 @@ def test_the_daemon_of_the_overlay_network_is_started_without_a_restart_of_the_n
         ({"resources": {"memory_kills": ["python"]}}, STABILIZE),
     ],
 )
-def test_what_keeps_a_node_out_comes_before_its_restart(observed, changes, step):
+def test_the_cause_of_a_disconnection_comes_before_a_restart(observed, changes, step):
     observed = down(observed, WORKER)
     observed[WORKER]["observation"].update(changes)
     assert step in command(judge(observed))
@@ -278,12 +278,12 @@ def test_a_node_that_was_just_started_has_time_to_join(observed, answers):
     if not answers:
         silent(observed, WORKER)
     assert judge(observed)["touched"] == []
-    # Something ends its processes again and again, so waiting does not help.
+    # Something keeps killing its processes, so waiting does not help.
     seen["service"]["restarts"] = 40
     assert judge(observed)["configure"] == [WORKER]
 
 
-def test_voters_that_were_just_started_need_no_person(observed):
+def test_voters_that_were_just_started_do_not_need_the_operator(observed):
     silent(unseen(observed, *VOTERS), *VOTERS)
     for name in VOTERS:
         observed[name]["observation"]["processes"][0]["started_at"] = healthy.NOW - 20
@@ -305,7 +305,7 @@ def test_a_voter_with_a_list_of_its_own_gets_that_of_the_hosts_file(observed):
     assert judge(observed)["waves"] == [[VOTER]]
 
 
-def test_a_missing_token_has_to_be_given(observed):
+def test_a_missing_token_has_to_be_set(observed):
     for name, item in observed.items():
         item["observation"]["token"] = {"configured": name != WORKER, "fingerprint": None if name == WORKER else "a"}
     judgement = judge(observed)
