@@ -1,12 +1,12 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Bundles: everything that a node needs to run, in one archive, so that it needs no package index.
+"""Build bundles: archives with everything that a node needs to run, so that it needs no package index.
 
 A bundle of kind `embedded` has the embedded orchestrator, the package `ringrift_node` and their dependencies in `lib/`.
-One of kind `supervisor` only has supervisord, for a container with another orchestrator. Its *release* is a digest of
-the sources, the locked requirements, the Python version and the machine, so `plan` knows it without a build. In the
-archive, `FILES.json` has the digest of every other file, so that a node can be compared with it.
+One of kind `supervisor` only has supervisord, for a container with another orchestrator. A bundle's *release* is a
+digest of the sources, the locked requirements, the Python version and the machine, so `plan` knows it without a build.
+In the archive, `FILES.json` has the digest of every other file, so that a node's copy can be verified.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ COLLECTION = Path(__file__).resolve().parents[3]
 SOURCE = COLLECTION / "roles" / "orchestrator" / "files" / "embedded"
 KINDS = ("embedded", "supervisor")
 MACHINES = {"x86_64": "x86_64", "amd64": "x86_64", "aarch64": "aarch64", "arm64": "aarch64"}
-# The C libraries of the wheels, the newest first. Debian 10 and Ubuntu 20.04 have it.
+# The supported platform tags of wheels, newest first. Debian 10 and Ubuntu 20.04 support all of them.
 PLATFORMS = (*(f"manylinux_2_{minor}" for minor in range(28, 4, -1)), "manylinux2014")
 # These packages have no wheels. They are pure Python, so the controller builds them for all machines, with the tools
 # that BUILD_TOOLS pins.
@@ -56,7 +56,7 @@ NOT_NEEDED = frozenset((".c", ".h", ".pyx", ".pxd", ".pyi", ".hash", ".pyc"))
 
 
 class BundleError(Exception):
-    """A bundle can't be planned or built. The message says where the fault is, and what to do."""
+    """A bundle can't be planned or built. The message says what is wrong and what to do."""
 
 
 class Plan(t.NamedTuple):
@@ -66,7 +66,7 @@ class Plan(t.NamedTuple):
     release: str
     # The text of RELEASE.json.
     manifest: str
-    # {path in the bundle: content}, without dependencies.
+    # The content of each path in the bundle, without the dependencies.
     files: dict[str, bytes]
     # The locked requirements that apply, and those that build packages without wheels.
     requirements: str
@@ -86,7 +86,7 @@ class Bundle(t.NamedTuple):
 
 
 def short_version(version: str) -> str:
-    """`3.11` for `3.11.2`. Raises BundleError if it is no version of Python 3."""
+    """Return the minor version, such as `3.11` for `3.11.2`. Raises BundleError unless it is a Python 3 version."""
     match = re.match(r"^(3\.\d+)(\.|$)", str(version or ""))
     if not match:
         raise BundleError(f"python_version {version!r} is not a version of Python 3, such as '3.11'")
@@ -94,19 +94,19 @@ def short_version(version: str) -> str:
 
 
 def machine_name(machine: str) -> str:
-    """The machine's name in wheels. Raises BundleError if there are no locked wheels for it."""
+    """Return the architecture's name in wheels. Raises BundleError if there are no locked wheels for it."""
     try:
         return MACHINES[str(machine).lower()]
     except KeyError:
-        known = ", ".join(sorted(set(MACHINES.values())))
-        raise BundleError(f"machine {machine!r} has no locked dependencies; known are {known}") from None
+        supported = ", ".join(sorted(set(MACHINES.values())))
+        raise BundleError(f"machine {machine!r} has no locked dependencies; known are {supported}") from None
 
 
 def select_requirements(text: str, python_version: str, machine: str, only: t.Container[str] | None = None) -> str:
-    """The locked requirements for this Python and machine, one in each line, without markers.
+    """Return the locked requirements for this Python and machine, one per line and without markers.
 
-    pip would evaluate the markers for its own Python. `only`: the packages to take. Raises BundleError if a line is no
-    requirement or has no hash.
+    The markers are evaluated here, because pip would evaluate them for its own Python. `only` restricts the result to
+    these packages. Raises BundleError if a line is not a requirement or has no hash.
     """
     if PACKAGING_ERROR is not None:
         raise BundleError(f"the Python package packaging is needed on the controller: {PACKAGING_ERROR}")
@@ -123,10 +123,10 @@ def select_requirements(text: str, python_version: str, machine: str, only: t.Co
     }
     selected = []
     for number, line in _logical_lines(text):
-        words = line.split("--hash=")
-        hashes = [word.strip() for word in words[1:]]
+        parts = line.split("--hash=")
+        hashes = [part.strip() for part in parts[1:]]
         try:
-            requirement = Requirement(words[0].strip())
+            requirement = Requirement(parts[0].strip())
             applies = requirement.marker is None or requirement.marker.evaluate(environment)
         except (InvalidRequirement, UndefinedEnvironmentName) as exc:
             raise BundleError(f"requirements.txt line {number} is not a locked requirement: {exc}") from exc
@@ -134,13 +134,13 @@ def select_requirements(text: str, python_version: str, machine: str, only: t.Co
             raise BundleError(f"requirements.txt line {number}: {requirement.name} has no --hash; lock it again")
         name = requirement.name.lower().replace("_", "-")
         if applies and (only is None or name in only):
-            pinned = " ".join(f"--hash={item}" for item in sorted(hashes))
+            pinned = " ".join(f"--hash={value}" for value in sorted(hashes))
             selected.append(f"{requirement.name}{requirement.specifier} {pinned}")
     return "\n".join(sorted(selected, key=str.lower)) + "\n"
 
 
 def _logical_lines(text: str) -> t.Iterator[tuple[int, str]]:
-    """`(number, text)` of each line that is not empty, with the lines that continue it."""
+    """Yield the number and text of each non-empty line, joined with its continuation lines."""
     lines = enumerate(text.splitlines(), 1)
     for number, line in lines:
         while line.endswith("\\"):
@@ -157,7 +157,7 @@ def plan(
     source: Path = SOURCE,
     package: t.Callable[[], t.Mapping[str, bytes]] = _node_code.package,
 ) -> Plan:
-    """The plan of a bundle for this Python and machine. Only reads sources. Raises BundleError."""
+    """Plan a bundle for this Python and machine, without building it. Raises BundleError."""
     if kind not in KINDS:
         raise BundleError(f"kind {kind!r} is not one of {', '.join(KINDS)}")
     python_version, machine = short_version(python_version), machine_name(machine)
@@ -175,24 +175,24 @@ def plan(
             f"{exc.filename} can't be read: {exc.strerror}; the collection is not whole, install it again"
         ) from exc
     requirements = select_requirements(lock, python_version, machine, None if kind == "embedded" else ("supervisor",))
-    described = {
+    description = {
         "kind": kind,
         "python": python_version,
         "machine": machine,
         "requirements": digest((requirements + build_tools).encode("utf-8")),
         "files": {name: digest(content) for name, content in sorted(files.items())},
     }
-    release = digest(json.dumps(described, sort_keys=True).encode("utf-8"))[:16]
-    manifest = json.dumps(dict(described, release=release), indent=1, sort_keys=True) + "\n"
+    release = digest(json.dumps(description, sort_keys=True).encode("utf-8"))[:16]
+    manifest = json.dumps(dict(description, release=release), indent=1, sort_keys=True) + "\n"
     return Plan(kind, release, manifest, files, requirements, build_tools, python_version, machine)
 
 
 _PIP = "install --quiet --disable-pip-version-check --no-input --no-deps --no-compile --require-hashes".split()
 
 
-def pip_arguments(wanted: Plan, requirements: str, target: str) -> list[str]:
-    """The arguments of pip that install the locked dependencies of a bundle into a folder."""
-    digits = wanted.python_version.replace(".", "")
+def pip_arguments(bundle_plan: Plan, requirements: str, target: str) -> list[str]:
+    """Return the arguments with which pip installs a bundle's locked dependencies into a folder."""
+    digits = bundle_plan.python_version.replace(".", "")
     arguments = [
         *_PIP,
         "--target",
@@ -204,23 +204,23 @@ def pip_arguments(wanted: Plan, requirements: str, target: str) -> list[str]:
         "--use-pep517",
         "--implementation",
         "cp",
-        # Some projects refuse the first patch versions. Wheels only depend on the minor version.
+        # Some projects reject the first patch versions. Wheels only depend on the minor version.
         "--python-version",
-        wanted.python_version + ".99",
-        # pip compares that with the Python of the controller. The lock has versions for that of the node.
+        bundle_plan.python_version + ".99",
+        # pip would check Requires-Python against the controller's Python, but the lock is for the node's.
         "--ignore-requires-python",
     ]
     for abi in ("cp" + digits, "abi3", "none"):
         arguments += ["--abi", abi]
     for platform in PLATFORMS:
-        arguments += ["--platform", f"{platform}_{wanted.machine}"]
+        arguments += ["--platform", f"{platform}_{bundle_plan.machine}"]
     return arguments + ["--requirement", requirements]
 
 
 def archive(files: t.Mapping[str, bytes]) -> bytes:
-    """A compressed archive. The same files always make the same bytes."""
+    """Return a compressed tar archive. The same files always produce the same bytes."""
     packed = io.BytesIO()
-    # Without a time and a name in the header.
+    # The header has neither a time nor a name.
     with gzip.GzipFile("", "wb", 6, packed, mtime=0) as zipped, tarfile.open(fileobj=zipped, mode="w") as tar:
         for name, content in sorted(files.items()):
             member = tarfile.TarInfo(name)
@@ -229,9 +229,9 @@ def archive(files: t.Mapping[str, bytes]) -> bytes:
     return packed.getvalue()
 
 
-def obstacle(wanted: Plan, cache: str) -> str | None:
-    """Why this controller can't build a bundle, and what to do. None if it can, or has built it before."""
-    if importlib.util.find_spec("pip") or any(Path(os.path.expanduser(cache)).glob(f"*-{wanted.release}*.tar.gz")):
+def obstacle(bundle_plan: Plan, cache: str) -> str | None:
+    """Return why this controller can't build a bundle and what to do, or None if it can or has it cached."""
+    if importlib.util.find_spec("pip") or any(Path(os.path.expanduser(cache)).glob(f"*-{bundle_plan.release}*.tar.gz")):
         return None
     return (
         f"what runs there is put together on the controller, and its Python ({sys.executable}) has no pip: run "
@@ -239,41 +239,41 @@ def obstacle(wanted: Plan, cache: str) -> str | None:
     )
 
 
-def build(wanted: Plan, cache: str) -> Bundle:
-    """Builds the bundle in the folder `cache`, or finds it there.
+def build(bundle_plan: Plan, cache: str) -> Bundle:
+    """Build the bundle in the folder `cache`, or find it there.
 
-    Several processes may ask for the same one at once. Raises BundleError.
+    Several processes may request the same bundle at once. Raises BundleError.
     """
     folder = Path(os.path.expanduser(cache))
-    compiled = wanted.python_version == f"{sys.version_info[0]}.{sys.version_info[1]}"
-    # Byte code can only be made for the Python that runs here. With or without it, it is the same release.
-    path = folder / f"{wanted.kind}-{wanted.release}{'-compiled' if compiled else ''}.tar.gz"
+    compiled = bundle_plan.python_version == f"{sys.version_info[0]}.{sys.version_info[1]}"
+    # Byte code can only be compiled for the controller's Python. The release is the same with or without it.
+    path = folder / f"{bundle_plan.kind}-{bundle_plan.release}{'-compiled' if compiled else ''}.tar.gz"
     try:
         folder.mkdir(parents=True, exist_ok=True)
         with exclusively(folder / (path.name + ".lock")):
-            known = _cached_digest(path)
-            if known:
-                return Bundle(str(path), known, wanted.release, False)
-            with tempfile.TemporaryDirectory(dir=str(folder), prefix=".building-") as work:
-                content = archive(_collect(wanted, Path(work), compiled))
+            cached_digest = _cached_digest(path)
+            if cached_digest:
+                return Bundle(str(path), cached_digest, bundle_plan.release, False)
+            with tempfile.TemporaryDirectory(dir=str(folder), prefix=".building-") as build_dir:
+                content = archive(_collect(bundle_plan, Path(build_dir), compiled))
             sha256 = digest(content)
             write(path, content)
             write(path.with_name(path.name + ".sha256"), (sha256 + "\n").encode("ascii"))
-            return Bundle(str(path), sha256, wanted.release, True)
+            return Bundle(str(path), sha256, bundle_plan.release, True)
     except OSError as exc:
         raise BundleError(f"the bundle can't be written to {folder}: {exc}; give another cache folder") from exc
 
 
 @contextlib.contextmanager
 def exclusively(path: Path) -> t.Iterator[None]:
-    """Locks a file of the cache, because several processes may build the same release at once."""
+    """Lock a file in the cache, because several processes may build the same release at once."""
     with open(path, "a", encoding="ascii") as handle:
         fcntl.flock(handle, fcntl.LOCK_EX)
         yield
 
 
 def _cached_digest(path: Path) -> str | None:
-    """The digest of a cached archive. None if it is missing or incomplete."""
+    """Return the digest of a cached archive, or None if it is missing or incomplete."""
     try:
         expected = path.with_name(path.name + ".sha256").read_text(encoding="ascii").strip()
         return expected if digest(path.read_bytes()) == expected else None
@@ -282,63 +282,64 @@ def _cached_digest(path: Path) -> str | None:
 
 
 def write(path: Path, content: bytes) -> None:
-    """Writes a file of the cache atomically. Raises OSError."""
-    spare = path.with_name(f"{path.name}.{os.getpid()}")
-    spare.write_bytes(content)
-    os.replace(spare, path)
+    """Write a file in the cache atomically. Raises OSError."""
+    temporary = path.with_name(f"{path.name}.{os.getpid()}")
+    temporary.write_bytes(content)
+    os.replace(temporary, path)
 
 
-def _collect(wanted: Plan, work: Path, compiled: bool) -> dict[str, bytes]:
-    release, tools = work / "release", work / "tools"
-    requirements, build_tools = work / "requirements.txt", work / BUILD_TOOLS
-    requirements.write_text(wanted.requirements, encoding="utf-8")
-    if wanted.build_tools:
-        build_tools.write_text(wanted.build_tools, encoding="utf-8")
+def _collect(bundle_plan: Plan, build_dir: Path, compiled: bool) -> dict[str, bytes]:
+    """Install the dependencies in `build_dir`, and return all files of the bundle."""
+    release, tools = build_dir / "release", build_dir / "tools"
+    requirements, build_tools = build_dir / "requirements.txt", build_dir / BUILD_TOOLS
+    requirements.write_text(bundle_plan.requirements, encoding="utf-8")
+    if bundle_plan.build_tools:
+        build_tools.write_text(bundle_plan.build_tools, encoding="utf-8")
         _run_pip([*_PIP, "--only-binary=:all:", "--target", str(tools), "--requirement", str(build_tools)], tools)
-    _run_pip(pip_arguments(wanted, str(requirements), str(release / "lib")), tools)
+    _run_pip(pip_arguments(bundle_plan, str(requirements), str(release / "lib")), tools)
     shutil.rmtree(release / "lib" / "bin", ignore_errors=True)
-    for name, content in wanted.files.items():
-        place = release / name
-        place.parent.mkdir(parents=True, exist_ok=True)
-        place.write_bytes(content)
-    files = {"RELEASE.json": wanted.manifest.encode("utf-8")}
+    for name, content in bundle_plan.files.items():
+        destination = release / name
+        destination.parent.mkdir(parents=True, exist_ok=True)
+        destination.write_bytes(content)
+    files = {"RELEASE.json": bundle_plan.manifest.encode("utf-8")}
     for path in sorted(release.rglob("*")):
-        inner = path.relative_to(release)
-        needed = path.suffix not in NOT_NEEDED and not {"__pycache__", "tests"} & set(inner.parts)
+        relative = path.relative_to(release)
+        needed = path.suffix not in NOT_NEEDED and not {"__pycache__", "tests"} & set(relative.parts)
         if path.is_symlink() or not path.is_file() or not needed:
             continue
-        name = inner.as_posix()
+        name = relative.as_posix()
         files[name] = path.read_bytes()
         if compiled and path.suffix == ".py" and not name.startswith("scripts/"):
             files.update(_byte_code(path, name))
     digests = {name: digest(content) for name, content in files.items()}
-    # In the shortest form, so that no change of it stays unnoticed.
+    # Use the most compact form, so that no change to the file can go unnoticed.
     return {**files, "FILES.json": json.dumps(digests, sort_keys=True, separators=(",", ":")).encode("ascii")}
 
 
 def _byte_code(path: Path, name: str) -> dict[str, bytes]:
-    """The byte code of a source file, without times and absolute paths."""
-    place = path.parent / "__compiled__"
+    """Compile a source file to byte code that contains no times or absolute paths."""
+    compiled_path = path.parent / "__compiled__"
     try:
         py_compile.compile(
             str(path),
-            cfile=str(place),
+            cfile=str(compiled_path),
             dfile=name,
             doraise=True,
             invalidation_mode=py_compile.PycInvalidationMode.UNCHECKED_HASH,
         )
     except py_compile.PyCompileError:
         return {}
-    content = place.read_bytes()
-    place.unlink()
+    content = compiled_path.read_bytes()
+    compiled_path.unlink()
     folder, stem = os.path.split(name)
     return {os.path.join(folder, "__pycache__", f"{stem[:-3]}.{sys.implementation.cache_tag}.pyc"): content}
 
 
 def _run_pip(arguments: list[str], tools: Path) -> None:
-    """Runs pip with the build tools in the folder `tools`. Raises BundleError."""
+    """Run pip with the build tools in the folder `tools`. Raises BundleError."""
     try:
-        done = subprocess.run(
+        process = subprocess.run(
             [sys.executable, "-m", "pip", *arguments],
             stdin=subprocess.DEVNULL,
             capture_output=True,
@@ -351,11 +352,13 @@ def _run_pip(arguments: list[str], tools: Path) -> None:
         raise BundleError(
             f"pip took longer than {LIBRARIES_TIMEOUT:.0f} s to fetch the dependencies; repeat the run"
         ) from exc
-    if done.returncode != 0:
-        lines = done.stderr.splitlines()
-        reason = ([line for line in lines if line.startswith("ERROR")] or [line for line in lines if line.strip()])[-2:]
-        why = " | ".join(line[:300] for line in reason) or f"exit status {done.returncode}"
+    if process.returncode != 0:
+        lines = process.stderr.splitlines()
+        error_lines = (
+            [line for line in lines if line.startswith("ERROR")] or [line for line in lines if line.strip()]
+        )[-2:]
+        reason = " | ".join(line[:300] for line in error_lines) or f"exit status {process.returncode}"
         raise BundleError(
-            f"pip could not fetch the orchestrator's dependencies on the controller ({sys.executable}): {why}. The "
+            f"pip could not fetch the orchestrator's dependencies on the controller ({sys.executable}): {reason}. The "
             "controller needs pip and a package index, once; or copy the cache folder from one that had them"
         )

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The secrets that a run generates for an embedded cluster, and their rotation."""
+"""Generate, store and rotate the secrets of a cluster with the embedded orchestrator."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from . import _paths
 from ._shapes import Generation, NodeSettings
 
 NAMES: t.Final = ("cluster_token", "election_password")
-# The phases of a rotation: old and new secrets are accepted, then only new ones. `p2p_rotation` asks for one of them.
+# The phases of a rotation: first old and new secrets are accepted, then only new ones. `p2p_rotation` selects one.
 BOTH: Rotation = "both"
 NEW: Rotation = "new"
 FORMAT = 1
@@ -33,72 +33,72 @@ HEAD = (
 
 
 class Secrets(t.NamedTuple):
-    """The content of the file."""
+    """The content of the secrets file."""
 
-    # {name: the accepted secrets, one in each line}. The first one is used.
+    # The accepted secrets for each name, one per line. Nodes sign with the first one.
     values: dict[str, str]
-    # The present phase of a rotation.
+    # The current phase of a rotation.
     rotation: Rotation | None = None
 
 
 def generate() -> Secrets:
-    """New secrets of 256 random bits each."""
+    """Generate new secrets of 256 random bits each."""
     return Secrets({name: secrets.token_urlsafe(32) for name in NAMES})
 
 
 def read(text: str) -> Secrets:
-    """The secrets in a file. Raises ValueError, with a message that does not show them."""
+    """Parse the secrets file. Raises ValueError, with a message that does not reveal the secrets."""
     try:
-        found = yaml.safe_load(text)
+        data = yaml.safe_load(text)
     except yaml.YAMLError as exc:
         line = getattr(getattr(exc, "problem_mark", None), "line", 0) + 1
         raise ValueError(f"line {line} is not valid YAML") from None
-    found = found if isinstance(found, dict) else {}
-    formats.number(found, FORMAT)
-    values = {name: found[name] for name in NAMES if isinstance(found.get(name), str) and found[name].strip()}
+    data = data if isinstance(data, dict) else {}
+    formats.number(data, FORMAT)
+    values = {name: data[name] for name in NAMES if isinstance(data.get(name), str) and data[name].strip()}
     if len(values) < len(NAMES):
         raise ValueError(f"it has to hold {' and '.join(NAMES)}, each a text")
     for name, value in values.items():
         if _names.FROM_EDITORS.search(value):
             raise ValueError(f"{name} has a curly quote or a character that can't be seen: type it again")
-    rotation = found.get("rotation")
+    rotation = data.get("rotation")
     if rotation not in (None, BOTH, NEW):
         raise ValueError(f"its rotation has to be {BOTH} or {NEW}, or to be left out")
     return Secrets({name: "\n".join(signing.tokens(value)) for name, value in values.items()}, rotation)
 
 
 def as_text(content: Secrets) -> str:
-    """The text of the file. JSON strings are valid YAML."""
+    """Return the text of the secrets file. Values are written as JSON strings, which are valid YAML."""
     lines = {formats.KEY: FORMAT, **content.values, **({"rotation": content.rotation} if content.rotation else {})}
     return HEAD + "".join(f"{name}: {json.dumps(value)}\n" for name, value in lines.items())
 
 
 def start_rotation(content: Secrets) -> Secrets:
-    """New secrets, with the old ones still accepted. If a rotation has begun already, it continues."""
+    """Add new secrets and keep accepting the old ones. A rotation that has already begun is continued."""
     if content.rotation:
         return content
     return Secrets({name: f"{new}\n{content.values[name]}" for name, new in generate().values.items()}, BOTH)
 
 
 def finish_rotation(content: Secrets) -> Secrets:
-    """Only the new secrets."""
+    """Drop the old secrets."""
     return Secrets({name: signing.tokens(value)[0] for name, value in content.values.items()}, NEW)
 
 
 def may_generate(scope: t.Collection[str], members: t.Iterable[str], observations: Observations) -> bool:
-    """Whether new secrets cut off no node, because the run is for all members, and none of them has any secrets yet."""
+    """Return whether new secrets would cut off no node: the run covers all members, and none has secrets yet."""
     paths = (masker.TOKEN_FILE, masker.PASSWORD_FILE)
     has_secrets = any(has_file(observation, path) for observation in observations.values() for path in paths)
     return set(members) <= set(scope) and not has_secrets
 
 
 def uses_generated(settings: NodeSettings) -> bool:
-    """Whether a node with these settings uses generated secrets."""
+    """Return whether a node with these settings uses generated secrets."""
     return any(settings.get(name) == value for name, value in settings["made_secrets"].items())
 
 
 def rotation_faults(nodes: t.Mapping[str, NodeSettings]) -> list[str]:
-    """Why a rotation can't change the secrets of these nodes. `nodes`: their settings."""
+    """Return why a rotation can't change the secrets of these nodes. `nodes` has the settings of each."""
     others = [name for name, settings in nodes.items() if settings["source"] != "embedded"]
     if others:
         return [
@@ -106,14 +106,14 @@ def rotation_faults(nodes: t.Mapping[str, NodeSettings]) -> list[str]:
             "nodes with the new one and nodes with the old one would refuse each other. Nothing was changed; "
             "docs/orchestrator.md says what can be done"
         ]
-    given = [
+    preset = [
         name
         for name, settings in nodes.items()
         if any(settings[key] != settings["made_secrets"].get(key) for key in NAMES)
     ]
-    if given:
+    if preset:
         return [
-            f"the secrets of {given[0]} are given by variables, which a rotation can't change. Put cluster_token and "
+            f"the secrets of {preset[0]} are given by variables, which a rotation can't change. Put cluster_token and "
             "election_password into the file of the secrets (p2p_secrets_file) and take the variables out; or give "
             "each with the new one on its first line and the old one on its second, run "
             "`ansible-playbook ringrift.p2p.stabilize`, then give the new one alone, and run it again"
@@ -124,7 +124,7 @@ def rotation_faults(nodes: t.Mapping[str, NodeSettings]) -> list[str]:
 def outdated_nodes(
     members: t.Iterable[str], generations: t.Mapping[str, Generation], observations: Observations
 ) -> list[str]:
-    """The members that don't run with the wanted generation, or could not be observed. They may have other secrets."""
+    """Return the members that don't run the desired generation or weren't observed. Their secrets may differ."""
     return [
         name
         for name in members
@@ -132,12 +132,12 @@ def outdated_nodes(
     ]
 
 
-# The embedded orchestrator of the first release sends its token in clear, and shuts out nodes that sign with it.
+# The embedded orchestrator of the first release sends its token in clear text, and rejects nodes that sign with it.
 _STOP_ALL = "stop the orchestrator on all nodes (`systemctl stop ringrift-p2p`), and run this again, which starts them"
 
 
 def _signs(observation: Observation) -> bool | None:
-    """Whether the embedded orchestrator that runs on a node signs with its token. None if it has none, or is silent."""
+    """Return whether a node's embedded orchestrator signs with its token. None if it has none or doesn't respond."""
     health, token = observation["health"], observation["token"]["fingerprint"]
     if not (health and token) or observation["orchestrator"]["kind"] != "embedded":
         return None
@@ -145,29 +145,33 @@ def _signs(observation: Observation) -> bool | None:
 
 
 def held_by_first_release(
-    connected: t.Container[str], serving: bool, observations: Observations
+    connected: t.Container[str], has_quorum: bool, observations: Observations
 ) -> dict[str, list[str]]:
-    """Why the nodes of a cluster of the first release are left as they are: nodes that sign can't join it.
-
-    `connected`: the nodes that take part. `serving`: whether there is a majority of the voters.
-    """
+    """Return why the nodes of a cluster that runs the first release are skipped: nodes that sign can't join it."""
     unsigned = [name for name, observation in observations.items() if _signs(observation) is False]
-    if not unsigned or (serving and not any(name in connected for name in unsigned)):
-        # Where the others have a majority without them, they restart with today's release.
+    if not unsigned or (has_quorum and not any(name in connected for name in unsigned)):
+        # If the other nodes have quorum without them, they can be restarted with the current release.
         return {}
-    why = f"the cluster runs release 1.0.0 of the embedded orchestrator, which newer nodes can't join: {_STOP_ALL}"
-    return {name: [why] for name, item in observations.items() if item["orchestrator"]["kind"] == "embedded"}
+    reason = f"the cluster runs release 1.0.0 of the embedded orchestrator, which newer nodes can't join: {_STOP_ALL}"
+    return {
+        name: [reason]
+        for name, observation in observations.items()
+        if observation["orchestrator"]["kind"] == "embedded"
+    }
 
 
 def back_to_first_release(previews: t.Mapping[str, ConfigResult], observations: Observations) -> dict[str, list[str]]:
-    """Why nodes don't go back to the first release while others sign. `previews`: what a rollback does on each."""
+    """Return why nodes can't roll back to the first release while others sign their messages.
+
+    `previews` has what a rollback would do on each node.
+    """
     if not any(map(_signs, observations.values())):
         return {}
-    why = f"before, it ran release 1.0.0 of the embedded orchestrator, which can't join newer nodes: {_STOP_ALL}"
+    reason = f"before, it ran release 1.0.0 of the embedded orchestrator, which can't join newer nodes: {_STOP_ALL}"
     return {
-        name: [why]
+        name: [reason]
         for name, preview in previews.items()
-        # Of several generations, the first release wrote those without this file.
+        # Only generations of the first release lack this file.
         if preview.get("generation") and {"path": _paths.GUARD, "action": "removed"} in (preview.get("files") or ())
         if name in observations and observations[name]["token"]["fingerprint"]
     }
@@ -176,16 +180,16 @@ def back_to_first_release(previews: t.Mapping[str, ConfigResult], observations: 
 def would_lose_token(
     nodes: t.Mapping[str, NodeSettings], connected: t.Iterable[str], observations: Observations
 ) -> dict[str, list[str]]:
-    """Why nodes are left as they are: an earlier run gave them the cluster's token, and this run has none.
+    """Return why nodes are skipped if an earlier run gave them the cluster's token and this run has none.
 
-    `nodes`: their settings. Only a look at all connected nodes can prove that the cluster uses no token.
+    `nodes` has the settings of each node. Only a check of all connected nodes can prove that the cluster uses no token.
     """
     if all(name in observations and not observations[name]["token"]["fingerprint"] for name in connected):
         return {}
-    why = "it would lose the cluster's token, which an earlier run gave it: set orchestrator_cluster_token"
+    reason = "it would lose the cluster's token, which an earlier run gave it: set orchestrator_cluster_token"
     written = {name: observations[name]["written"]["environment"] for name in nodes}
     return {
-        name: [why]
+        name: [reason]
         for name, settings in nodes.items()
         if not settings["cluster_token"] and written[name].get("RINGRIFT_CLUSTER_AUTH_TOKEN_FILE") == _paths.TOKEN
     }
@@ -194,16 +198,16 @@ def would_lose_token(
 def would_cut_off(
     nodes: t.Mapping[str, NodeSettings], connected: t.Container[str], observations: Observations
 ) -> dict[str, list[str]]:
-    """Why nodes are left as they are, because their new token would cut them off from the others.
+    """Return why nodes are skipped if their new token would cut them off from the others.
 
-    `nodes`: their settings. If one of the nodes already uses the new token, the others get it, too.
+    `nodes` has the settings of each node. If one of them already uses the new token, the others get it too.
     """
     with_other_token = []
     for name, settings in nodes.items():
-        running = observations[name]["token"]["fingerprint"]
+        fingerprint = observations[name]["token"]["fingerprint"]
         embedded = settings["source"] == observations[name]["orchestrator"]["kind"] == "embedded"
-        if name in connected and running and embedded:
-            if running in [process.fingerprint(token) for token in signing.tokens(settings["cluster_token"] or "")]:
+        if name in connected and fingerprint and embedded:
+            if fingerprint in [process.fingerprint(token) for token in signing.tokens(settings["cluster_token"] or "")]:
                 return {}
             with_other_token.append(name)
     return {

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a node that an earlier release has set up runs as it should. Pure.
+"""Decide whether a node that an earlier release has set up already runs as desired. Pure.
 
-Earlier releases wrote other files for the same settings. So the running process is compared with what the operator, the
-hosts file and the plan ask for. Everything else stays until the node is restarted for another reason.
+Earlier releases wrote different files for the same settings. So the running process is compared with what the operator,
+the hosts file and the plan require. Everything else is kept until the node is restarted for another reason.
 """
 
 from __future__ import annotations
@@ -22,8 +22,8 @@ from .._observation._facts import file_digest, has_file, reported_voters
 from . import _adopted, _paths, _requested, _saved_command
 from ._shapes import NodeSettings
 
-# Options that always have to be right. The others only matter if the operator changed them, because earlier releases
-# had other defaults.
+# These options must always match. The others only matter if the operator has changed them, because earlier releases had
+# different defaults.
 ALWAYS = ("node_id", "port", "source")
 
 
@@ -33,7 +33,7 @@ class Desired(t.NamedTuple):
     name: str
     settings: NodeSettings
     plan: NodePlan
-    # The arguments that our start adds, and the files that hold secrets.
+    # The arguments that the start script adds, and the files that hold secrets.
     arguments: list[str]
     secrets: list[Entry]
     embedded: bool
@@ -42,16 +42,18 @@ class Desired(t.NamedTuple):
 
 
 def differences(desired: Desired, observation: Observation) -> list[str]:
-    """The options that the running process doesn't have as they should be."""
+    """Return the options in which the running process differs from the desired state."""
     relevant = {*desired.settings["asked"], *ALWAYS}
-    found = [
-        name for name, differs in _differences_of_start(desired, observation).items() if differs and name in relevant
+    startup_options = [
+        name for name, differs in _startup_differences(desired, observation).items() if differs and name in relevant
     ]
-    return found + [name for name, differs in _differences_of_content(desired, observation).items() if differs]
+    return startup_options + [
+        name for name, differs in _configuration_differences(desired, observation).items() if differs
+    ]
 
 
-def _differences_of_start(desired: Desired, observation: Observation) -> dict[str, bool]:
-    """How the process was started."""
+def _startup_differences(desired: Desired, observation: Observation) -> dict[str, bool]:
+    """Return for each option that affects how the process is started whether it differs."""
     settings, running, unit = desired.settings, observation["running"], observation["written"]["unit"]
     options = invocation.options(running["argv"])
     paths = (
@@ -91,18 +93,18 @@ def _has_removed_arguments(desired: Desired, observation: Observation) -> bool:
 
 
 def _advertised_port_differs(desired: Desired, observation: Observation) -> bool:
-    """Return whether the port that we advertise for the process has been changed, added or removed."""
+    """Return whether the port that the collection advertises for the process has been changed, added or removed."""
     running = observation["running"]
     current, planned = (
         [word for word in map(str, words) if word.startswith(f"{_adopted.ADVERTISE_PORT}=")]
         for words in (running["argv"], desired.arguments)
     )
-    # The first releases, whose generations have no kind, did not always pass the port. That alone is no change.
+    # The first releases, whose generations have no prefix, did not always pass the port. That alone is not a change.
     return current != planned and bool(current or "-" in (running["generation"] or ""))
 
 
-def _differences_of_content(desired: Desired, observation: Observation) -> dict[str, bool]:
-    """What the process was given, and the files that it reads."""
+def _configuration_differences(desired: Desired, observation: Observation) -> dict[str, bool]:
+    """Return for each of the process's arguments, variables and files whether it differs."""
     settings = desired.settings
     running = observation["running"]
     (variables, arguments), environment = _requested.given_start(settings), running["environment"]
@@ -120,9 +122,9 @@ def _differences_of_content(desired: Desired, observation: Observation) -> dict[
         "voters": not desired.embedded and bool(voters) and {*(desired.plan["voters"] or voters)} != {*voters},
         "firewall": desired.has_firewall != has_file(observation, firewall.RULES),
         "secrets": any(
-            file_digest(observation, item["path"]) != entries.digest(entries.content_of(item))
-            for item in desired.secrets
-            # The first release did not keep private variables in a file of their own.
-            if "secret" in item or (item["environment"] and has_file(observation, item["path"]))
+            file_digest(observation, entry["path"]) != entries.digest(entries.content_of(entry))
+            for entry in desired.secrets
+            # The first release did not keep secret variables in a separate file.
+            if "secret" in entry or (entry["environment"] and has_file(observation, entry["path"]))
         ),
     }

@@ -1,9 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who may reach the orchestrators' ports, if `orchestrator_firewall` is on: the members in the hosts file. Pure.
+"""Decide who may reach the orchestrators' ports if `orchestrator_firewall` is on. Pure.
 
-Only the file counts, so that no node gets other rules because another one is away.
+The members in the hosts file are allowed. Only that file counts, so that no node's rules change because another node is
+unreachable.
 """
 
 from __future__ import annotations
@@ -33,25 +34,31 @@ TAKEN_OUT = Missing(
 )
 
 
-def confirmed(filtered: t.Mapping[str, str], observations: Observations, connected: t.Container[str]) -> dict[str, str]:
-    """Return `{node: generation}` of the nodes whose new firewall can stay.
+def confirmed(
+    desired_generations: t.Mapping[str, str], observations: Observations, connected: t.Container[str]
+) -> dict[str, str]:
+    """Return the generation of each node whose new firewall can be made permanent.
 
-    `filtered` has the desired generation of each node with a firewall. The result is empty if any orchestrator runs and
-    is not connected, because a new firewall may be the reason.
+    `desired_generations` has the desired generation of each node with a firewall. The result is empty if any
+    orchestrator runs but is not connected, because a new firewall may be the reason.
     """
     running = {name: observation["running"] for name, observation in observations.items()}
-    if any(seen["pid"] and name not in connected for name, seen in running.items()):
+    if any(process["pid"] and name not in connected for name, process in running.items()):
         return {}
-    return {name: made for name, made in filtered.items() if running[name]["generation"] == made}
+    return {
+        name: generation
+        for name, generation in desired_generations.items()
+        if running[name]["generation"] == generation
+    }
 
 
 def has_nft(observation: Observation) -> bool:
-    """Whether the node has the program that firewalls need."""
+    """Return whether the node has `nft`, which the firewall needs."""
     return observation["firewall"] is not None
 
 
 def missing(settings: NodeSettings, observation: Observation, generation: str) -> Missing | None:
-    """Return why the firewall is not active. None if it is, or if nobody wants it. `generation` is the desired one."""
+    """Return why the firewall is not active, or None if it is active or off. `generation` is the desired one."""
     members = settings["allowed"]
     if not members:
         return None
@@ -67,27 +74,27 @@ def missing(settings: NodeSettings, observation: Observation, generation: str) -
     return None if observation["firewall"] or observation["running"]["generation"] != generation else TAKEN_OUT
 
 
-def allowed(cluster: Cluster, given: t.Iterable[object] = ()) -> Allowed:
-    """The addresses of the members, and the sources that the operator adds (`given`). Raises ValueError.
+def allowed(cluster: Cluster, extra_sources: t.Iterable[object] = ()) -> Allowed:
+    """Return the members' addresses and the operator's `extra_sources`. Raises ValueError.
 
-    If the hosts file has no public address for a member, it is not known from where it dials. The operator's sources
-    are expected to cover such members.
+    If the hosts file has no public address for a member, its source address is unknown. The operator's sources are
+    expected to cover such members.
     """
     try:
-        found = {ipaddress.ip_network(str(item).strip(), strict=False) for item in given}
+        networks = {ipaddress.ip_network(str(value).strip(), strict=False) for value in extra_sources}
     except ValueError as exc:
         raise ValueError(f"orchestrator_firewall_sources: {exc}") from exc
-    has_sources, unknown = bool(found), []
+    has_sources, unknown = bool(networks), []
     for name, host in cluster["hosts"].items():
         if not host["belongs"]:
             continue
-        outside, overlay = host["public_address"], host["tailscale_address"]
-        numbers = [item for item in (outside, overlay) if item and address.is_number(item)]
-        found.update(ipaddress.ip_network(item) for item in numbers)
-        if outside not in numbers and not has_sources:
+        public, tailscale = host["public_address"], host["tailscale_address"]
+        ip_addresses = [value for value in (public, tailscale) if value and address.is_number(value)]
+        networks.update(ipaddress.ip_network(value) for value in ip_addresses)
+        if public not in ip_addresses and not has_sources:
             unknown.append(name)
-    # nft before 0.9.9 refuses a set of networks that overlap.
-    fourth = ipaddress.collapse_addresses(item for item in found if isinstance(item, ipaddress.IPv4Network))
-    sixth = ipaddress.collapse_addresses(item for item in found if isinstance(item, ipaddress.IPv6Network))
-    sources = {4: sorted(map(str, fourth)), 6: sorted(map(str, sixth))}
+    # nft before 0.9.9 rejects a set of overlapping networks.
+    ipv4 = ipaddress.collapse_addresses(value for value in networks if isinstance(value, ipaddress.IPv4Network))
+    ipv6 = ipaddress.collapse_addresses(value for value in networks if isinstance(value, ipaddress.IPv6Network))
+    sources = {4: sorted(map(str, ipv4)), 6: sorted(map(str, ipv6))}
     return Allowed(sources, unknown)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which kind of node a node is. Pure."""
+"""Choose the class that computes a node's desired state. Pure."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ class EmbeddedImageNode(_image_program.ImageNode, _embedded.EmbeddedNode):
 
 
 def kind_of(settings: NodeSettings, observation: Observation) -> type[_wanted.Node]:
-    """The class for a node with these settings."""
+    """Return the class for a node with these settings."""
     if _image_program.programs(observation):
         return EmbeddedImageNode if settings["source"] == "embedded" else _image_program.ImageNode
     return _embedded.EmbeddedNode if settings["source"] == "embedded" else _wanted.Node

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What our start adds to the node's own command of RingRift's software (`own_command`). Pure.
+"""Decide what the start script adds to the original command of RingRift's orchestrator. Pure.
 
-Our script runs that command with our options appended, and the command reads our variables last.
+The script runs that command with the managed options appended, and the command reads the managed variables last.
 """
 
 from __future__ import annotations
@@ -22,29 +22,29 @@ from . import _adopted, _saved_command
 from ._shapes import AdoptedStart, NodeSettings
 
 STATE_DIR = "RINGRIFT_P2P_STATE_DIR"
-# These variables stay once they are set. Without them, a node would lose its state, or become a second leader.
+# These variables are kept once they are set. Without them, a node would lose its state or become a second leader.
 STAYING = ("RINGRIFT_CONSENSUS_MODE", "RINGRIFT_RAFT_ENABLED", STATE_DIR, _saved_command.CORRECTED)
 _NO_ZOMBIE_CHECK = "--no-zombie-check"
 
 
 def new_folder(settings: NodeSettings, observation: Observation) -> str | None:
-    """Return the folder where the command of a node without a release should run, if it is not the present one."""
+    """Return the folder in which a node without a release should run its command, or None to keep the current one."""
     path, running = settings["path"], observation["running"]
-    script = next((word for word in running["argv"] if word.endswith(posixpath.basename(SCRIPT))), None)
-    present = observation["orchestrator"]["path"]
+    script = next((argument for argument in running["argv"] if argument.endswith(posixpath.basename(SCRIPT))), None)
+    current = observation["orchestrator"]["path"]
     if script:
-        present = posixpath.dirname(posixpath.dirname(posixpath.join(running["directory"] or "/", script)))
+        current = posixpath.dirname(posixpath.dirname(posixpath.join(running["directory"] or "/", script)))
     set_before = observation["written"]["environment"].get(own_command.FOLDER)
-    stays = "path" not in settings["asked"] or (path == present and set_before != present)
-    return None if stays else path
+    keeps_folder = "path" not in settings["asked"] or (path == current and set_before != current)
+    return None if keeps_folder else path
 
 
 def overridden_voters(settings: NodeSettings, observation: Observation) -> list[str]:
-    """A sentence about the voters in the node's own start, if the hosts file overrides them."""
+    """Return a warning if the hosts file overrides the voters in the node's original startup configuration."""
     if _adopted.VOTERS in settings["environment"]:
         return []
-    mechanisms = [item for item in observation["start_mechanisms"] if item["active"]]
-    environments = [observation["running"]["environment"], *(item["environment"] for item in mechanisms)]
+    mechanisms = [mechanism for mechanism in observation["start_mechanisms"] if mechanism["active"]]
+    environments = [observation["running"]["environment"], *(mechanism["environment"] for mechanism in mechanisms)]
     voters = [variables.get(_adopted.VOTERS) for variables in environments]
     return [
         f"{_adopted.VOTERS}={value} is not kept: the hosts file says who votes, unless orchestrator_environment has it"
@@ -62,18 +62,18 @@ def environment(
     folder: str | None,
     state_dir: str | None,
 ) -> dict[str, str]:
-    """Return our variables, without seeds. An empty one removes the variable of the node's own start.
+    """Return the managed variables, without seeds. An empty value overrides the variable of the original command.
 
     `folder` and `state_dir` are None unless they change.
     """
-    ours = {
+    variables = {
         "RINGRIFT_NODE_ID": node_id,
         COORDINATOR: "true" if plan["coordinator"] else "",
         # It would override the hosts file.
         _adopted.VOTERS: "",
         **{name: value for name, value in observation["written"]["environment"].items() if name in STAYING and value},
     }
-    wanted = {
+    optional = {
         "RINGRIFT_PREFER_PUBLIC_IP": "1" if plan["prefer_public"] else None,
         "RINGRIFT_CONSENSUS_MODE": settings["consensus"],
         "RINGRIFT_RAFT_ENABLED": "false" if plan["without_raft"] else None,
@@ -84,36 +84,39 @@ def environment(
         own_command.FOLDER: folder,
         own_command.SCRIPT: SCRIPT if folder else None,
     }
-    ours.update((name, str(value)) for name, value in wanted.items() if value)
+    variables.update((name, str(value)) for name, value in optional.items() if value)
     if settings["cluster_token"]:
-        ours.update(RINGRIFT_CLUSTER_AUTH_TOKEN_FILE=secrets.TOKEN_FILE, RINGRIFT_CLUSTER_AUTH_TOKEN="")
-    ours.update((name, str(value)) for name, value in settings["environment"].items())
-    return ours
+        variables.update(RINGRIFT_CLUSTER_AUTH_TOKEN_FILE=secrets.TOKEN_FILE, RINGRIFT_CLUSTER_AUTH_TOKEN="")
+    variables.update((name, str(value)) for name, value in settings["environment"].items())
+    return variables
 
 
 def arguments(
-    settings: NodeSettings, observation: Observation, adopted: AdoptedStart, advertise_port: int | None
+    settings: NodeSettings, observation: Observation, original: AdoptedStart, advertise_port: int | None
 ) -> list[str]:
-    """The arguments that are added, besides names, addresses, seeds and relays. They are the same in every run."""
-    given, running = settings["extra_args"], observation["running"]
-    # If the orchestrator runs with this check, the node has what it needs.
+    """Return the arguments to add, apart from names, addresses, seeds and relays. They are the same in every run."""
+    extra_args, running = settings["extra_args"], observation["running"]
+    # If the orchestrator already runs with this check, the node has what the check needs.
     checks_now = bool(running["pid"]) and _NO_ZOMBIE_CHECK not in (running["argv"])
     can_check = checks_now or observation["tools"]["lsof"] is not False
-    ours = {_NO_ZOMBIE_CHECK, *([_adopted.ADVERTISE_PORT] if _saved_command.has_saved_port(observation) else [])}
-    options = {*adopted["options"] - ours, *(str(word).partition("=")[0] for word in given)}
-    return [*_adopted.planned_arguments(options, advertise_port, can_check), *given]
+    managed_options = {
+        _NO_ZOMBIE_CHECK,
+        *([_adopted.ADVERTISE_PORT] if _saved_command.has_saved_port(observation) else []),
+    }
+    options = {*original["options"] - managed_options, *(str(word).partition("=")[0] for word in extra_args)}
+    return [*_adopted.planned_arguments(options, advertise_port, can_check), *extra_args]
 
 
-def command(settings: NodeSettings, observation: Observation, adopted: AdoptedStart, overridden: list[str]) -> Entry:
-    """Return the file with the node's own command, which is made on the node.
+def command(settings: NodeSettings, observation: Observation, original: AdoptedStart, overridden: list[str]) -> Entry:
+    """Return the entry for the file with the original command. The node creates its content.
 
-    `overridden` are the names of the options and variables that our start sets.
+    `overridden` lists the options and variables that the start script sets.
     """
     path = _adopted.usual_path(settings["path"], observation, settings["neighbours"])
-    otherwise: Command = {
+    default_command: Command = {
         "python": settings["python"],
         "script": SCRIPT,
-        "arguments": ["--ringrift-path", adopted["ringrift_path"] or path],
+        "arguments": ["--ringrift-path", original["ringrift_path"] or path],
         "directory": settings["path"],
     }
     return {
@@ -121,7 +124,7 @@ def command(settings: NodeSettings, observation: Observation, adopted: AdoptedSt
         "command_of": {
             "service": SERVICE,
             "port": int(settings["port"]),
-            "otherwise": otherwise,
+            "otherwise": default_command,
             "overridden": overridden,
         },
         "owner": settings["user"],

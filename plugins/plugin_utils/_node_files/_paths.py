@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where our files are on a node."""
+"""The paths of the collection's files on a node."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ UNDO = "/etc/ringrift/undo.pyz"
 TOKEN = secrets.TOKEN_FILE
 PASSWORD = secrets.PASSWORD_FILE
 SECRETS = secrets.VARIABLES_FILE
-# {file: the operator's option that it holds}
+# The operator's option that each secret file holds.
 SECRET_OPTIONS = {TOKEN: "cluster_token", PASSWORD: "election_password"}
 # Earlier releases installed supervisord in containers.
 SUPERVISORD = "/etc/ringrift/supervisord.conf"
@@ -31,7 +31,7 @@ ENABLED = "/etc/systemd/system/multi-user.target.wants/ringrift-p2p.service"
 NEEDRESTART, NEEDRESTART_EXCEPTION = "/etc/needrestart/needrestart.conf", "/etc/needrestart/conf.d/ringrift-p2p.conf"
 RUNTIME = "/var/lib/ringrift-p2p/runtime"
 QUARANTINE = "/var/lib/ringrift-p2p/quarantine"
-# Files that some settings need. They are removed when the settings no longer do.
+# Files that only some settings need. They are removed when the settings no longer need them.
 OPTIONAL = (
     KEEPER,
     NEEDRESTART_EXCEPTION,

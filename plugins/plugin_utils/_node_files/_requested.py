@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compare the options that the operator gives with the running process. Pure."""
+"""Compare the options that the operator sets with the running process. Pure."""
 
 from __future__ import annotations
 
@@ -12,21 +12,21 @@ from ...module_utils._observation import process
 from ...module_utils._observation.shapes import Observation
 from ._shapes import NodeSettings
 
-# Options that only take effect with our files.
+# Options that only take effect with the managed files.
 OF_OUR_FILES = ("firewall", "hosts_content", "restart_seconds", "stop_seconds", "watchdog_seconds")
 
 
 def given_start(settings: NodeSettings) -> tuple[dict[str, str], list[str]]:
-    """The operator's variables and arguments as nodes report them, without secrets."""
+    """Return the operator's variables and arguments as nodes report them, with secrets masked."""
     consensus = {"RINGRIFT_CONSENSUS_MODE": settings["consensus"]} if settings["consensus"] else {}
     variables = {name: str(value) for name, value in {**consensus, **settings["environment"]}.items()}
     return secrets.without_secrets(variables), secrets.arguments([str(word) for word in settings["extra_args"]])
 
 
-def unmet_options(given: t.Container[str], settings: NodeSettings, observation: Observation) -> list[str]:
-    """The options that the operator gives and the running process doesn't have, if the node's own start started it.
+def unmet_options(requested: t.Container[str], settings: NodeSettings, observation: Observation) -> list[str]:
+    """Return the `requested` options that a process with the original startup configuration doesn't have.
 
-    `given`: the names of these options, without their prefix.
+    `requested` has the names of the options that the operator sets, without their prefix.
     """
     running, software = observation["running"], observation["orchestrator"]
     variables, arguments = given_start(settings)
@@ -38,11 +38,11 @@ def unmet_options(given: t.Container[str], settings: NodeSettings, observation: 
         "environment": has_variables,
         "extra_args": set(arguments) <= set(running["argv"]),
         "path": settings["path"] in (software["path"], software["folder"], running["directory"]),
-        # The node's own start has no sandbox.
+        # The original startup configuration has no sandbox.
         "sandbox": not settings["sandbox"],
         "service_manager": settings["service_manager"] == observation["service"]["manager"],
         "python": settings["python"] == (running["argv"][0] if running["argv"] else software["interpreter"]),
         "user": settings["user"] == running["user"],
         **dict.fromkeys(OF_OUR_FILES, False),
     }
-    return sorted(name for name, is_met in met.items() if name in given and not is_met)
+    return sorted(name for name, is_met in met.items() if name in requested and not is_met)

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decides what to do where an earlier release has saved our own options as the node's command. Pure.
+"""Handle nodes on which an earlier release saved the managed options as part of the original command. Pure.
 
-The node corrects its saved command whenever that file is written. The orchestrator is only restarted for it if it
-runs with an option that nobody asks for any more.
+The node corrects its saved command whenever that file is written. The orchestrator is only restarted for this if it
+runs with an option that is no longer desired.
 """
 
 from __future__ import annotations
@@ -14,17 +14,17 @@ from ...module_utils._starts import our_options
 from ...module_utils._starts.actions import start_of
 from . import _adopted, _paths
 
-# This variable changes the identity of the generation, which causes one restart. It stays from then on.
+# This variable changes the identity of the generation, which causes one restart. It is kept from then on.
 CORRECTED = "ORCHESTRATOR_COMMAND_CORRECTED"
 
 
 def needs_correction(observation: Observation) -> bool:
-    """Return whether the saved command contains our options."""
+    """Return whether the saved command contains managed options."""
     return bool(observation["written"]["command_has_our_options"])
 
 
 def running_parts(observation: Observation) -> our_options.Parts | None:
-    """Return the parts of the running command line, or None if our start script has not made it."""
+    """Return the parts of the running command line, or None if the start script did not produce it."""
     running = observation["running"]
     start = start_of(running["argv"]) if running["generation"] else None
     return our_options.split(list(start.arguments)) if start else None

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Releases of the operator's own orchestrator, from a git repository, or from a folder or an archive on the controller.
+"""Make releases of the operator's orchestrator from a git repository, or a folder or archive on the controller.
 
-A release is named by its content, so the same content is the same release wherever it comes from. It is packed on the
-controller, so nodes need neither git nor its keys.
+A release is named after its content, so the same content is the same release wherever it comes from. It is packed on
+the controller, so nodes need neither git nor its keys.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from ...module_utils._release.rules import shared_fault
 from . import _bundle, _source_tree
 from ._source_tree import Packed, Source, SourceError
 
-_GIT_SECONDS = 300.0
+_GIT_TIMEOUT = 300.0
 _FULL_REVISION = re.compile(r"[0-9a-f]{40}([0-9a-f]{24})?\Z")
 
 _Output = t.Union[int, t.IO[bytes]]
@@ -44,11 +44,11 @@ class Settings(t.TypedDict, total=False):
 
 
 def release(source: str, settings: Settings, cache: str) -> Packed:
-    """Makes a release in the folder `cache`, or finds it there. `source`: `git` or `local`. Raises SourceError."""
+    """Make a release in the folder `cache`, or find it there. `source` is `git` or `local`. Raises SourceError."""
     shared = [str(path) for path in settings.get("shared") or []]
-    faults = [*_faults(source, settings), *filter(None, map(shared_fault, shared))]
-    if faults:
-        raise SourceError("; ".join(faults))
+    errors = [*_validate(source, settings), *filter(None, map(shared_fault, shared))]
+    if errors:
+        raise SourceError("; ".join(errors))
     folder = Path(os.path.expanduser(cache)) / "sources"
     try:
         folder.mkdir(parents=True, exist_ok=True, mode=0o700)
@@ -60,7 +60,7 @@ def release(source: str, settings: Settings, cache: str) -> Packed:
         raise SourceError(f"{exc.filename or folder}: {exc.strerror or exc}") from exc
 
 
-def _faults(source: str, settings: Settings) -> t.Iterator[str]:
+def _validate(source: str, settings: Settings) -> t.Iterator[str]:
     if source == "git" and not settings.get("repository"):
         yield "orchestrator_source is git, but orchestrator_repository names no repository"
     revision = str(settings.get("revision") or "")
@@ -82,30 +82,30 @@ def _from_path(path: Path, shared: list[str], folder: Path) -> Packed:
     )
     with opened as source:
         files = [[name, *file[:3]] for name, file in sorted(source.files.items())]
-        recorded = _record(folder, "local", [str(path.resolve()), shared, files])
-        return _cached(recorded) or _packed(source, None, shared, recorded)
+        record_path = _cache_record_path(folder, "local", [str(path.resolve()), shared, files])
+        return _cached_release(record_path) or _pack_and_record(source, None, shared, record_path)
 
 
-def _record(folder: Path, kind: str, signature: list[object]) -> Path:
-    """The file that remembers which release was made from a source with this signature."""
+def _cache_record_path(folder: Path, kind: str, signature: list[object]) -> Path:
+    """Return the path of the file that records which release was made from a source with this signature."""
     return folder / f"{kind}-{hashlib.sha256(json.dumps(signature).encode('utf-8')).hexdigest()[:32]}.json"
 
 
-def _cached(recorded: Path) -> Packed | None:
-    """The release in a record, if its archive is still complete."""
+def _cached_release(record_path: Path) -> Packed | None:
+    """Return the recorded release if its archive is still intact, or else None."""
     try:
-        found: Packed = json.loads(recorded.read_text(encoding="utf-8"))
-        with open(found["path"], "rb") as stream:
-            whole = _source_tree.digest(stream) == found["sha256"]
+        packed: Packed = json.loads(record_path.read_text(encoding="utf-8"))
+        with open(packed["path"], "rb") as stream:
+            is_intact = _source_tree.digest(stream) == packed["sha256"]
     except (OSError, ValueError, KeyError, TypeError):
         return None
-    return found if whole else None
+    return packed if is_intact else None
 
 
-def _packed(source: Source, revision: str | None, shared: list[str], recorded: Path) -> Packed:
-    found = _source_tree.pack(source, revision, shared, recorded.parent)
-    _bundle.write(recorded, json.dumps(found).encode("utf-8"))
-    return found
+def _pack_and_record(source: Source, revision: str | None, shared: list[str], record_path: Path) -> Packed:
+    packed = _source_tree.pack(source, revision, shared, record_path.parent)
+    _bundle.write(record_path, json.dumps(packed).encode("utf-8"))
+    return packed
 
 
 # --- git -------------------------------------------------------------------------------------------------------------
@@ -113,50 +113,50 @@ def _packed(source: Source, revision: str | None, shared: list[str], recorded: P
 
 def _from_git(settings: Settings, shared: list[str], folder: Path) -> Packed:
     repository, revision = str(settings["repository"]), str(settings["revision"])
-    place = without_password(repository)
+    url = without_password(repository)
     mirror = folder / f"{hashlib.sha256(repository.encode('utf-8')).hexdigest()[:16]}.git"
     if not (mirror / "HEAD").exists():
         _git(None, ["init", "--quiet", "--bare", str(mirror)])
-    fetched = mirror / f"ringrift-fetched-{_run_key()}"
-    # A known commit needs no fetch. A branch is fetched once in a run, so that all nodes get the same commit.
-    if not fetched.exists() and not (_FULL_REVISION.match(revision) and _commit(mirror, revision)):
-        everything = ["+refs/heads/*:refs/heads/*", "+refs/tags/*:refs/tags/*"]
-        fetch = ["fetch", "--quiet", "--prune", "--force", "--no-recurse-submodules", "--", repository, *everything]
+    fetch_marker = mirror / f"ringrift-fetched-{_run_key()}"
+    # A known commit needs no fetch. A branch is fetched once per run, so that all nodes get the same commit.
+    if not fetch_marker.exists() and not (_FULL_REVISION.match(revision) and _resolve_commit(mirror, revision)):
+        refspecs = ["+refs/heads/*:refs/heads/*", "+refs/tags/*:refs/tags/*"]
+        fetch = ["fetch", "--quiet", "--prune", "--force", "--no-recurse-submodules", "--", repository, *refspecs]
         _git(mirror, fetch, settings.get("key_file") or "")
         for old in mirror.glob("ringrift-fetched-*"):
             old.unlink()
-        fetched.touch()
+        fetch_marker.touch()
     names = [f"refs/tags/{revision}"]
     if settings.get("verify_tag"):
-        _verify_tag(mirror, revision, place)
+        _verify_tag(mirror, revision, url)
     else:
         names = [revision, f"refs/heads/{revision}", *names]
-    commit = next(filter(None, (_commit(mirror, name) for name in names)), None)
+    commit = next(filter(None, (_resolve_commit(mirror, name) for name in names)), None)
     if not commit:
-        raise SourceError(f"{place} has no branch, tag or commit {revision!r}; give one as orchestrator_revision")
-    recorded = _record(folder, "git", [commit, shared])
-    found = _cached(recorded)
-    if found:
-        return found
+        raise SourceError(f"{url} has no branch, tag or commit {revision!r}; give one as orchestrator_revision")
+    record_path = _cache_record_path(folder, "git", [commit, shared])
+    cached = _cached_release(record_path)
+    if cached:
+        return cached
     with tempfile.NamedTemporaryFile(dir=str(folder), prefix=".archive-") as stream:
         _git(mirror, ["archive", "--format=tar", commit], output=stream)
         stream.flush()
-        with _source_tree.in_archive(stream.name, f"{place} at {commit}") as source:
-            return _packed(source, commit, shared, recorded)
+        with _source_tree.in_archive(stream.name, f"{url} at {commit}") as source:
+            return _pack_and_record(source, commit, shared, record_path)
 
 
-def _verify_tag(mirror: Path, tag: str, place: str) -> None:
-    """Raises SourceError unless `tag` is signed by a key that the controller's user trusts in git."""
+def _verify_tag(mirror: Path, tag: str, url: str) -> None:
+    """Raise SourceError unless `tag` is signed by a key that git trusts for the controller's user."""
     try:
         _git(mirror, ["verify-tag", "--", f"refs/tags/{tag}"])
     except SourceError as exc:
         raise SourceError(
-            f"{place}: {tag!r} is not a tag whose signature this controller trusts ({exc}); sign it, make its key "
+            f"{url}: {tag!r} is not a tag whose signature this controller trusts ({exc}); sign it, make its key "
             "known to git (gpg, or gpg.ssh.allowedSignersFile), or do without orchestrator_verify_tag"
         ) from exc
 
 
-def _commit(mirror: Path, name: str) -> str | None:
+def _resolve_commit(mirror: Path, name: str) -> str | None:
     try:
         return _git(mirror, ["rev-parse", "--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}"])
     except SourceError:
@@ -168,30 +168,30 @@ def _git(mirror: Path | None, arguments: t.Sequence[str], key_file: str = "", ou
     key = os.path.expanduser(key_file).replace("'", "'\\''")
     ssh = "ssh -o BatchMode=yes" + (f" -o IdentitiesOnly=yes -i '{key}'" if key_file else "")
     environment.update(GIT_TERMINAL_PROMPT="0", LC_ALL="C", GIT_SSH_COMMAND=ssh)
-    inside = [f"--git-dir={mirror}"] if mirror else []
+    git_dir = [f"--git-dir={mirror}"] if mirror else []
     try:
-        done = subprocess.run(
-            ["git", "-c", "protocol.ext.allow=never", *inside, *arguments],
+        process = subprocess.run(
+            ["git", "-c", "protocol.ext.allow=never", *git_dir, *arguments],
             env=environment,
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=subprocess.PIPE,
-            timeout=_GIT_SECONDS,
+            timeout=_GIT_TIMEOUT,
             check=False,
         )
     except FileNotFoundError as exc:
         raise SourceError("there is no git on the controller; install it, or use orchestrator_source: local") from exc
     except subprocess.TimeoutExpired as exc:
         raise SourceError(
-            f"git took longer than {_GIT_SECONDS:g} s; is the repository reachable from the controller?"
+            f"git took longer than {_GIT_TIMEOUT:g} s; is the repository reachable from the controller?"
         ) from exc
-    if done.returncode != 0:
-        message = done.stderr.decode(errors="replace").strip().splitlines()
+    if process.returncode != 0:
+        message = process.stderr.decode(errors="replace").strip().splitlines()
         raise SourceError(f"git {arguments[0]}: {without_password(' | '.join(message[-2:]))}")
-    return (done.stdout or b"").decode(errors="replace").strip()
+    return (process.stdout or b"").decode(errors="replace").strip()
 
 
 def _run_key() -> str:
-    """The name of the run. All of its processes have the same parent."""
+    """Return a key that identifies the run. All of its task processes have the same parent."""
     parent = os.getppid()
     return f"{parent}-{procfs.start_ticks(parent) or 0}"

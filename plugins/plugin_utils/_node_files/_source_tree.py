@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The files of the operator's own orchestrator, in a folder or an archive on the controller, and their release."""
+"""Read the operator's orchestrator from a folder or an archive on the controller, and pack it as a release."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ SKIPPED = frozenset((".git", "__pycache__", ".venv", "venv", "node_modules", ".p
 
 
 class SourceError(Exception):
-    """A release can't be made. The message says where the fault is, and what to do."""
+    """A release can't be made. The message says what is wrong and what to do."""
 
 
 class Packed(t.TypedDict):
@@ -56,73 +56,75 @@ class File(t.NamedTuple):
 
 
 class Source(t.NamedTuple):
-    """The files of a folder or an archive (the `place`), with links to files inside it."""
+    """The files of a folder or an archive. Links are followed if they lead to files inside it."""
 
-    place: str
+    location: str
     files: dict[str, File]
     left_out: list[str]
 
 
 def in_folder(path: Path) -> Source:
-    """The files of a folder."""
-    top, found = path.resolve(), Source(str(path), {}, [])
-    for where, folders, names in os.walk(top):
+    """List the files of a folder."""
+    top, tree = path.resolve(), Source(str(path), {}, [])
+    for parent, folders, names in os.walk(top):
         folders[:] = sorted(name for name in folders if name not in SKIPPED)
-        for name in sorted(names + [item for item in folders if os.path.islink(os.path.join(where, item))]):
-            inner, real = (Path(where) / name).relative_to(top).as_posix(), (Path(where) / name).resolve()
+        for name in sorted(names + [folder for folder in folders if os.path.islink(os.path.join(parent, folder))]):
+            relative, real = (Path(parent) / name).relative_to(top).as_posix(), (Path(parent) / name).resolve()
             if name.endswith(".pyc"):
                 continue
             if real.is_file() and top in real.parents and not SKIPPED & set(real.relative_to(top).parts):
                 status = real.stat()
                 executable = bool(status.st_mode & stat.S_IXUSR)
-                content = functools.partial(io.FileIO, real)
-                found.files[inner] = File(status.st_size, executable, status.st_mtime_ns, content)
+                opener = functools.partial(io.FileIO, real)
+                tree.files[relative] = File(status.st_size, executable, status.st_mtime_ns, opener)
             else:
-                found.left_out.append(inner)
-    return found
+                tree.left_out.append(relative)
+    return tree
 
 
 @contextlib.contextmanager
-def in_archive(path: str, place: str) -> t.Iterator[Source]:
-    """The files of a tar archive, compressed or not. Raises SourceError, also if the archive is incomplete."""
+def in_archive(path: str, location: str) -> t.Iterator[Source]:
+    """Yield the files of a tar archive, compressed or not. Raises SourceError, also if it is truncated."""
     try:
         with tarfile.open(path, "r:*") as tar:
-            found, modified = Source(place, {}, []), os.stat(path).st_mtime_ns
-            members = {os.path.normpath(item.name): item for item in tar.getmembers()}
-            for name, item in members.items():
-                if set(name.split("/")) & SKIPPED or name.endswith(".pyc") or item.isdir():
+            tree, modified = Source(location, {}, []), os.stat(path).st_mtime_ns
+            members = {os.path.normpath(member.name): member for member in tar.getmembers()}
+            for name, member in members.items():
+                if set(name.split("/")) & SKIPPED or name.endswith(".pyc") or member.isdir():
                     continue
-                # The target of a hard link is a path from the top.
-                folder = os.path.dirname(name) if item.issym() else ""
-                linked = item.issym() or item.islnk()
-                target = members.get(os.path.normpath(os.path.join(folder, item.linkname)), item) if linked else item
+                # The target of a hard link is relative to the root of the archive.
+                folder = os.path.dirname(name) if member.issym() else ""
+                linked = member.issym() or member.islnk()
+                target = (
+                    members.get(os.path.normpath(os.path.join(folder, member.linkname)), member) if linked else member
+                )
                 if target.isreg() and not name.startswith(("/", "..")):
-                    content = t.cast(t.Callable[[], t.IO[bytes]], functools.partial(tar.extractfile, target))
-                    found.files[name] = File(target.size, bool(target.mode & stat.S_IXUSR), modified, content)
+                    opener = t.cast(t.Callable[[], t.IO[bytes]], functools.partial(tar.extractfile, target))
+                    tree.files[name] = File(target.size, bool(target.mode & stat.S_IXUSR), modified, opener)
                 else:
-                    found.left_out.append(name)
-            yield found
+                    tree.left_out.append(name)
+            yield tree
     except (tarfile.TarError, EOFError) as exc:
-        raise SourceError(f"{place} is neither a folder nor a tar archive: {exc}") from exc
+        raise SourceError(f"{location} is neither a folder nor a tar archive: {exc}") from exc
 
 
 def prefix_of(source: Source) -> str:
-    """The path of the orchestrator's folder: the top, `ai-service/`, or one of these in the only folder at the top.
+    """Return the path of the orchestrator's folder in a source. Raises SourceError.
 
-    Raises SourceError.
+    That is the root or `ai-service/`. If the source has a single top-level folder, both are also tried inside it.
     """
-    tops = {name.partition("/")[0] for name in source.files}
-    only = f"{tops.pop()}/" if len(tops) == 1 else ""
-    for prefix in (*PREFIXES, *(only + prefix for prefix in PREFIXES)):
+    top_level = {name.partition("/")[0] for name in source.files}
+    single_folder = f"{top_level.pop()}/" if len(top_level) == 1 else ""
+    for prefix in (*PREFIXES, *(single_folder + prefix for prefix in PREFIXES)):
         if prefix + SCRIPT in source.files:
             return prefix
-    raise SourceError(f"{source.place}: it holds no {SCRIPT}, neither at its top nor under ai-service/")
+    raise SourceError(f"{source.location}: it holds no {SCRIPT}, neither at its top nor under ai-service/")
 
 
 def describe(files: t.Mapping[str, tuple[str, bool]], revision: str | None, shared: t.Sequence[str]) -> tuple[str, str]:
-    """`(release, text of RELEASE.json)`. The release only depends on the content, not on where it comes from.
+    """Return the release ID and the text of RELEASE.json. The ID depends on the content, not on its origin.
 
-    `files`: {name: (its digest, whether it may be executed)}.
+    `files` has the digest of each file, and whether it is executable.
     """
     content = {"files": files, "shared": sorted(shared)}
     release = hashlib.sha256(json.dumps(content, sort_keys=True).encode("utf-8")).hexdigest()[:16]
@@ -137,48 +139,48 @@ def describe(files: t.Mapping[str, tuple[str, bool]], revision: str | None, shar
 
 
 def digest(handle: t.IO[bytes]) -> str:
-    """The SHA-256 of the rest of a file."""
-    total = hashlib.sha256()
+    """Return the SHA-256 of the rest of an open file."""
+    hasher = hashlib.sha256()
     for block in iter(lambda: handle.read(1 << 20), b""):
-        total.update(block)
-    return total.hexdigest()
+        hasher.update(block)
+    return hasher.hexdigest()
 
 
 def pack(source: Source, revision: str | None, shared: list[str], folder: Path) -> Packed:
-    """Packs the orchestrator's folder of a source into an archive in `folder`. Raises SourceError.
+    """Pack the orchestrator's folder of a source into an archive in `folder`. Raises SourceError.
 
-    `revision`: the commit, if it comes from git.
+    `revision` is the commit, if the source comes from git.
     """
     if revision is None:
-        # A commit is taken as it is, because its files don't come and go.
+        # Metadata files of macOS come and go in a folder. A commit is fixed, so it is taken unchanged.
         source = source._replace(
             files={name: file for name, file in source.files.items() if not _macos.is_metadata(name)}
         )
     prefix = prefix_of(source)
-    own = {name[len(prefix) :]: file for name, file in sorted(source.files.items()) if name.startswith(prefix)}
+    in_prefix = {name[len(prefix) :]: file for name, file in sorted(source.files.items()) if name.startswith(prefix)}
     files = {
         name: file
-        for name, file in own.items()
+        for name, file in in_prefix.items()
         if name != "RELEASE.json" and not any(f"{name}/".startswith(f"{path}/") for path in shared)
     }
     if sum(file.size for file in files.values()) > LARGEST_RELEASE:
         raise SourceError(
-            f"{source.place} holds more than {LARGEST_RELEASE // 1024 // 1024} MiB; a release is source, not data: "
+            f"{source.location} holds more than {LARGEST_RELEASE // 1024 // 1024} MiB; a release is source, not data: "
             "give a smaller one"
         )
-    described = {}
+    digests = {}
     for name, file in files.items():
         with file.open() as handle:
-            described[name] = (digest(handle), file.executable)
-    release_id, manifest = describe(described, revision, shared)
+            digests[name] = (digest(handle), file.executable)
+    release_id, manifest = describe(digests, revision, shared)
     # The same files may come from a repository and from a folder. Their manifests differ, so each has its own archive.
     origin_id = hashlib.sha256(manifest.encode("utf-8")).hexdigest()[:8]
     path = folder / f"source-{release_id}-{origin_id}.tar.gz"
-    spare = folder / f".{path.name}.{os.getpid()}"
+    temporary = folder / f".{path.name}.{os.getpid()}"
     text = manifest.encode("utf-8")
     files["RELEASE.json"] = File(len(text), False, 0, functools.partial(io.BytesIO, text))
-    # Without a time and a name in the header, the same files always make the same archive.
-    with open(spare, "wb") as raw, gzip.GzipFile("", "wb", 6, raw, mtime=0) as zipped, tarfile.open(
+    # Without a time and a name in the header, the same files always produce the same archive.
+    with open(temporary, "wb") as raw, gzip.GzipFile("", "wb", 6, raw, mtime=0) as zipped, tarfile.open(
         fileobj=zipped, mode="w"
     ) as tar:
         for name, file in files.items():
@@ -186,7 +188,7 @@ def pack(source: Source, revision: str | None, shared: list[str], folder: Path) 
             entry.size, entry.mode = file.size, 0o755 if file.executable else 0o644
             with file.open() as handle:
                 tar.addfile(entry, handle)
-    os.replace(spare, path)
+    os.replace(temporary, path)
     with open(path, "rb") as handle:
         sha256 = digest(handle)
     left_out = [name[len(prefix) :] for name in source.left_out if name.startswith(prefix)]

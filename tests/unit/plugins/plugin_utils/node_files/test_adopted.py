@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which parts of a node's own start stay when it gets ours, and what ours replaces."""
+"""Which parts of a node's original startup configuration are kept, and which are replaced."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def test_the_running_process_overrides_what_would_start_next() -> None:
     assert (found["user"], found["directory"]) == ("ubuntu", "/home/ubuntu")
 
 
-def test_the_ringrift_path_stays_and_a_new_node_gets_that_of_its_neighbours() -> None:
+def test_the_ringrift_path_is_kept_and_a_new_node_gets_that_of_its_provider() -> None:
     folder, above = "/root/ringrift/ai-service", "/root/ringrift"
 
     def node(path: t.Any, pid: t.Any = 7) -> dict[str, t.Any]:
@@ -69,11 +69,11 @@ def test_the_ringrift_path_stays_and_a_new_node_gets_that_of_its_neighbours() ->
     assert _adopted.usual_path("/workspace/ringrift", partial.observation(), Neighbours()) == "/workspace/ringrift"
 
 
-def test_an_unknown_start_has_nothing_to_keep() -> None:
+def test_an_unknown_startup_has_nothing_to_keep() -> None:
     assert not any(adopted_start({}).values())
 
 
-def test_settings_of_a_unit_are_kept_unless_ours_decides_them() -> None:
+def test_settings_of_a_unit_are_kept_unless_the_managed_unit_sets_them() -> None:
     kept = [["Unit", "OnFailure", "alert@%n.service"], ["Service", "CPUQuota", "400%"], ["Service", "MemoryMax", "8G"]]
     others = [
         ["Service", "Restart", "no"],
@@ -115,7 +115,7 @@ def replaced(
     return {"files": files, "remove": remove}
 
 
-def test_other_starts_are_replaced_and_tuning_stays() -> None:
+def test_other_startup_methods_are_replaced_and_tuning_is_kept() -> None:
     found = replaced(
         [
             unit(),
@@ -140,7 +140,7 @@ def test_other_starts_are_replaced_and_tuning_stays() -> None:
     ]
 
 
-def test_a_start_that_is_the_only_way_back_stays() -> None:
+def test_a_startup_method_that_is_the_only_fallback_is_kept() -> None:
     """https://docs.runpod.io/pods/storage/types: the container disk is lost on a stop, the volume disk is retained."""
     kept = {**mechanism("on_start", "/workspace/start.sh", "start.sh"), "alone": True}
     switch = [{"location": "/workspace/start.sh", "line": 1, "value": "true"}]
@@ -156,7 +156,7 @@ def test_a_manager_of_the_training_pipeline_is_never_touched(name: str) -> None:
     assert replaced([mechanism("unit", f"{FOLDER}{name}.service", f"{name}.service")])["files"] == []
 
 
-def test_the_coordinator_switch_is_removed_on_other_nodes() -> None:
+def test_the_coordinator_variable_is_removed_on_other_nodes() -> None:
     places = [
         {"location": location, "line": 1, "value": value}
         for location, value in (

@@ -51,7 +51,7 @@ def plan(source, kind="embedded", python="3.11.2", machine="x86_64", shared=b"SH
 
 
 def lay_libraries(arguments, _tools):
-    """Replaces pip, which would need an index."""
+    """Replace pip, which would need an index."""
     if arguments[-1].endswith("requirements-build.txt"):
         return
     library = arguments[arguments.index("--target") + 1]
@@ -145,7 +145,7 @@ def test_pip_installs_locked_wheels_for_the_node(source):
     assert "--platform manylinux2014_aarch64" in joined and "x86_64" not in joined
 
 
-def test_a_package_for_the_nodes_python_alone_is_installed(source, tmp_path, monkeypatch):
+def test_a_package_that_only_supports_the_nodes_python_is_installed(source, tmp_path, monkeypatch):
     """With the controller's real pip, whose Python is older."""
     newest = "3.99"
     described = f"Metadata-Version: 2.1\nName: plain\nVersion: 1.0\nRequires-Python: >={newest}\n"
@@ -168,7 +168,7 @@ def test_a_package_for_the_nodes_python_alone_is_installed(source, tmp_path, mon
     assert (tmp_path / "lib" / "plain.py").exists()
 
 
-def test_a_controller_without_pip_is_named_unless_it_has_the_bundle(source, tmp_path, monkeypatch):
+def test_a_controller_without_pip_is_reported_unless_it_has_the_bundle(source, tmp_path, monkeypatch):
     wanted = plan(source)
     assert _bundle.obstacle(wanted, str(tmp_path)) is None
     monkeypatch.setattr(importlib.util, "find_spec", lambda _name: None)

@@ -1,9 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Secrets that nobody gave: made once, read by every run, changed in two phases; over a cluster that takes what it is
-given.
-"""
+"""Generated secrets are created once, read by every run, and rotated in two phases."""
 
 from __future__ import annotations
 
@@ -24,7 +22,7 @@ PATH = "inventory/.secrets/distributed_hosts.yml"
 
 
 class Cluster:
-    """Nodes that run with the files of the last run. A call is a run: it judges, and changes the nodes."""
+    """Nodes that run with the files of the last run. Each call is a run that evaluates and changes them."""
 
     def __init__(self, folder, vault_secrets=None):
         self.folder, self.observed = folder, copy.deepcopy(healthy.cluster(TEXT))
@@ -40,7 +38,7 @@ class Cluster:
         return self.folder / PATH
 
     def values(self):
-        """The secrets in the file, as lists of lines."""
+        """Return the secrets in the file, as lists of lines."""
         content = self.path.read_bytes()
         kept = _cluster_secrets.read(
             (self.vault.decrypt(content) if content.startswith(b"$ANSIBLE") else content).decode()
@@ -48,7 +46,7 @@ class Cluster:
         return [value.split("\n") for value in kept.values.values()]
 
     def __call__(self, rotation=None, first=True, acts=True, reached=None, scope=None, previews=None, **variables):
-        """Judges, and changes the nodes in `reached` (by default all). Returns the judgement."""
+        """Evaluate the cluster, change the nodes in `reached` (by default all), and return the run plan."""
         scope = list(self.observed) if scope is None else scope
         settings = {**healthy.SETTINGS, "p2p_rotation": rotation}
 
@@ -137,7 +135,7 @@ GIVEN = {"orchestrator_cluster_token": healthy.TOKEN, "orchestrator_election_pas
 
 
 def first_release(cluster, *names):
-    """The nodes run the first release with a token. Returns their observations."""
+    """Make the nodes run the first release with a token, and return their observations."""
     for item in cluster.observed.values():
         fingerprint = process.fingerprint(healthy.TOKEN)
         item["observation"]["token"] = {"configured": True, "fingerprint": fingerprint}
@@ -151,7 +149,7 @@ def first_release(cluster, *names):
 def test_nodes_of_the_first_release_with_a_token_are_changed_all_at_once(tmp_path):
     given = GIVEN
     cluster = Cluster(tmp_path)
-    # Busy nodes of a later release may answer nothing but /health, and are not to be stopped.
+    # Busy nodes of a later release may only respond to /health, and must not be stopped.
     first_release(cluster)
     cluster.observed["vultr-1"]["observation"]["view"].update(peers={}, voter_node_ids=None)
     assert "release 1.0.0" not in str(cluster(**given)["refused"])
@@ -174,7 +172,7 @@ def test_nodes_of_the_first_release_with_a_token_are_changed_all_at_once(tmp_pat
 
 
 def test_a_single_node_of_the_first_release_is_restarted(tmp_path):
-    """The others have a majority, and none of them has to stop."""
+    """The others have quorum, and none of them has to stop."""
     cluster = Cluster(tmp_path)
     (alone,) = first_release(cluster, "vultr-1")
     alone["view"].update(peers={}, role="candidate", leader_id=None, leaders_seen=[])
@@ -185,14 +183,14 @@ def test_a_single_node_of_the_first_release_is_restarted(tmp_path):
     assert judgement["refused"] == {} and ["vultr-1"] in judgement["waves"]
 
 
-def test_no_node_goes_back_to_the_first_release_while_newer_ones_run(tmp_path):
+def test_no_node_rolls_back_to_the_first_release_while_newer_ones_run(tmp_path):
     cluster = Cluster(tmp_path)
     first_release(cluster)
     removed = {"path": "/etc/ringrift/lock_guard.pyz", "action": "removed"}
     preview = {"previous": "new", "generation": "old", "files": [removed]}
     previews = {**dict.fromkeys(cluster.observed, preview), "lambda-3": {**preview, "generation": None}}
     judgement = cluster(previews=previews, **GIVEN)
-    # The last one has only its original files to go back to.
+    # The last one can only roll back to its original files.
     assert judgement["touched"] == ["lambda-3"] and len(judgement["refused"]) == 3
     assert all("stop the orchestrator on all nodes" in why for (why,) in judgement["refused"].values())
     for item in cluster.observed.values():

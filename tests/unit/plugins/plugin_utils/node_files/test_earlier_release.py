@@ -28,7 +28,7 @@ def whole():
 
 @pytest.fixture(params=["another release's", "today's"])
 def observed(whole, request):
-    """A healthy cluster with the files of an earlier release."""
+    """Return a healthy cluster with the files of an earlier release."""
     found = copy.deepcopy(whole)
     for name, item in found.items():
         seen = item["observation"]
@@ -51,7 +51,7 @@ def observed(whole, request):
 
 
 def judge(observed, text=TEXT, **variables):
-    """The judgement with these variables for one node."""
+    """Return the run plan with these variables for one node."""
 
     def given(name, cluster, seen, planned):
         found, faults = healthy.given(name, cluster, seen, planned)
@@ -88,7 +88,7 @@ def test_an_upgrade_of_the_collection_changes_no_node(observed):
     ],
     ids=lambda variables: next(iter(variables)),
 )
-def test_a_changed_setting_also_brings_all_new_files(observed, variables):
+def test_a_changed_setting_rewrites_all_files(observed, variables):
     judgement = judge(observed, **variables)
     if variables == {"orchestrator_update": True} and observed[NODE]["observation"]["running"]["generation"] != EARLIER:
         assert not judgement["act"]
@@ -162,9 +162,11 @@ def test_a_firewall_is_set_up_if_the_operator_asks_for_it(observed):
     ]
 
 
-def test_the_number_in_front_of_an_identity_changes_with_its_values(whole):
-    """Where this fails, the same settings have another identity than in an earlier release, and every node would
-    restart: raise KIND, so that nodes with an identity of before are judged by what runs there.
+def test_the_identity_prefix_changes_with_the_values_that_it_covers(whole):
+    """If this fails, the same settings have a different identity than in an earlier release.
+
+    Every node would then restart. Raise IDENTITY_PREFIX, so that nodes with an older identity are evaluated by their
+    running process.
     """
     node = healthy._nodes(TEXT, sorted(whole), whole)[NODE]
     assert node._identity("1" * 16) == "4-99edbf34cae963"
@@ -176,7 +178,7 @@ SUPERVISORD_FILES = (_paths.START, _paths.NODE_CONF, _paths.ON_START, _paths.SUP
 
 
 def container(arguments, generation="4-1", paths=SUPERVISORD_FILES, written=None, port=None, **variables):
-    """The desired state of a container whose orchestrator runs with these arguments."""
+    """Return the desired state of a container whose orchestrator runs with these arguments."""
     argv = ["/opt/venv/bin/python", "scripts/p2p_orchestrator.py", *arguments, "--force-supervisor"]
     environment = {"RINGRIFT_P2P_GENERATION": generation, "RINGRIFT_NODE_ID": "n"}
     running = {"pid": 7, "generation": generation, "argv": argv, "environment": environment, "user": "root"}
@@ -241,7 +243,7 @@ def test_a_removed_argument_or_secret_variable_is_applied():
 
 
 def moved_container(saved, port=None, corrected=False, environment=None):
-    """A container that 4a573d14 has moved to the keeper, with `saved` among the arguments of its saved command."""
+    """Return a container that 4a573d14 has moved to the keeper, with `saved` in its saved command."""
     arguments = [*WHOLE_COMMAND, *saved, "--force-supervisor", "--node-id", "n", "--port", "8770", "--peers", "new:1"]
     paths = (_paths.START, _paths.NODE_CONF, _paths.ON_START)
     generation = container([], "5-1", paths)["generation"]
@@ -250,7 +252,7 @@ def moved_container(saved, port=None, corrected=False, environment=None):
     return generation, container(arguments, generation, paths, written, port)
 
 
-def test_a_saved_command_with_harmless_options_of_ours_is_corrected_without_a_restart():
+def test_a_saved_command_with_harmless_managed_options_is_corrected_without_a_restart():
     before, result = moved_container([])
     assert result["generation"] == before and result["node"].requested_changes() == ["corrections"]
     assert {own_command.PATH, _paths.SUPERVISORCTL} <= {*wanted.files(result)} & {*result["wanted"]["target"]["files"]}
@@ -258,14 +260,14 @@ def test_a_saved_command_with_harmless_options_of_ours_is_corrected_without_a_re
     assert moved_container([], corrected=True)[1]["node"].requested_changes() == []
 
 
-def test_a_saved_argument_that_nobody_asks_for_causes_one_restart():
+def test_a_saved_argument_that_is_no_longer_desired_causes_one_restart():
     before, result = moved_container(["--skip-port-check"])
     assert result["generation"] != before
     after = moved_container([], corrected=True, environment=result["node"].environment())[1]
     assert after["generation"] == result["generation"]
 
 
-def test_a_saved_port_gives_way_to_the_hosts_file():
+def test_the_hosts_file_overrides_a_saved_port():
     before, result = moved_container(["--advertise-port", "40001"], port=40002)
     assert result["generation"] != before and "--advertise-port=40002" in wanted.content(result, _paths.START)
     assert "--advertise-port" in wanted.files(result)[own_command.PATH]["command_of"]["overridden"]

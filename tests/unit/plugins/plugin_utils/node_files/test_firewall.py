@@ -30,7 +30,7 @@ HIDDEN = {"behind": {"belongs": True, "public_address": None, "tailscale_address
 
 
 def made(hosts=None, given=(), asked=True, **seen):
-    """A node with or without `orchestrator_firewall`."""
+    """Return a node with or without `orchestrator_firewall`."""
     found = partial.observation(observation(**{"firewall": False, **seen}))
     variables = {"orchestrator_election_password": "correct horse", "orchestrator_cluster_token": "battery staple"}
     settings = _node_settings.node_settings(variables, {"provider": "other", **host()}, found)
@@ -117,7 +117,7 @@ def test_a_new_firewall_only_stays_if_all_nodes_are_connected():
 
 
 @pytest.mark.parametrize(("active", "stay"), [(False, False), (True, True)])
-def test_rules_of_an_earlier_release_are_replaced_where_nft_refuses_them(active, stay):
+def test_rules_of_an_earlier_release_are_replaced_if_nft_rejects_them(active, stay):
     generation = made().generation
     digests = {**generation["target"]["files"], firewall.RULES: "those of an earlier release"}
     seen = {
@@ -129,7 +129,7 @@ def test_rules_of_an_earlier_release_are_replaced_where_nft_refuses_them(active,
 
 
 def test_the_port_comes_first_in_each_rule():
-    """From 1.1.2 on, nft says "conflicting transport layer protocols specified" to the other order."""
+    """From 1.1.2 on, nft rejects the other order with "conflicting transport layer protocols specified"."""
     rules = [line.split() for line in written(made())[firewall.RULES].splitlines() if "@armed" in line]
     assert len(rules) == 2 and all(line.index("dport") < line.index("@armed") for line in rules)
 
@@ -220,8 +220,8 @@ def test_the_kernel_only_allows_members_and_new_members(tmp_path):
 
 
 @pytest.mark.skipif(not shutil.which("nft"), reason="there is no nft")
-def test_loaded_rules_take_in_members_and_what_nft_refuses_is_told(tmp_path):
-    """nft before 0.9.9 refuses a network beside one of its addresses."""
+def test_loaded_rules_accept_new_members_and_errors_of_nft_are_reported(tmp_path):
+    """nft before 0.9.9 rejects a network together with one of its addresses."""
     places = {name: tmp_path / name for name in ("rules", "members", "wider", "wrong")}
     texts = {
         "rules": written(made())[firewall.RULES].replace(firewall.MEMBERS, str(places["members"])),

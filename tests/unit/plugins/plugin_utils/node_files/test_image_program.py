@@ -59,7 +59,7 @@ def entries(node: _image_program.ImageNode) -> dict[str, dict[str, t.Any]]:
     return {item["path"]: item for item in node.generation["files"]}
 
 
-def test_the_images_program_starts_our_way_without_a_second_supervisord(tmp_path: t.Any) -> None:
+def test_the_images_program_runs_the_start_script_without_a_second_supervisord(tmp_path: t.Any) -> None:
     node = container()
     found = entries(node)
     assert node.refusals() == [] and node.releases_to_install() == []
@@ -87,7 +87,7 @@ def test_a_supervisord_without_control_is_refused() -> None:
     assert "unix_http_server" in refusal
 
 
-def test_a_supervisord_whose_socket_is_gone_is_not_told_to_add_sections() -> None:
+def test_a_missing_supervisord_socket_does_not_lead_to_advice_to_add_sections() -> None:
     node = container(control=[])
     with pytest.raises(OSError, match="socket /nonexistent/s.sock was deleted") as caught:
         reported.supervisord_processes("/nonexistent/s.sock", None, None)
@@ -96,7 +96,7 @@ def test_a_supervisord_whose_socket_is_gone_is_not_told_to_add_sections() -> Non
     assert "SIGHUP" in refusal and "unix_http_server" not in refusal
 
 
-def test_the_images_program_stays_disabled_if_ours_has_replaced_it() -> None:
+def test_the_images_program_stays_disabled_if_a_managed_startup_has_replaced_it() -> None:
     for node in (
         container(start("supervisord", _paths.SUPERVISORD, "ringrift-p2p")),
         container(start("on_start", _paths.ON_START, "ringrift-p2p")),

@@ -36,7 +36,7 @@ def git(folder, *words):
 
 @pytest.fixture
 def checkout(tmp_path):
-    """A repository like RingRift's, with the orchestrator in a folder below the top."""
+    """Create a repository like RingRift's, with the orchestrator in a subfolder."""
     tree = tmp_path / "checkout"
     shutil.copytree(str(FIELDLIKE), str(tree / "ai-service"), ignore=shutil.ignore_patterns("__pycache__"))
     (tree / "ai-service" / "data").mkdir()
@@ -116,7 +116,7 @@ def test_a_changed_folder_is_another_release(checkout, tmp_path):
     assert _source_release.release("local", settings, str(tmp_path / "cache"))["release"] != first["release"]
 
 
-def test_faults_of_a_source_say_what_to_do(checkout, tmp_path):
+def test_errors_in_a_source_say_what_to_do(checkout, tmp_path):
     cache = str(tmp_path / "cache")
     with pytest.raises(
         SourceError, match=r"orchestrator_repository names no repository; orchestrator_revision '' is not a branch"
@@ -146,7 +146,7 @@ def test_faults_of_a_source_say_what_to_do(checkout, tmp_path):
     assert "hunter2" not in str(caught.value)
 
 
-def test_links_to_other_folders_are_left_out_and_reported(checkout, tmp_path):
+def test_links_to_other_folders_are_omitted_and_reported(checkout, tmp_path):
     (tmp_path / "secret").write_text("secret", encoding="utf-8")
     (checkout / "ai-service" / "out").symlink_to(tmp_path / "secret")
     (checkout / "ai-service" / "inside.py").symlink_to("app/p2p/constants.py")
@@ -246,7 +246,7 @@ def test_file_names_that_are_not_utf_8_are_kept(checkout, tmp_path):
     assert not install(tmp_path / "node", packed, interpreter=None)["changed"]
 
 
-def test_links_to_skipped_folders_are_left_out(checkout, tmp_path):
+def test_links_to_skipped_folders_are_omitted(checkout, tmp_path):
     (checkout / "ai-service" / "leak").symlink_to("../.git/config")
     packed = _source_release.release("local", {"path": str(checkout), "shared": SHARED}, str(tmp_path / "cache"))
     assert packed["left_out"] == ["leak"] and "leak" not in json.loads(packed["manifest"])["files"]

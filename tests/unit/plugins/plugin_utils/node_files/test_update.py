@@ -22,7 +22,7 @@ def given(**settings):
 
 
 def checkouts(monkeypatch):
-    """A healthy cluster that runs RingRift's own software from checkouts of one revision."""
+    """Return a healthy cluster that runs RingRift's orchestrator from checkouts of one revision."""
     plain = healthy.observation
 
     def observation(*words):
@@ -49,7 +49,7 @@ def judge(observed, updates=None, **settings):
 
 
 def offered(observed, **revisions):
-    """Sets the revision, or the error, that each node's remote returns."""
+    """Set the revision, or the error, that each node's remote returns."""
     for node, item in observed.items():
         revision = revisions.get(node.replace("-", "_"), NEWER)
         judgement = {"name": "main", "reference": "refs/heads/main", "revision": revision, "error": None}

@@ -166,7 +166,7 @@ CASES = {
 
 
 def made(name, case):
-    """What the node of a case should have, as ``{wanted, generation, service}`` and the node itself."""
+    """Return the desired state of a case's node as ``{wanted, generation, service}``, and the node itself."""
     given = {"orchestrator_election_password": "correct horse battery", **case.get("vars", {})}
     host = partial.host({"provider": case.get("provider", "other"), **case["cluster"]})
     seen, planned = partial.observation(case["observation"]), partial.node_plan(case["node"])
@@ -195,18 +195,18 @@ def content(result, path):
 
 
 def hidden(result):
-    """The content of the file with private variables."""
+    """Return the content of the file with secret variables."""
     entries_ = [item for item in result["node"].secrets() if item["path"] == "/etc/ringrift/secrets.conf"]
     return "".join(entries.content_of(item).decode("utf-8") for item in entries_)
 
 
 def variables(result):
-    """The content of the file with all other variables."""
+    """Return the content of the file with all other variables."""
     return next(content(result, path) for path in (own_command.SETTINGS, _paths.NODE_CONF) if path in files(result))
 
 
 def environment_of(text, tmp_path):
-    """The variables that a shell reads from an environment file."""
+    """Return the variables that a shell reads from an environment file."""
     place = tmp_path / "node.conf"
     place.write_text(text, encoding="utf-8")
     shown = subprocess.run(
@@ -216,7 +216,7 @@ def environment_of(text, tmp_path):
 
 
 def started_with(result, tmp_path):
-    """Runs the start script with a fake interpreter. Returns (working directory, arguments, environment)."""
+    """Run the start script with a fake interpreter, and return its working directory, arguments and environment."""
     folder = tmp_path / "orch"
     folder.mkdir()
     fake = tmp_path / "fake"
@@ -438,7 +438,7 @@ CHECKOUT = dict(FIELD, path="/root/ringrift/ai-service", dirty=False)
 
 
 def deployed(orchestrator, **variables):
-    """The files of a node to which the operator deploys a release."""
+    """Return the files of a node to which the operator deploys a release."""
     script = {**FIELD_UNIT, "kind": "on_start", "location": "/root/onstart.sh", "name": "onstart.sh"}
     case = dict(
         CASES["field"],
@@ -450,11 +450,11 @@ def deployed(orchestrator, **variables):
 
 
 def seeded(result):
-    """The source files whose lists of seeds are edited."""
+    """Return the source files whose seed lists are edited."""
     return [item["path"] for item in result["wanted"]["files"] if item.get("seeds")]
 
 
-def test_a_deployed_release_runs_with_the_containers_own_command(tmp_path):
+def test_a_deployed_release_runs_with_the_containers_original_command(tmp_path):
     result = deployed(CHECKOUT, orchestrator_source="git")
     current = "/root/ringrift/ai-service/current"
     assert files(result)[current]["link"] == "releases/" + RELEASE["release"]
@@ -504,7 +504,7 @@ def test_a_running_release_stays_without_a_setting():
         (dict(CHECKOUT, dirty=True), {"orchestrator_local_changes": "leave"}, None),
         # The deployed release already runs, with these changes.
         (dict(CHECKOUT, dirty=True, folder="/root/ringrift/ai-service/current", release=RELEASE["release"]), {}, None),
-        # The token of its own start stays on the node.
+        # The token of its original startup configuration stays on the node.
         (CHECKOUT, {"orchestrator_cluster_token": ""}, None),
     ],
 )
