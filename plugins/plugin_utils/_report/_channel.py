@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Sends messages to a channel of Slack, Mattermost or Discord.
+"""Send messages to a Slack, Mattermost or Discord webhook.
 
-Whoever knows its address can write there. So the address is in no result and in no error.
+Anyone who knows the webhook's URL can post to the channel. So the URL never appears in a result or an error.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ import urllib.parse
 from .._base import _names, _switch, _text
 from . import _webhook_post
 
-# Where RingRift's own scripts look for the address of their channel, in this order.
+# Where RingRift's own scripts look for their webhook URL, in this order.
 VARIABLES = ("RINGRIFT_SLACK_WEBHOOK", "SLACK_WEBHOOK_URL")
 FILE = "~/.ringrift_slack_webhook"
 MAX_FILE = 65536
@@ -37,96 +37,96 @@ CERTIFICATE_ADVICE = (
     "`Install Certificates.command` in its folder under /Applications. Otherwise, set SSL_CERT_FILE to a CA bundle"
 )
 _ASSIGNMENT = re.compile(r"\A\s*(export\s+)?[A-Za-z_]\w*(\s*=\s*|:\s+)")
-# Characters that Discord accepts. The others accept more.
+# The number of characters that Discord accepts. The other services accept more.
 LONGEST = 2000
-_ADDRESS = re.compile(r"https?://[!-~]+\Z", re.IGNORECASE)
+_URL = re.compile(r"https?://[!-~]+\Z", re.IGNORECASE)
 
 
 def address_of(setting: object) -> str | None:
-    """The address that `p2p_notify` means; None if there are to be no messages. Raises ValueError."""
-    text = "" if setting is None else _bare(str(setting))
+    """Return the URL that `p2p_notify` refers to, or None if notifications are off. Raises ValueError."""
+    text = "" if setting is None else _strip_decoration(str(setting))
     if _switch.means_none(text) or _switch.meant(text) is False:
         return None
     if _switch.meant(text):
-        return _known_address()
-    if not _is_address(text):
+        return _default_url()
+    if not _is_url(text):
         raise ValueError("p2p_notify must be true or a webhook URL that begins with https://")
     return text
 
 
-def _known_address() -> str:
+def _default_url() -> str:
     for name in VARIABLES:
         if os.environ.get(name):
-            return _only_address(os.environ[name], name)
+            return _single_url(os.environ[name], name)
     try:
         with open(os.path.expanduser(FILE), encoding="utf-8", errors="replace") as file:
-            return _only_address(file.read(MAX_FILE), FILE)
+            return _single_url(file.read(MAX_FILE), FILE)
     except OSError as exc:
         raise ValueError(
             f"p2p_notify is true, but {FILE} cannot be read ({exc.strerror}). Write your webhook URL to that file."
         ) from None
 
 
-def _only_address(text: str, source: str) -> str:
+def _single_url(text: str, source: str) -> str:
     """Return the URL in a text that may have comments and shell assignments such as `export NAME=<url>`."""
-    lines = [re.sub(r"(^|\s)#.*", "", _bare(line)) for line in text.splitlines()]
-    values = [_bare(_ASSIGNMENT.sub("", line)) for line in lines]
-    addresses = list(dict.fromkeys(filter(_is_address, values)))
-    if len(addresses) > 1:
-        raise ValueError(f"p2p_notify: {source} contains {len(addresses)} URLs. Comment out all but one.")
-    if not addresses:
+    lines = [re.sub(r"(^|\s)#.*", "", _strip_decoration(line)) for line in text.splitlines()]
+    values = [_strip_decoration(_ASSIGNMENT.sub("", line)) for line in lines]
+    urls = list(dict.fromkeys(filter(_is_url, values)))
+    if len(urls) > 1:
+        raise ValueError(f"p2p_notify: {source} contains {len(urls)} URLs. Comment out all but one.")
+    if not urls:
         raise ValueError(f"p2p_notify: {source} has no line with a webhook URL that begins with https://")
-    return addresses[0]
+    return urls[0]
 
 
-def _bare(text: str) -> str:
-    """The text without what editors and chat programs put around it."""
+def _strip_decoration(text: str) -> str:
+    """Remove the characters that editors and chat programs put around pasted text."""
     return _names.FROM_EDITORS.sub("", text).strip(" \t\r\n\"'<>")
 
 
-def _is_address(text: str) -> bool:
+def _is_url(text: str) -> bool:
     try:
         parts = urllib.parse.urlsplit(text)
-        return bool(_ADDRESS.match(text) and parts.hostname and parts.port != 0 and parts.username is None)
+        return bool(_URL.match(text) and parts.hostname and parts.port != 0 and parts.username is None)
     except ValueError:
         return False
 
 
-def mark(address: str) -> str:
-    """What tells one address from another. It has 16 bits, so it tells nothing else."""
-    return hashlib.sha256(address.encode()).hexdigest()[:4]
+def mark(url: str) -> str:
+    """Return a fingerprint that distinguishes URLs. It has only 16 bits, so it does not reveal the URL."""
+    return hashlib.sha256(url.encode()).hexdigest()[:4]
 
 
-def send(address: str, text: str) -> None:
+def send(url: str, text: str) -> None:
     """Send a message. Raise OSError with the service's reason, but without the URL, unless delivery is confirmed."""
-    request = json.dumps({"url": address, "body": _body(address, text), "timeout": TIMEOUT})
+    request = json.dumps({"url": url, "body": _body(url, text), "timeout": TIMEOUT})
     command = [sys.executable, "-I", os.path.join(os.path.dirname(__file__), "_webhook_post.py")]
     try:
-        done = subprocess.run(command, input=request, capture_output=True, text=True, timeout=DEADLINE, check=True)
-        reply: _webhook_post.Reply = json.loads(done.stdout)
+        process = subprocess.run(command, input=request, capture_output=True, text=True, timeout=DEADLINE, check=True)
+        reply: _webhook_post.Reply = json.loads(process.stdout)
     except subprocess.TimeoutExpired:
         raise OSError(f"timed out after {DEADLINE:g} s") from None
     except (subprocess.CalledProcessError, ValueError):
         raise OSError(f"the helper process ({sys.executable}) failed") from None
-    problem = _problem(reply)
-    if problem:
+    error = _delivery_error(reply)
+    if error:
         advice = f". {CERTIFICATE_ADVICE}" if reply["untrusted"] else ""
-        raise OSError(_text.one_line(_redacted(problem, address))[:MAX_REASON] + advice)
+        raise OSError(_text.one_line(_redacted(error, url))[:MAX_REASON] + advice)
 
 
-def _problem(reply: _webhook_post.Reply) -> str | None:
+def _delivery_error(reply: _webhook_post.Reply) -> str | None:
     """Return why a reply does not confirm delivery. None if it does."""
     status, body = reply["status"], reply["text"].strip()
     if not status:
         return body
-    reason = _refusal(body)
+    reason = _rejection_reason(body)
     if not 200 <= status < 300:
         response = f"the service responded with {status} {http.client.responses.get(status, '')}".rstrip()
         return f"{response}: {reason or body}" if body else response
     return reason and f"the service responded with {status}, but did not accept the message: {reason}"
 
 
-def _refusal(body: str) -> str | None:
+def _rejection_reason(body: str) -> str | None:
     """Return the reason in a response body that is not an acknowledgement."""
     if body.startswith("<"):
         title = re.search(r"<title[^>]*>([^<]*)", body, re.IGNORECASE)
@@ -146,19 +146,19 @@ def _refusal(body: str) -> str | None:
     return str(next(filter(None, reasons), body)) if refused else None
 
 
-def _redacted(text: str, address: str) -> str:
+def _redacted(text: str, url: str) -> str:
     """Remove the URL from a text, including the parts of it that a service may quote."""
-    parts = urllib.parse.urlsplit(address)
+    parts = urllib.parse.urlsplit(url)
     tokens = [token for token in re.split(r"[/?&=]", f"{parts.path}?{parts.query}") if len(token) >= MIN_TOKEN]
-    for secret in filter(None, (address, parts.path.strip("/"), parts.hostname, *tokens)):
+    for secret in filter(None, (url, parts.path.strip("/"), parts.hostname, *tokens)):
         text = text.replace(secret, "***")
     return text
 
 
-def _body(address: str, text: str) -> dict[str, t.Any]:
-    parts = urllib.parse.urlsplit(address)
+def _body(url: str, text: str) -> dict[str, t.Any]:
+    parts = urllib.parse.urlsplit(url)
     is_discord = re.search(r"(^|\.)discord(app)?\.com\Z", parts.hostname or "")
     if is_discord and not parts.path.rstrip("/").endswith("/slack"):
         return {"content": text[:LONGEST], "allowed_mentions": {"parse": []}}
-    # Slack and Mattermost read these characters as the beginning of a link or a name.
+    # Slack and Mattermost read these characters as the beginning of a link or a mention.
     return {"text": text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lines that an operator sees: the progress, the findings and the result of a run. Pure."""
+"""Format the terminal output: the progress, the findings and the result of a run. Pure."""
 
 from __future__ import annotations
 
@@ -15,15 +15,14 @@ from .._diagnosis._shapes import DiagnosisSummary
 from . import _finding_lines, _gpus, _headline, _layout, _next_step, _picture, _protection, _report
 from ._shapes import Picture, Report
 
-# The terminal shows at most this many kinds of changes or reasons. The report has all.
+# The terminal shows at most this many kinds of changes or reasons. The report has all of them.
 MOST = 8
-# Seconds between the heartbeats of voters. So long the guard usually watches before a voter is stopped, and a look
-# lasts, where the window (`p2p_window`) is not shorter.
+# The interval between voters' heartbeats. The guard and a check usually take this long, unless `p2p_window` is shorter.
 GUARD_SECONDS = 15.0
 
 
 class Stage(t.NamedTuple):
-    """The words for a stage while it runs and when it is over. `done` is empty if its end is not worth a line."""
+    """The labels of a stage while it runs and after it. `done` is empty if its end needs no line."""
 
     doing: str
     done: str
@@ -33,7 +32,8 @@ class Stage(t.NamedTuple):
     verifies: bool = False
 
 
-# By the names of the plays; "Prepare", "Roll back" and "Plan" are what the callback calls those of other playbooks.
+# The keys are the names of the plays. The callback uses "Prepare", "Roll back" and "Plan" for plays that other
+# playbooks reuse.
 STAGES = {
     "Check the inventory": Stage("checking the inventory", ""),
     "Observe and judge": Stage("observing", "observed", observes=True),
@@ -58,7 +58,7 @@ WITHOUT_REPORT = ("Pause or resume the runs", "Pack the files of a run for suppo
 
 
 def fit(line: str, width: int | None) -> str:
-    """The line, cut to the width of the terminal. None: there is no terminal."""
+    """Truncate a line to the width of the terminal. With a width of None, there is no terminal and no limit."""
     return line if width is None or len(line) <= width else line[: max(0, width - 1)] + "…"
 
 
@@ -74,171 +74,183 @@ PROMINENT_CHANGES = ("killed running jobs:", "edited source code:")
 
 
 class Progress:
-    """The progress of one stage. Times are in seconds, by a clock that only moves forward."""
+    """The progress of one stage. Times are in seconds, from a monotonic clock."""
 
     def __init__(self, stage: Stage, now: float, *, waves: t.Sequence[Wave] = ()) -> None:
-        """`waves`: the restarts of the run in order, if they are known."""
+        """Start the stage. `waves` lists the restarts of the run in order, if they are known."""
         self.stage, self.since, self.waves = stage, now, waves
-        self._of = f" of {sum(wave.nodes for wave in waves)}" if waves else ""
+        self._total_suffix = f" of {sum(wave.nodes for wave in waves)}" if waves else ""
         self.task, self.task_since = "", now
         self.status = ""
         self.running: dict[str, float] = {}
-        self.answered: set[str] = set()
+        self.responded: set[str] = set()
         self.changed: set[str] = set()
-        self.silent: set[str] = set()
+        self.failed: set[str] = set()
         self._started = 0
         self._restarting = False
-        # {node that has had its turn: its number}
+        # The position of each node that has had its turn.
         self._turns: dict[str, int] = {}
-        # How many waves are over, and when the last one ended.
-        self._over, self._over_since = 0, now
+        # How many waves have finished, and when the last one did.
+        self._waves_done, self._last_wave_end = 0, now
 
     def begin(self, task: str, now: float, *, restarting: bool = False) -> None:
-        """A task begins."""
+        """Record that a task has begun."""
         self.task, self.task_since, self._restarting, self.status = task, now, restarting, ""
         self.running, self._started = {}, 0
 
     def start(self, node: str, now: float) -> None:
-        """The task begins on a node."""
+        """Record that the task has begun on a node."""
         self.running[node] = now
         self._started += 1
 
     def set_status(self, text: str) -> None:
-        """Sets the progress that the task itself reports, as `[node] text`."""
+        """Set the progress that the task itself reports, as `[node] text`."""
         self.status = re.sub(r"^\[[^]]*\] ", "", _text.one_line(text))
 
     def finish(self, node: str, *, changed: bool = False, failed: bool = False, ours: bool = True) -> None:
-        """The task is over on a node. `ours`: it was a module of the collection that worked on this node."""
+        """Record that the task has finished on a node.
+
+        `ours` is set if the task was a module of the collection that worked on this node.
+        """
         self.running.pop(node, None)
         if not ours:
             return
-        (self.silent if failed else self.answered).add(node)
+        (self.failed if failed else self.responded).add(node)
         if changed and not failed:
             self.changed.add(node)
 
     def restart_line(self, node: str, result: RestartResult, now: float) -> str | None:
-        """How a node's restart ended: `restarting 7 of 22: hetzner-cpu2 back after 14 s, about 3 min left`.
+        """Describe a finished restart: `restarting 7 of 22: hetzner-cpu2 back after 14 s, about 3 min left`.
 
-        `result` is what `orchestrator_service` returned. None if there is nothing to say, or an error says it.
+        `result` comes from `orchestrator_service`. Return None if there is nothing to report, or an error reports it.
         """
         number = self._turns.setdefault(node, len(self._turns) + 1)
-        while self._over < len(self.waves) and sum(wave.nodes for wave in self.waves[: self._over + 1]) <= number:
-            self._over, self._over_since = self._over + 1, now
+        while (
+            self._waves_done < len(self.waves)
+            and sum(wave.nodes for wave in self.waves[: self._waves_done + 1]) <= number
+        ):
+            self._waves_done, self._last_wave_end = self._waves_done + 1, now
         if result.get("unreachable"):
-            said = "is no longer reachable"
+            outcome = "is no longer reachable"
         elif result.get("left"):
-            said = f"skipped: {_text.one_line(result.get('left_reason')).partition(';')[0]}"
+            outcome = f"skipped: {_text.one_line(result.get('left_reason')).partition(';')[0]}"
         elif result.get("failed_at") in UNTOUCHED:
             # The reason is printed once, at the end of the run.
-            said = "not restarted"
+            outcome = "not restarted"
         elif result.get("failed_at"):
-            # The report has the last words of the orchestrator.
+            # The report has the orchestrator's last log lines.
             reason = _text.one_line(result.get("msg")).partition(" Its last words")[0]
             fallback = result.get("fallback")
             if fallback and fallback.get("succeeded"):
                 reason = f"{reason.rstrip('.')}; the previous orchestrator is running again"
-            return f"{self.stage.doing} {number}{self._of}: {reason}"
+            return f"{self.stage.doing} {number}{self._total_suffix}: {reason}"
         elif result.get("failed") or result.get("started_after") is None:
             return None
         else:
-            said = f"back after {_text.duration(sum(_report.durations(result)))}"
-        return f"{self.stage.doing} {number}{self._of}: {node} {said}{self._remaining(now)}"
+            outcome = f"back after {_text.duration(sum(_report.durations(result)))}"
+        return f"{self.stage.doing} {number}{self._total_suffix}: {node} {outcome}{self._remaining(now)}"
 
     def line(self, now: float) -> str:
-        """The current line: `restarting 7 of 22: hetzner-cpu2, 14 s, about 3 min left`."""
+        """Return the current progress line: `restarting 7 of 22: hetzner-cpu2, 14 s, about 3 min left`."""
         nodes = sorted(self.running)
         if self._restarting and nodes:
             waited = _text.duration(now - min(self.running.values()))
             number = len({*self._turns, *nodes})
-            where = _text.names(nodes, 3)
-            return f"{self.stage.doing} {number}{self._of}: {where}, {waited}{self._remaining(now)}"
-        doing = self.stage.doing
+            node_names = _text.names(nodes, 3)
+            return f"{self.stage.doing} {number}{self._total_suffix}: {node_names}, {waited}{self._remaining(now)}"
+        label = self.stage.doing
         if self._turns:
-            doing += f", {len(self._turns)}{self._of} done{self._remaining(now)}"
+            label += f", {len(self._turns)}{self._total_suffix} done{self._remaining(now)}"
         if self.status:
-            return f"{doing}: {self.status}"
-        what = f"{doing}: {self.task[:1].lower()}{self.task[1:]}" if self.task else doing
+            return f"{label}: {self.status}"
+        activity = f"{label}: {self.task[:1].lower()}{self.task[1:]}" if self.task else label
         finished = self._started - len(self.running)
-        counted = f", {finished} of {self._started} nodes" if self._started > 1 else ""
-        return f"{what}{counted}, {_text.duration(now - self.task_since)}"
+        node_count = f", {finished} of {self._started} nodes" if self._started > 1 else ""
+        return f"{activity}{node_count}, {_text.duration(now - self.task_since)}"
 
     def _remaining(self, now: float) -> str:
-        """The time that is left: the guard's is known, the rest is estimated from the waves that are over."""
-        left = self.waves[self._over :]
-        if not self._over or not left:
+        """Describe the remaining time. The guard's share is known, and the rest is estimated from finished waves."""
+        pending = self.waves[self._waves_done :]
+        if not self._waves_done or not pending:
             return ""
-        guard_seconds = sum(wave.guard_seconds for wave in self.waves[: self._over])
-        each = max(0.0, self._over_since - self.since - guard_seconds) / self._over
-        seconds = each * len(left) + sum(wave.guard_seconds for wave in left) - (now - self._over_since)
+        guard_seconds = sum(wave.guard_seconds for wave in self.waves[: self._waves_done])
+        seconds_per_wave = max(0.0, self._last_wave_end - self.since - guard_seconds) / self._waves_done
+        seconds = (
+            seconds_per_wave * len(pending) + sum(wave.guard_seconds for wave in pending) - (now - self._last_wave_end)
+        )
         return f", about {_text.duration(max(1.0, seconds))} left"
 
     def end(self, now: float, *, check_mode: bool = False) -> str | None:
-        """What the stage did. None if there is nothing to say."""
+        """Summarize what the stage did, or return None if there is nothing to report."""
         if not self.stage.done or (check_mode and self.stage.verifies):
             return None
         took = f" in {_text.duration(now - self.since)}"
         if self.stage.observes:
-            seen = self.answered - self.silent
-            lost = f"; no response from {_text.names(sorted(self.silent))}" if self.silent else ""
-            return f"{self.stage.done} {_text.count(len(seen), 'node')}{took}{lost}" if seen or lost else None
-        changed = self.changed - self.silent
-        done = f"{self.stage.done} {_text.count(len(changed), 'node')}"
-        return None if not changed else f"would have {done}" if check_mode else f"{done}{took}"
+            observed = self.responded - self.failed
+            failures = f"; no response from {_text.names(sorted(self.failed))}" if self.failed else ""
+            return (
+                f"{self.stage.done} {_text.count(len(observed), 'node')}{took}{failures}"
+                if observed or failures
+                else None
+            )
+        changed = self.changed - self.failed
+        summary = f"{self.stage.done} {_text.count(len(changed), 'node')}"
+        return None if not changed else f"would have {summary}" if check_mode else f"{summary}{took}"
 
 
-def counts(picture: Picture) -> str:
+def counts(snapshot: Picture) -> str:
     """Return the state of a cluster in one line."""
-    return " ".join(_count_parts(picture))
+    return " ".join(_count_parts(snapshot))
 
 
-def _count_parts(picture: Picture) -> list[str]:
+def _count_parts(snapshot: Picture) -> list[str]:
     """Return the counts of nodes and voters, followed by the leader if anything is known."""
-    if _picture.checked_none(picture):
-        return [f"unknown: none of the {picture['expected']} nodes could be checked"]
-    quorum, status, unknown = picture["quorum"], _picture.quorum_status(picture), len(picture.get("unknown", ()))
-    nodes = f"{picture['connected']} of {picture['expected']} nodes connected"
+    if _picture.checked_none(snapshot):
+        return [f"unknown: none of the {snapshot['expected']} nodes could be checked"]
+    quorum, status, unknown = snapshot["quorum"], _picture.quorum_status(snapshot), len(snapshot.get("unknown", ()))
+    nodes = f"{snapshot['connected']} of {snapshot['expected']} nodes connected"
     nodes += f" ({unknown} unknown)" if unknown else ""
-    margin = {"ok": f"can lose {picture['tolerance']}", "failed": "quorum lost", "unknown": "quorum unknown"}[status]
-    if picture["leader_agreed"]:
-        leader = f"leader {_text.one_line(picture['leader'])}"
+    margin = {"ok": f"can lose {snapshot['tolerance']}", "failed": "quorum lost", "unknown": "quorum unknown"}[status]
+    if snapshot["leader_agreed"]:
+        leader = f"leader {_text.one_line(snapshot['leader'])}"
     else:
-        leader = "leader unknown" if _picture.leader_is_unknown(picture) else "no agreed leader"
+        leader = "leader unknown" if _picture.leader_is_unknown(snapshot) else "no agreed leader"
     return [f"{nodes}, {quorum['alive']} of {quorum['voters']} voters up ({margin}),", leader]
 
 
-def _state_lines(picture: Picture, width: int | None) -> list[str]:
+def _state_lines(snapshot: Picture, width: int | None) -> list[str]:
     """Return the counts, with the leader on a line of its own if they don't fit on one."""
-    text = counts(picture)
+    text = counts(snapshot)
     if width is None or len(text) <= _layout.columns(width) - _layout.INDENT:
         return [text]
-    return _count_parts(picture)
+    return _count_parts(snapshot)
 
 
-def _where(nodes: t.Sequence[str]) -> str:
-    """`hetzner-cpu1`, or `9 nodes (a, b, c and 6 more)`."""
+def _describe_nodes(nodes: t.Sequence[str]) -> str:
+    """Return `hetzner-cpu1`, or `9 nodes (a, b, c and 6 more)`."""
     return nodes[0] if len(nodes) == 1 else f"{len(nodes)} nodes ({_text.names(nodes, 4)})"
 
 
-def shortened(lines: list[str], what: str, most: int = MOST) -> list[str]:
-    """The first lines, and how many more the report has."""
-    rest = len(lines) - most
-    return lines if rest <= 1 else [*lines[:most], f"… and {rest} more {what}, see the report"]
+def shortened(lines: list[str], noun: str, limit: int = MOST) -> list[str]:
+    """Return the first lines, followed by how many more the report has."""
+    omitted = len(lines) - limit
+    return lines if omitted <= 1 else [*lines[:limit], f"… and {omitted} more {noun}, see the report"]
 
 
 def judgement_lines(
     diagnosis: DiagnosisSummary, width: int | None = None, printed: t.Collection[_finding_lines.Identity] = ()
 ) -> list[str]:
     """Return what a check found and what a repair would do about it. Findings in `printed` are not repeated."""
-    picture = _report.picture(diagnosis)
+    snapshot = _report.picture(diagnosis)
     work = diagnosis["work"]
     down = set(work["down"])
     restart = [name for name in work["restart"] if name not in down]
     steps = {"configure": work["configure"], "start": work["down"], "restart": restart}
     to_do = [f"{step} {_text.one_line(_text.names(nodes))}" for step, nodes in steps.items() if nodes]
     return _blocks(
-        _layout.paragraphs(_headline.cluster_lines(picture), width),
-        _finding_lines.lines(picture, width, printed),
-        _labelled({"state": _state_lines(picture, width), "gpus": _gpus.lines(picture), "to do": to_do}, width),
+        _layout.paragraphs(_headline.cluster_lines(snapshot), width),
+        _finding_lines.lines(snapshot, width, printed),
+        _labelled({"state": _state_lines(snapshot, width), "gpus": _gpus.lines(snapshot), "to do": to_do}, width),
     )
 
 
@@ -254,31 +266,31 @@ def _blocks(*blocks: list[str]) -> list[str]:
 def change_lines(report: Report) -> list[str]:
     """Return the changes of a run, grouped by kind."""
     prominent = merged(
-        (node, _text.one_line(item))
-        for node, items in report["changes"].items()
-        for item in items
-        if item.startswith(PROMINENT_CHANGES)
+        (node, _text.one_line(change))
+        for node, changes in report["changes"].items()
+        for change in changes
+        if change.startswith(PROMINENT_CHANGES)
     )
     others = {
-        node: [item for item in items if not item.startswith(PROMINENT_CHANGES)]
-        for node, items in report["changes"].items()
+        node: [change for change in changes if not change.startswith(PROMINENT_CHANGES)]
+        for node, changes in report["changes"].items()
     }
     lines = []
-    for kind, done in _report.change_groups(others):
-        node, items = next(iter(done.items()))
-        if len(done) > 1:
-            lines.append(f"{kind}: {_where(list(done))}")
-        elif len(items) > 2:
-            lines.append(f"{kind}: {len(items)} changes on {node}")
+    for kind, changes_by_node in _report.change_groups(others):
+        node, changes = next(iter(changes_by_node.items()))
+        if len(changes_by_node) > 1:
+            lines.append(f"{kind}: {_describe_nodes(list(changes_by_node))}")
+        elif len(changes) > 2:
+            lines.append(f"{kind}: {len(changes)} changes on {node}")
         else:
-            lines += [f"{node}: {_text.one_line(item)}" for item in items]
-    return [*(f"{', '.join(nodes)}: {item}" for nodes, item in prominent), *shortened(lines, "changes")]
+            lines += [f"{node}: {_text.one_line(change)}" for change in changes]
+    return [*(f"{', '.join(nodes)}: {change}" for nodes, change in prominent), *shortened(lines, "changes")]
 
 
 def reason_lines(reasons: t.Iterable[str]) -> list[str]:
-    """Why a run did not get further. Equal reasons of several nodes share one line."""
-    found = merged(_text.one_line(reason).partition(" ")[::2] for reason in reasons)
-    lines = [f"{_where(nodes)}{':' if len(nodes) > 1 else ''} {words}".rstrip() for nodes, words in found]
+    """Return why a run did not get further. Equal reasons of several nodes share one line."""
+    groups = merged(_text.one_line(reason).partition(" ")[::2] for reason in reasons)
+    lines = [f"{_describe_nodes(nodes)}{':' if len(nodes) > 1 else ''} {text}".rstrip() for nodes, text in groups]
     return shortened(lines, "reasons")
 
 
@@ -337,9 +349,9 @@ def report_lines(
     return [*headline, *findings, *ending] if brief else _blocks(headline, findings, ending)
 
 
-def merged(diffs: t.Iterable[tuple[str, str]]) -> list[tuple[list[str], str]]:
-    """`[([nodes], text)]`: each text once, with the nodes that have it."""
-    found: dict[str, dict[str, None]] = {}
-    for node, text in diffs:
-        found.setdefault(text, {})[node] = None
-    return [(list(nodes), text) for text, nodes in found.items()]
+def merged(texts: t.Iterable[tuple[str, str]]) -> list[tuple[list[str], str]]:
+    """Return each distinct text once, with the nodes that have it."""
+    nodes_by_text: dict[str, dict[str, None]] = {}
+    for node, text in texts:
+        nodes_by_text.setdefault(text, {})[node] = None
+    return [(list(nodes), text) for text, nodes in nodes_by_text.items()]

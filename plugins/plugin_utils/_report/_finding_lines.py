@@ -28,11 +28,11 @@ def identity(finding: BasicFinding) -> Identity:
 
 
 def lines(
-    picture: Picture, width: int | None = None, printed: t.Collection[Identity] = (), max_groups: int = MAX_GROUPS
+    snapshot: Picture, width: int | None = None, printed: t.Collection[Identity] = (), max_groups: int = MAX_GROUPS
 ) -> list[str]:
     """Return the lines for all findings, the most severe first. Those in `printed` are not repeated."""
-    unprinted = [item for item in picture["findings"] if identity(item) not in printed]
-    groups = _report.grouped({**picture, "findings": unprinted})
+    unprinted = [finding for finding in snapshot["findings"] if identity(finding) not in printed]
+    groups = _report.grouped({**snapshot, "findings": unprinted})
     severe = sum(group["severity"] in ("critical", "high") and not group["muted"] for group in groups)
     limit = max(severe, max_groups)
     result = [line for group in groups[:limit] for line in group_lines(group, width)]
@@ -40,11 +40,11 @@ def lines(
     if groups[limit:]:
         codes = _text.names(list(dict.fromkeys(group["code"] for group in groups[limit:])), 4)
         notes.append(f"The report has {_text.count(len(groups) - limit, 'more finding')}: {codes}.")
-    above = [item for item in picture["findings"] if identity(item) in printed]
+    above = [finding for finding in snapshot["findings"] if identity(finding) in printed]
     if above and set(printed) == set(map(identity, above)):
         notes.append("The findings printed above are still open.")
     elif above:
-        codes = _text.names(list(dict.fromkeys(item["code"] for item in above)))
+        codes = _text.names(list(dict.fromkeys(finding["code"] for finding in above)))
         notes.append(f"Of the findings printed above, these are still open: {codes}.")
     return result + _layout.paragraphs(notes, width)
 

@@ -22,10 +22,10 @@ QUIET_SECONDS = 3.0
 class FirstLines:
     """Collects findings as nodes respond, and releases them in groups when responses pause."""
 
-    def __init__(self, setup: Setup, given: str = "") -> None:
-        """`setup` is the result of the stage `begin`. `given` has the inventory options for commands."""
+    def __init__(self, setup: Setup, inventory_options: str = "") -> None:
+        """Start collecting. `setup` is the result of the stage `begin`. `inventory_options` is added to commands."""
         settings = setup["settings"]
-        self._settings, self._given = settings, given
+        self._settings, self._inventory_options = settings, inventory_options
         self._ignored_nodes = {*setup["in_maintenance"], *settings["p2p_gone"]}
         self._mutes = settings["p2p_muted_findings"]
         # The thread that shows progress calls `due`.
@@ -40,10 +40,12 @@ class FirstLines:
         if self._closed or node in self._ignored_nodes or result.get("outside_run"):
             return
         findings = [
-            item for item in self._findings(node, result) if not any(_mutes.covers(mute, item) for mute in self._mutes)
+            finding
+            for finding in self._findings(node, result)
+            if not any(_mutes.covers(mute, finding) for mute in self._mutes)
         ]
         with self._lock:
-            self._pending += [item for item in findings if _finding_lines.identity(item) not in self.printed]
+            self._pending += [finding for finding in findings if _finding_lines.identity(finding) not in self.printed]
             self._last_response = now
 
     def due(self, now: float, width: int | None = None) -> list[str]:
@@ -55,7 +57,7 @@ class FirstLines:
             self.printed.update(map(_finding_lines.identity, findings))
         lines = []
         for group in _report.in_groups(map(_report.without_history, findings), {}):
-            options = self._given if group["first"].startswith("ansible") else ""
+            options = self._inventory_options if group["first"].startswith("ansible") else ""
             lines += [*_finding_lines.group_lines(group, width), _layout.command(f"{group['first']} {options}".strip())]
         return lines
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where the reports of a cluster lie, if the operator names no folder."""
+"""Choose the folder for a cluster's reports if the operator does not set one."""
 
 from __future__ import annotations
 
@@ -15,29 +15,29 @@ LATEST = "latest"
 
 
 def usual(inventory: str) -> str:
-    """The folder of all reports for runs with this inventory file: the same one wherever a run is started.
+    """Return the reports folder for this inventory file. It is the same wherever a run is started.
 
-    So a service and a person share one history, and a rollback finds the run that it undoes.
+    So a scheduled service and an operator share one history, and a rollback finds the run that it undoes.
     """
-    here, beside = _working_folder(), os.path.dirname(os.path.abspath(inventory))
-    if os.path.lexists(os.path.join(here, "ansible.cfg")) or _has_own_reports(here):
-        return os.path.join(here, NAME)
-    if os.path.basename(beside) == "inventory":
-        beside = os.path.dirname(beside)
-    return os.path.join(beside if os.access(beside, os.W_OK) else here, NAME)
+    working_folder, inventory_folder = _working_folder(), os.path.dirname(os.path.abspath(inventory))
+    if os.path.lexists(os.path.join(working_folder, "ansible.cfg")) or _has_own_reports(working_folder):
+        return os.path.join(working_folder, NAME)
+    if os.path.basename(inventory_folder) == "inventory":
+        inventory_folder = os.path.dirname(inventory_folder)
+    return os.path.join(inventory_folder if os.access(inventory_folder, os.W_OK) else working_folder, NAME)
 
 
 def link_from_working_folder(report_folder: str, inventory: str) -> None:
-    """Make `reports/latest` in the working folder lead to a report that was written to the default folder elsewhere.
+    """Link `reports/latest` in the working folder to a report that was written to the default folder elsewhere.
 
-    Jobs that were written for earlier releases read it there. A working folder that is read-only is no error.
+    Scripts that were written for earlier releases read it there. A read-only working folder is not an error.
     """
     with contextlib.suppress(OSError):
-        here = os.path.join(_working_folder(), NAME)
+        local_reports = os.path.join(_working_folder(), NAME)
         directory = os.path.dirname(report_folder)
-        if directory == usual(inventory) and os.path.realpath(directory) != os.path.realpath(here):
-            os.makedirs(here, exist_ok=True)
-            files.link(os.path.join(here, LATEST), report_folder)
+        if directory == usual(inventory) and os.path.realpath(directory) != os.path.realpath(local_reports):
+            os.makedirs(local_reports, exist_ok=True)
+            files.link(os.path.join(local_reports, LATEST), report_folder)
 
 
 def _has_own_reports(folder: str) -> bool:
@@ -47,6 +47,6 @@ def _has_own_reports(folder: str) -> bool:
 
 
 def _working_folder() -> str:
-    """The working folder, as the shell names it. A service has no PWD, and a program may pass on that of its own."""
-    folder, named = os.getcwd(), os.environ.get("PWD") or ""
-    return named if os.path.isdir(named) and os.path.samefile(named, folder) else folder
+    """Return the working folder as the shell spells it. PWD can be unset in a service, or inherited and stale."""
+    folder, pwd = os.getcwd(), os.environ.get("PWD") or ""
+    return pwd if os.path.isdir(pwd) and os.path.samefile(pwd, folder) else folder

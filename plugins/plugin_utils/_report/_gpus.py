@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The GPUs of a cluster, in numbers and in words. Pure."""
+"""Count and describe the GPUs of a cluster. Pure."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from .._diagnosis._shapes import GpuCount
 from ._shapes import Picture
 
 
-def count(picture: Picture) -> GpuCount:
-    """The GPUs of all nodes that were looked at."""
-    counts = [node["gpus"] for node in picture["nodes"].values() if "gpus" in node]
+def count(snapshot: Picture) -> GpuCount:
+    """Return the total counts of GPUs on all nodes that were checked."""
+    counts = [node["gpus"] for node in snapshot["nodes"].values() if "gpus" in node]
     return {
         "total": sum(gpus["total"] for gpus in counts),
         "ready": sum(gpus["ready"] for gpus in counts),
@@ -21,7 +21,7 @@ def count(picture: Picture) -> GpuCount:
 
 
 def words(gpus: GpuCount | None) -> str:
-    """`10 of 12 ready, 3 without a job`. Empty if there are none."""
+    """Return a text such as `10 of 12 ready, 3 without a job`, or an empty string if there are no GPUs."""
     if not gpus or not gpus["total"]:
         return ""
     idle = f", {gpus['without_job']} without a job" if gpus["without_job"] else ""
@@ -29,6 +29,6 @@ def words(gpus: GpuCount | None) -> str:
     return f"{gpus['ready']} of {gpus['total']} ready{unknown}{idle}"
 
 
-def lines(picture: Picture) -> list[str]:
-    """The line of the terminal, if there are any."""
-    return [words(count(picture))] if count(picture)["total"] else []
+def lines(snapshot: Picture) -> list[str]:
+    """Return the line for the terminal, if there are any GPUs."""
+    return [words(count(snapshot))] if count(snapshot)["total"] else []

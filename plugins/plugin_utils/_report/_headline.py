@@ -52,9 +52,9 @@ def lines(report: Report) -> list[str]:
     return _sentences(facts) or [_without_severe_facts(report)]
 
 
-def cluster_lines(picture: Picture) -> list[str]:
+def cluster_lines(snapshot: Picture) -> list[str]:
     """Return the severe facts about a cluster. The list is empty if there are none."""
-    return _sentences(_facts_of_cluster(picture))
+    return _sentences(_facts_of_cluster(snapshot))
 
 
 def _sentences(facts: t.Iterable[Fact]) -> list[str]:
@@ -63,51 +63,51 @@ def _sentences(facts: t.Iterable[Fact]) -> list[str]:
     return list(dict.fromkeys(_text.one_line(fact.sentence) for fact in shown))
 
 
-def _facts_of_cluster(picture: Picture) -> list[Fact]:
-    if _picture.checked_none(picture):
-        return [Fact(Rank.NOT_EVALUATED, _nothing_reached(picture))]
-    facts = [*_quorum_facts(picture), *_node_facts(picture), *_finding_facts(picture)]
-    if not picture.get("evaluated", True):
+def _facts_of_cluster(snapshot: Picture) -> list[Fact]:
+    if _picture.checked_none(snapshot):
+        return [Fact(Rank.NOT_EVALUATED, _nothing_reached(snapshot))]
+    facts = [*_quorum_facts(snapshot), *_node_facts(snapshot), *_finding_facts(snapshot)]
+    if not snapshot.get("evaluated", True):
         facts.append(Fact(Rank.NOT_EVALUATED, "An error stopped the run before it could evaluate the cluster."))
     return facts
 
 
-def _nothing_reached(picture: Picture) -> str:
+def _nothing_reached(snapshot: Picture) -> str:
     """Return the sentence for a check that reached no node, with the cause if the nodes have the same one."""
-    findings = [item for item in picture["findings"] if item["code"] in ("UNREACHABLE", "CONTROLLER_OFFLINE")]
-    causes = [item.get("cause") for item in findings]
+    findings = [finding for finding in snapshot["findings"] if finding["code"] in ("UNREACHABLE", "CONTROLLER_OFFLINE")]
+    causes = [finding.get("cause") for finding in findings]
     meanings = {cause["meaning"] if cause else None for cause in causes}
     meaning = meanings.pop() if len(meanings) == 1 else None
-    tried = sum(1 for item in findings if item["node"]) or picture["expected"]
+    tried = sum(1 for finding in findings if finding["node"]) or snapshot["expected"]
     nodes = "the node" if tried == 1 else f"any of the {tried} nodes"
     return f"Cannot reach {nodes}{f': {meaning}' if meaning else ''}. The state of the cluster is unknown."
 
 
-def _quorum_facts(picture: Picture) -> t.Iterator[Fact]:
-    quorum, status = picture["quorum"], _picture.quorum_status(picture)
+def _quorum_facts(snapshot: Picture) -> t.Iterator[Fact]:
+    quorum, status = snapshot["quorum"], _picture.quorum_status(snapshot)
     counts = f"{quorum['alive']} of {quorum['voters']} voters confirmed up, {quorum['majority']} needed"
     if status == "failed":
         yield Fact(Rank.QUORUM_LOST, f"Quorum is lost: {counts}.")
     elif status == "unknown":
         yield Fact(Rank.QUORUM_UNKNOWN, f"Cannot verify quorum: {counts}.")
-    if picture["leader_agreed"]:
+    if snapshot["leader_agreed"]:
         return
-    leaders = [name for name, node in picture["nodes"].items() if node.get("acts_as_leader")]
+    leaders = [name for name, node in snapshot["nodes"].items() if node.get("acts_as_leader")]
     if len(leaders) == 2:
         yield Fact(Rank.SPLIT_BRAIN, f"Split brain: {leaders[0]} and {leaders[1]} both act as leader.")
     elif len(leaders) > 2:
         yield Fact(Rank.SPLIT_BRAIN, f"Split brain: {_text.names(leaders, 4)} all act as leader.")
-    elif status == "ok" and _picture.leader_is_unknown(picture):
-        yield Fact(Rank.NO_LEADER, f"Cannot verify that {picture['leader'] or 'a node'} is still the leader.")
+    elif status == "ok" and _picture.leader_is_unknown(snapshot):
+        yield Fact(Rank.NO_LEADER, f"Cannot verify that {snapshot['leader'] or 'a node'} is still the leader.")
     elif status == "ok":
         yield Fact(Rank.NO_LEADER, "The voters have not agreed on a leader.")
 
 
-def _node_facts(picture: Picture) -> t.Iterator[Fact]:
-    total = _text.count(picture["expected"], "node")
-    disconnected, unknown = _picture.disconnected(picture), len(picture.get("unknown", ()))
+def _node_facts(snapshot: Picture) -> t.Iterator[Fact]:
+    total = _text.count(snapshot["expected"], "node")
+    disconnected, unknown = _picture.disconnected(snapshot), len(snapshot.get("unknown", ()))
     if disconnected:
-        not_started = _text.names(_report.not_started(picture["findings"]), 3)
+        not_started = _text.names(_report.not_started(snapshot["findings"]), 3)
         reason = f"; {not_started} could not be started" if not_started else ""
         verb = "is" if disconnected == 1 else "are"
         yield Fact(Rank.DISCONNECTED, f"{disconnected} of {total} {verb} disconnected{reason}.")
@@ -115,8 +115,8 @@ def _node_facts(picture: Picture) -> t.Iterator[Fact]:
         yield Fact(Rank.UNKNOWN_NODES, f"The state of {unknown} of {total} is unknown.")
 
 
-def _finding_facts(picture: Picture) -> t.Iterator[Fact]:
-    for group in _report.grouped(picture):
+def _finding_facts(snapshot: Picture) -> t.Iterator[Fact]:
+    for group in _report.grouped(snapshot):
         if group["muted"] or group["severity"] not in ("critical", "high"):
             continue
         of_cluster = group["nodes"] == [_report.CLUSTER]
@@ -139,8 +139,8 @@ def _facts_of_run(report: Report) -> t.Iterator[Fact]:
             yield Fact(Rank.STOPPED, "The run did not complete, for the reasons below.")
     elif run["rollback"] and report["reached"]:
         verb = "would be" if run["check_mode"] else "were"
-        done = f"The nodes {verb} rolled back." if report["changes"] else "There was nothing to roll back."
-        yield Fact(Rank.ROLLBACK, done)
+        sentence = f"The nodes {verb} rolled back." if report["changes"] else "There was nothing to roll back."
+        yield Fact(Rank.ROLLBACK, sentence)
 
 
 def _without_severe_facts(report: Report) -> str:

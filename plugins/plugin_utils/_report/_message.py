@@ -26,10 +26,10 @@ NEW_LINES, RESOLVED_LINES, NAMES = 4, 3, 3
 
 
 class Memory(t.TypedDict):
-    """What is stored between checks."""
+    """The state of alerts that is stored between checks."""
 
     format: int
-    # When the last message was delivered, in epoch seconds. 0: there was none.
+    # When the last message was delivered, in epoch seconds, or 0 if there was none.
     at: float
     # Distinguishes one webhook URL from another without revealing it.
     channel: str
@@ -39,7 +39,7 @@ class Memory(t.TypedDict):
     looks: list[list[str]]
     # Checks whose reports led to no message.
     quiet: list[str]
-    # {problem of the whole cluster: the nodes that were checked while it was open}
+    # For each problem of the whole cluster, the nodes that were checked while it was open.
     witnesses: t.NotRequired[dict[str, list[str]]]
     # New problems in messages that could not be delivered.
     undelivered: t.NotRequired[list[str]]
@@ -49,7 +49,7 @@ class Look(t.NamedTuple):
     """The result of one check."""
 
     headline: str
-    # {problem: its description}, the most severe first.
+    # The description of each problem, the most severe first.
     problems: t.Mapping[str, str]
     # The command to run next.
     command: str
@@ -64,38 +64,40 @@ class Look(t.NamedTuple):
 
 
 class Decision(t.NamedTuple):
-    """A message, and what to store if it is delivered or lost."""
+    """A message, and the state to store if it is delivered or lost."""
 
-    # None: there is nothing to report.
+    # None if there is nothing to report.
     text: str | None
-    arrived: Memory
-    lost: Memory
+    if_delivered: Memory
+    if_lost: Memory
 
 
 def readable(data: object) -> Memory:
-    """Return the stored memory, or an empty one if it is damaged."""
-    fresh: Memory = {"format": FORMAT, "at": 0.0, "channel": "", "told": [], "looks": [], "quiet": []}
+    """Return the stored state, or an empty one if it is damaged."""
+    empty: Memory = {"format": FORMAT, "at": 0.0, "channel": "", "told": [], "looks": [], "quiet": []}
     if not isinstance(data, dict) or data.get("format") != FORMAT:
-        return fresh
-    looks, witnesses = data.get("looks"), data.get("witnesses", {})
+        return empty
+    recent_checks, witnesses = data.get("looks"), data.get("witnesses", {})
     valid = (
         isinstance(data.get("at"), (int, float))
         and isinstance(data.get("channel"), str)
-        and isinstance(looks, list)
+        and isinstance(recent_checks, list)
         and isinstance(witnesses, dict)
-        and all(map(_are_texts, [data.get("told"), data.get("quiet"), data.get("undelivered", []), *looks]))
-        and all(map(_are_texts, witnesses.values()))
+        and all(
+            map(_is_string_list, [data.get("told"), data.get("quiet"), data.get("undelivered", []), *recent_checks])
+        )
+        and all(map(_is_string_list, witnesses.values()))
     )
-    return t.cast(Memory, {key: data[key] for key in Memory.__annotations__ if key in data}) if valid else fresh
+    return t.cast(Memory, {key: data[key] for key in Memory.__annotations__ if key in data}) if valid else empty
 
 
-def _are_texts(items: object) -> bool:
+def _is_string_list(items: object) -> bool:
     return isinstance(items, list) and all(isinstance(item, str) for item in items)
 
 
-def known_problems(memory: Memory) -> list[str]:
-    """Return the problems about which the next check must say whether they are gone."""
-    return list(dict.fromkeys([*memory["told"], *memory.get("undelivered", ())]))
+def known_problems(state: Memory) -> list[str]:
+    """Return the problems for which the next check must determine whether they are resolved."""
+    return list(dict.fromkeys([*state["told"], *state.get("undelivered", ())]))
 
 
 # --- the result of a check ---
@@ -108,15 +110,17 @@ def failed(reason: str) -> Look:
     )
 
 
-def look_at(report: Report, known: t.Iterable[str], witnesses: t.Mapping[str, t.Collection[str]] | None = None) -> Look:
-    """Return the result of the check with this report. `known` and `witnesses` come from the memory."""
+def look_at(
+    report: Report, known_keys: t.Iterable[str], witnesses: t.Mapping[str, t.Collection[str]] | None = None
+) -> Look:
+    """Return the result of the check with this report. `known_keys` and `witnesses` come from the stored state."""
     after = report["after"]
     if not after.get("evaluated", True):
         return failed("An error stopped the evaluation. The report has the details.")
     problems = _problems(report)
-    muted = {_history.key(item) for item in after["findings"] if item.get("muted")}
+    muted = {_history.key(finding) for finding in after["findings"] if finding.get("muted")}
     absent, dropped = [], []
-    for key in known:
+    for key in known_keys:
         node = key.partition(" ")[2]
         if key in problems:
             continue
@@ -146,12 +150,12 @@ def _is_monitored(name: str, report: Report) -> bool:
 
 def _problems(report: Report) -> dict[str, str]:
     after = report["after"]
-    severe = [item for item in after["findings"] if item["severity"] in SEVERE and not item.get("muted")]
+    severe = [finding for finding in after["findings"] if finding["severity"] in SEVERE and not finding.get("muted")]
     if _picture.checked_none(after):
         # It is far more likely that this machine has a problem than that all nodes have.
-        cause = next((item["cause"] for item in severe if "cause" in item), None)
+        cause = next((finding["cause"] for finding in severe if "cause" in finding), None)
         return {NO_NODE: cause["remedy"] if cause else "Check this machine's network and SSH key."}
-    problems = {_history.key(item): item["summary"] for item in severe}
+    problems = {_history.key(finding): finding["summary"] for finding in severe}
     if "QUORUM_AT_RISK" in problems and _picture.quorum_status(after) == "failed":
         del problems["QUORUM_AT_RISK"]
         problems = {NO_MAJORITY: "Too few voters are up to elect a leader", **problems}
@@ -161,70 +165,85 @@ def _problems(report: Report) -> dict[str, str]:
 # --- the message ---
 
 
-def decide(look: Look, memory: Memory, now: float) -> Decision:
+def decide(check: Look, state: Memory, now: float) -> Decision:
     """Return the message for a check, if it needs one.
 
     A single check can hit a slow response. So an alert opens when two of the last three checks have found the problem,
     and resolves when two in a row have seen it gone. A lost quorum is reported at once.
     """
-    first = not memory["at"]
-    unverified = [key for key in memory["told"] if key not in (*look.problems, *look.absent, *look.dropped)]
-    looks = [[*look.problems, *unverified], *memory["looks"]]
-    undelivered = [key for key in memory.get("undelivered", ()) if key not in look.dropped]
+    first = not state["at"]
+    unverified = [key for key in state["told"] if key not in (*check.problems, *check.absent, *check.dropped)]
+    recent_checks = [[*check.problems, *unverified], *state["looks"]]
+    undelivered = [key for key in state.get("undelivered", ()) if key not in check.dropped]
     new = {
         key: description
-        for key, description in look.problems.items()
-        if key not in memory["told"]
-        and (first or look.certain or key in (NO_MAJORITY, *undelivered) or sum(key in keys for keys in looks) > 1)
+        for key, description in check.problems.items()
+        if key not in state["told"]
+        and (
+            first
+            or check.certain
+            or key in (NO_MAJORITY, *undelivered)
+            or sum(key in keys for keys in recent_checks) > 1
+        )
     }
     missed = [key for key in undelivered if key not in new]
-    gone = [key for key in look.absent if key in memory["told"]]
-    resolved = [key for key in gone if look.certain or not any(key in keys for keys in looks[:2])]
-    still_open = [key for key in memory["told"] if key not in look.dropped]
-    if not (new or resolved or missed or not 0 <= now - memory["at"] < DAY):
-        unchanged = _updated(memory, look, looks, still_open, [])
+    gone = [key for key in check.absent if key in state["told"]]
+    resolved = [key for key in gone if check.certain or not any(key in keys for keys in recent_checks[:2])]
+    still_open = [key for key in state["told"] if key not in check.dropped]
+    if not (new or resolved or missed or not 0 <= now - state["at"] < DAY):
+        unchanged = _updated_state(state, check, recent_checks, still_open, [])
         return Decision(None, unchanged, unchanged)
 
-    lines = [_console.fit(_text.one_line(look.headline), HEADLINE_LENGTH)]
-    lines += _lines("new", new, NEW_LINES, LINE_LENGTH)
-    lines += _lines("resolved", dict.fromkeys(resolved, ""), RESOLVED_LINES, SHORT_LINE_LENGTH)
+    lines = [_console.fit(_text.one_line(check.headline), HEADLINE_LENGTH)]
+    lines += _problem_lines("new", new, NEW_LINES, LINE_LENGTH)
+    lines += _problem_lines("resolved", dict.fromkeys(resolved, ""), RESOLVED_LINES, SHORT_LINE_LENGTH)
     if missed:
         lines.append(_console.fit(_text.one_line(f"not delivered earlier: {_text.names(missed, NAMES)}"), LINE_LENGTH))
     if not (new or resolved or missed):
-        lines += _daily_lines(look, still_open, first)
-    if look.state:
-        lines.append(_console.fit(f"state: {look.state}", SHORT_LINE_LENGTH + 20))
+        lines += _daily_lines(check, still_open, first)
+    if check.state:
+        lines.append(_console.fit(f"state: {check.state}", SHORT_LINE_LENGTH + 20))
     # Names may come from any node, and must not mention everybody in the chat.
     lines = [line.replace("@", "") for line in lines]
-    if look.problems and look.command:
+    if check.problems and check.command:
         # A command for many nodes can be very long. `diagnose` prints it in full.
-        lines.append(f"next: {look.command if len(look.command) <= COMMAND_LENGTH else _catalogue.DIAGNOSE}")
+        lines.append(f"next: {check.command if len(check.command) <= COMMAND_LENGTH else _catalogue.DIAGNOSE}")
     # A missed problem that was not seen to be gone is now an open alert.
-    opened = [*new, *(key for key in missed if key not in look.absent)]
-    told = [*(key for key in still_open if key not in resolved), *opened]
-    arrived: Memory = {**_updated(memory, look, looks, told, []), "at": now}
-    return Decision("\n".join(lines), arrived, _updated(memory, look, looks, still_open, [*missed, *new]))
+    opened = [*new, *(key for key in missed if key not in check.absent)]
+    open_alerts = [*(key for key in still_open if key not in resolved), *opened]
+    if_delivered: Memory = {**_updated_state(state, check, recent_checks, open_alerts, []), "at": now}
+    return Decision(
+        "\n".join(lines), if_delivered, _updated_state(state, check, recent_checks, still_open, [*missed, *new])
+    )
 
 
-def _updated(memory: Memory, look: Look, looks: list[list[str]], told: list[str], undelivered: list[str]) -> Memory:
+def _updated_state(
+    state: Memory, check: Look, recent_checks: list[list[str]], open_alerts: list[str], undelivered: list[str]
+) -> Memory:
     witnesses = {}
-    for key in (*told, *undelivered):
-        nodes = memory.get("witnesses", {}).get(key)
-        if " " not in key and key in look.problems:
-            nodes = sorted({*(nodes or ()), *look.checked_nodes})
+    for key in (*open_alerts, *undelivered):
+        nodes = state.get("witnesses", {}).get(key)
+        if " " not in key and key in check.problems:
+            nodes = sorted({*(nodes or ()), *check.checked_nodes})
         if nodes:
             witnesses[key] = nodes
-    return {**memory, "looks": looks[:2], "told": told, "witnesses": witnesses, "undelivered": undelivered}
+    return {
+        **state,
+        "looks": recent_checks[:2],
+        "told": open_alerts,
+        "witnesses": witnesses,
+        "undelivered": undelivered,
+    }
 
 
-def _daily_lines(look: Look, open_alerts: t.Sequence[str], first: bool) -> list[str]:
-    descriptions = {key: look.problems.get(key, "not confirmed as resolved") for key in open_alerts}
+def _daily_lines(check: Look, open_alerts: t.Sequence[str], first: bool) -> list[str]:
+    descriptions = {key: check.problems.get(key, "not confirmed as resolved") for key in open_alerts}
     if descriptions:
-        return _lines("still open", descriptions, NEW_LINES, LINE_LENGTH)
+        return _problem_lines("still open", descriptions, NEW_LINES, LINE_LENGTH)
     return ["You will get a message when something changes, and one every day." if first else "Nothing has changed."]
 
 
-def _lines(label: str, problems: t.Mapping[str, str], most: int, length: int) -> list[str]:
+def _problem_lines(label: str, problems: t.Mapping[str, str], max_lines: int, length: int) -> list[str]:
     """Return lines such as `new: SERVICE_DOWN a, b and 3 more: The orchestrator is not running`."""
     groups: dict[tuple[str, str], list[str]] = {}
     for key, description in problems.items():
@@ -234,4 +253,4 @@ def _lines(label: str, problems: t.Mapping[str, str], most: int, length: int) ->
     for (code, description), nodes in groups.items():
         subject = f"{label}: {code} {_text.names(nodes, NAMES)}".rstrip()
         lines.append(_console.fit(_text.one_line(f"{subject}: {description}" if description else subject), length))
-    return _console.shortened(lines, "problems", most)
+    return _console.shortened(lines, "problems", max_lines)

@@ -46,15 +46,15 @@ def _entry_errors(mute: MuteSetting) -> t.Iterator[str]:
     for key in mute:
         if key not in KEYS:
             yield f": unknown key {key}.{_suggestion(Names(KEYS), str(key))}"
-    known = Names(_findings.CATALOGUE)
-    codes = _words(mute.get("code"))
+    catalog = Names(_findings.CATALOGUE)
+    codes = _split_names(mute.get("code"))
     if not codes:
         yield f".code: {mute.get('code')!r} is not a finding code or a list of them. docs/findings.md lists the codes."
     for code in codes or ():
-        if not known.meant(code).name:
-            yield f".code: {code} is not a finding code.{_suggestion(known, code) or ' docs/findings.md lists them.'}"
+        if not catalog.meant(code).name:
+            yield f".code: {code} is not a finding code.{_suggestion(catalog, code) or ' docs/findings.md lists them.'}"
     # An empty list must not silently mute every node.
-    if mute.get("node") not in (None, "") and not _words(mute.get("node")):
+    if mute.get("node") not in (None, "") and not _split_names(mute.get("node")):
         yield f".node: {mute.get('node')!r} is not a node, a group or a list of them. Omit the key to mute all nodes."
     if end_date(mute.get("until")) is None:
         yield f".until: {mute.get('until')!r} is not a date such as 2026-03-31. Every mute needs an end."
@@ -62,12 +62,12 @@ def _entry_errors(mute: MuteSetting) -> t.Iterator[str]:
         yield ".reason: a reason is required. It is shown next to the muted finding."
 
 
-def _suggestion(known: Names, word: str) -> str:
-    close = known.missing(word, ())
+def _suggestion(names: Names, word: str) -> str:
+    close = names.missing(word, ())
     return f" Did you mean {' or '.join(close)}?" if close else ""
 
 
-def _words(value: object) -> list[str] | None:
+def _split_names(value: object) -> list[str] | None:
     """Return the items of a list, or of a text such as `a, b`. None for any other value."""
     items = value if isinstance(value, (list, tuple)) else [value]
     if not all(isinstance(item, (str, int)) and not isinstance(item, bool) for item in items):
@@ -80,17 +80,17 @@ def expand(mutes: t.Sequence[MuteSetting], groups: t.Mapping[str, t.Sequence[str
     hosts, codes = Names(groups.get("all", ()), kind=MACHINES), Names(_findings.CATALOGUE)
     expanded = Expanded([], [])
     for number, mute in enumerate(mutes):
-        selectors = _words(mute.get("node") or []) or []
+        selectors = _split_names(mute.get("node") or []) or []
         nodes: list[str | None] = [] if selectors else [None]
         for selector in selectors:
             selected = _select(selector, hosts, groups)
             if not selected:
-                # This is no error, because a mute may outlive its host, and scheduled checks must keep running.
+                # This is not an error, because a mute may outlive its host, and scheduled checks must keep running.
                 problem = f"p2p_muted_findings[{number}].node: {selector} matches no host or group of the inventory."
                 expanded.warnings.append(problem + _suggestion(hosts, selector))
             # Findings can be about a name that the hosts file only mentions, such as a missing voter.
             nodes += selected or [selector]
-        for code in _words(mute.get("code")) or ():
+        for code in _split_names(mute.get("code")) or ():
             expanded.mutes.extend({**mute, "code": codes.meant(code).name, "node": node} for node in nodes)
     return expanded
 
@@ -109,12 +109,12 @@ def covers(mute: MuteSetting, finding: _findings.BasicFinding) -> bool:
 
 
 def end_date(value: object) -> str | None:
-    """Return a date as `2026-03-31`. None if it is no date, or an ambiguous one such as 01/02/2026."""
+    """Return a date as `2026-03-31`, or None if the value is not a date or is ambiguous, such as 01/02/2026."""
     text = str(value.date() if isinstance(value, datetime.datetime) else value).strip()
     for number, month in enumerate(_MONTHS, 1):
         text = re.sub(rf"\b({month}|{month[:3]})\b", f"m{number}", text, flags=re.IGNORECASE)
-    found = set()
-    for form in _DATES:
+    dates = set()
+    for date_format in _DATES:
         with contextlib.suppress(ValueError):
-            found.add(datetime.datetime.strptime(text, form).date().isoformat())
-    return found.pop() if len(found) == 1 else None
+            dates.add(datetime.datetime.strptime(text, date_format).date().isoformat())
+    return dates.pop() if len(dates) == 1 else None

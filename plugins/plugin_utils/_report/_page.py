@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Renders reports as `report.html` and `report.md`, and plans as `plan.html`. Pure.
+"""Render reports as `report.html` and `report.md`, and plans as `plan.html`. Pure.
 
 The HTML pages are single files that need no script and no network.
 """
@@ -21,7 +21,7 @@ from .._findings import _catalogue
 from . import _console, _gpus, _headline, _history, _next_step, _picture, _plan_words, _protection, _report, _resolution
 from ._shapes import NodeSummary, Picture, Plan, Report, Restart
 
-# In larger clusters, the matrix of who reaches whom shows providers.
+# In larger clusters, the reachability matrix shows providers instead of nodes.
 MATRIX = 40
 # The state of a node that was not in the cluster.
 NOWHERE: NodeSummary = {"connected": False, "findings": []}
@@ -42,7 +42,7 @@ def _markdown(value: object) -> str:
 
 @functools.lru_cache(maxsize=3)
 def _template(name: str) -> jinja2.Template:
-    """A template that escapes whatever it is given: for HTML, or for a cell of a Markdown table."""
+    """Return a template that escapes every value, either for HTML or for a cell of a Markdown table."""
     html = name.endswith(".html.j2")
     environment = jinja2.Environment(
         loader=jinja2.FileSystemLoader(str(pathlib.Path(__file__).parent)),
@@ -57,12 +57,12 @@ def _template(name: str) -> jinja2.Template:
 
 
 def plan_as_html(plan: Plan, path: str = "PLAN") -> str:
-    """The page `plan.html` of a plan (`_plan_file`), which lies at `path`."""
+    """Render `plan.html`. `path` is the location of the plan's JSON file."""
     work = bool(plan["nodes"] or plan["hosts_file"])
     return _template("plan.html.j2").render(
         plan=_text.cleaned(plan),
         path=shlex.quote(path),
-        # What the head of the page asks for.
+        # The shared page header needs these two.
         healthy=not work,
         run={"diagnose_only": True},
         work=work,
@@ -71,21 +71,23 @@ def plan_as_html(plan: Plan, path: str = "PLAN") -> str:
 
 
 def as_html(report: Report) -> str:
-    """The page `report.html`."""
+    """Render `report.html`."""
     return _rendered("report.html.j2", _text.cleaned(report))
 
 
 def as_markdown(report: Report) -> str:
-    """The page `report.md`."""
+    """Render `report.md`."""
     return _rendered("report.md.j2", report)
 
 
 def _rendered(name: str, report: Report) -> str:
-    """Both pages say the same, so they get the same."""
+    """Render a template. Both pages have the same content, so they get the same variables."""
     before, after = report["before"], report["after"]
     witnesses = [node for node, state in before["nodes"].items() if "failed_probes" in state]
-    ended = [item for item in before["findings"] if _resolution.is_resolved(_history.key(item), report, witnesses)]
-    pictures = {"Before": before, "After": after} if report["verified"] else {"Now": after}
+    resolved = [
+        finding for finding in before["findings"] if _resolution.is_resolved(_history.key(finding), report, witnesses)
+    ]
+    snapshots = {"Before": before, "After": after} if report["verified"] else {"Now": after}
     return _template(name).render(
         report=report,
         run=report["run"],
@@ -96,97 +98,97 @@ def _rendered(name: str, report: Report) -> str:
         node_status=_picture.node_status,
         quorum_status=_picture.quorum_status,
         next_step=_next_step.next_step(report),
-        pictures=pictures,
+        pictures=snapshots,
         counts=_console.counts,
-        gpus={title: _gpus.words(_gpus.count(picture)) for title, picture in pictures.items()},
+        gpus={title: _gpus.words(_gpus.count(snapshot)) for title, snapshot in snapshots.items()},
         protection=_protection.lines(after),
         groups=_groups(after),
-        ended=_groups({**before, "findings": ended}),
+        ended=_groups({**before, "findings": resolved}),
         kinds=_report.change_groups(report["changes"]),
         nodes=_nodes(report),
         keeping=[node for node, state in after["nodes"].items() if state.get("keeps_jobs")],
         matrix=_matrix(report),
-        restarts=_time_line(report["restarts"]),
+        restarts=_timeline(report["restarts"]),
     )
 
 
-def _groups(picture: Picture) -> list[Data]:
-    """The findings in groups, with their evidence in lines, which name the nodes if not all have it."""
+def _groups(snapshot: Picture) -> list[Data]:
+    """Return the grouped findings with their evidence. A line lists its nodes unless it applies to all of them."""
     return [
         {
             **group,
             "stays": _catalogue.CATALOGUE[group["code"]].stays,
             "lines": [
-                words if len(set(nodes)) == len(group["nodes"]) else f"{_text.names(nodes, 4)}: {words}"
-                for words, nodes in group["evidence"]
+                evidence if len(set(nodes)) == len(group["nodes"]) else f"{_text.names(nodes, 4)}: {evidence}"
+                for evidence, nodes in group["evidence"]
             ],
         }
-        for group in _report.grouped(picture)
+        for group in _report.grouped(snapshot)
     ]
 
 
 def _nodes(report: Report) -> list[Data]:
-    """Each node with its place in the cluster and its state before and after. Those without any news come last."""
-    before, after, mapped = report["before"]["nodes"], report["after"]["nodes"], report["cluster"]["nodes"]
+    """Return each node's role and its state before and after. Healthy, unchanged nodes come last."""
+    before, after, topology = report["before"]["nodes"], report["after"]["nodes"], report["cluster"]["nodes"]
 
-    def is_dull(name: str) -> bool:
+    def is_uneventful(name: str) -> bool:
         states = (before.get(name, NOWHERE), after.get(name, NOWHERE))
         return all(state["connected"] and not state["findings"] for state in states) and name not in report["changes"]
 
     return [
         {
-            **(mapped.get(name) or dict.fromkeys(("voter", "relay", "relays", "nat"))),
+            **(topology.get(name) or dict.fromkeys(("voter", "relay", "relays", "nat"))),
             "name": name,
-            "provider": (name in mapped and mapped[name]["provider"]) or "other",
+            "provider": (name in topology and topology[name]["provider"]) or "other",
             "leader": report["after"]["leader_agreed"] and report["after"]["leader"] == name,
             "before": before.get(name, NOWHERE),
             "after": after.get(name, NOWHERE),
             "gpus": _gpus.words(after.get(name, NOWHERE).get("gpus")),
         }
-        for name in sorted(sorted({*before, *after, *mapped}), key=is_dull)
+        for name in sorted(sorted({*before, *after, *topology}), key=is_uneventful)
     ]
 
 
-def _time_line(restarts: t.Sequence[Restart]) -> Data:
-    """`{seconds, bars [{…, left (%), width (%)}]}`."""
-    starts = [item["began"] or 0.0 for item in restarts]
-    ends = [start + (item["seconds"] or 0.0) for start, item in zip(starts, restarts)]
+def _timeline(restarts: t.Sequence[Restart]) -> Data:
+    """Return the total duration of the restarts, and a bar for each with its offset and width in percent."""
+    starts = [restart["began"] or 0.0 for restart in restarts]
+    ends = [start + (restart["seconds"] or 0.0) for start, restart in zip(starts, restarts)]
     first = min(starts, default=0.0)
     seconds = max(ends, default=0.0) - first
     bars = [
-        {**item, "left": 100 * (start - first) / (seconds or 1), "width": 100 * (end - start) / (seconds or 1)}
-        for item, start, end in zip(restarts, starts, ends)
+        {**restart, "left": 100 * (start - first) / (seconds or 1), "width": 100 * (end - start) / (seconds or 1)}
+        for restart, start, end in zip(restarts, starts, ends)
     ]
     return {"seconds": seconds, "bars": bars}
 
 
 def _matrix(report: Report) -> Data:
-    """Who reaches whom: `{columns, rows [(observer, [(class, text)])], by_provider}`."""
+    """Return the reachability matrix: its columns, and for each observer a row of (CSS class, text) cells."""
     nodes, reach = report["cluster"]["nodes"], report["cluster"]["reach"]
     by_provider = len(reach) > MATRIX
 
-    def place(name: str) -> str:
+    def label(name: str) -> str:
         return str((nodes[name]["provider"] if name in nodes else None) or "other") if by_provider else name
 
-    answers: dict[str, dict[str, list[float | None]]] = {}
+    latencies: dict[str, dict[str, list[float | None]]] = {}
     for observer, row in reach.items():
         for target, time in row.items():
-            answers.setdefault(place(observer), {}).setdefault(place(target), []).append(time)
-    columns = sorted({target for row in answers.values() for target in row})[:MATRIX]
+            latencies.setdefault(label(observer), {}).setdefault(label(target), []).append(time)
+    columns = sorted({target for row in latencies.values() for target in row})[:MATRIX]
     rows = [
         (observer, [_matrix_cell(row.get(target, []), by_provider) for target in columns])
-        for observer, row in sorted(answers.items())
+        for observer, row in sorted(latencies.items())
     ]
     return {"columns": columns, "rows": rows, "by_provider": by_provider}
 
 
-def _matrix_cell(times: t.Sequence[float | None], counted: bool) -> tuple[str, str]:
-    """The class and text of a cell. A time of None means that there was no answer."""
-    came = [time for time in times if time is not None]
+def _matrix_cell(times: t.Sequence[float | None], by_provider: bool) -> tuple[str, str]:
+    """Return the CSS class and text of a cell. A time of None means that there was no response."""
+    responses = [time for time in times if time is not None]
     if not times:
         return "", ""
-    if not came:
-        return "no", f"0/{len(times)}" if counted else "✕"
-    middle = statistics.median(came)
-    text = f"{len(came)}/{len(times)}, {middle:.0f} ms" if counted else f"{middle:.0f}"
-    return "fast" if len(came) == len(times) and middle < 100 else "slow", text
+    if not responses:
+        return "no", f"0/{len(times)}" if by_provider else "✕"
+    median = statistics.median(responses)
+    text = f"{len(responses)}/{len(times)}, {median:.0f} ms" if by_provider else f"{median:.0f}"
+    return "fast" if len(responses) == len(times) and median < 100 else "slow", text

@@ -9,9 +9,9 @@ from .._observation._status import Status
 from ._shapes import NodeSummary, Picture
 
 
-def quorum_status(picture: Picture) -> Status:
+def quorum_status(snapshot: Picture) -> Status:
     """Return the status of quorum. Reports of earlier releases have none."""
-    return picture["quorum"].get("status") or ("ok" if picture["quorum"]["ok"] else "failed")
+    return snapshot["quorum"].get("status") or ("ok" if snapshot["quorum"]["ok"] else "failed")
 
 
 def node_status(node: NodeSummary) -> Status:
@@ -19,21 +19,21 @@ def node_status(node: NodeSummary) -> Status:
     return node.get("status") or ("ok" if node["connected"] else "failed")
 
 
-def disconnected(picture: Picture) -> int:
+def disconnected(snapshot: Picture) -> int:
     """Return how many of the expected nodes are proven to be disconnected."""
-    return picture["expected"] - picture["connected"] - len(picture.get("unknown", ()))
+    return snapshot["expected"] - snapshot["connected"] - len(snapshot.get("unknown", ()))
 
 
-def leader_is_unknown(picture: Picture) -> bool:
+def leader_is_unknown(snapshot: Picture) -> bool:
     """Return whether failed probes, and not a disagreement, are the reason that no leader is confirmed."""
-    unverified = quorum_status(picture) == "unknown" or picture["leader"] in picture.get("unknown", ())
-    return (unverified or not picture.get("evaluated", True)) and not picture["leader_agreed"]
+    unverified = quorum_status(snapshot) == "unknown" or snapshot["leader"] in snapshot.get("unknown", ())
+    return (unverified or not snapshot.get("evaluated", True)) and not snapshot["leader_agreed"]
 
 
-def checked_none(picture: Picture) -> bool:
+def checked_none(snapshot: Picture) -> bool:
     """Return whether nothing is known about the cluster, because every attempt to check a node failed."""
-    codes = {finding["code"] for finding in picture["findings"]}
+    codes = {finding["code"] for finding in snapshot["findings"]}
     if "CONTROLLER_OFFLINE" in codes:
         return True
-    any_checked = any("failed_probes" in node for node in picture["nodes"].values())
-    return "UNREACHABLE" in codes and not (any_checked or picture["connected"] or disconnected(picture))
+    any_checked = any("failed_probes" in node for node in snapshot["nodes"].values())
+    return "UNREACHABLE" in codes and not (any_checked or snapshot["connected"] or disconnected(snapshot))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A plan in words, for people. Pure."""
+"""Describe a plan for the operator. Pure."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def tolerance_in_words(plan: Plan) -> str:
 
 
 def time_in_words(plan: Plan) -> str:
-    """How long the run takes, and how that was estimated."""
+    """Describe how long the run takes, and how that was estimated."""
     time = plan["time"]
     if not plan["waves"]:
         return f"about {_text.duration(time['seconds'])}, no restarts"
@@ -46,24 +46,24 @@ def time_in_words(plan: Plan) -> str:
 
 
 def jobs_in_words(plan: Plan) -> list[str]:
-    """The jobs that would be affected, by node."""
-    what = {
+    """Describe the jobs that would be affected, one line for each node."""
+    consequence = {
         "wait": "the run waits for them, and skips the node if they are still running",
         "leave": "the run skips the node",
         "restart": "the node is restarted, which may kill them",
     }[plan["busy"]]
-    return [f"{name} runs {node['jobs']}: {what}" for name, node in plan["nodes"].items() if node["jobs"]]
+    return [f"{name} runs {node['jobs']}: {consequence}" for name, node in plan["nodes"].items() if node["jobs"]]
 
 
-def gossip_warning(judgement: Judgement, observed: t.Mapping[str, ObserveResult], setup: Setup) -> list[str]:
-    """A warning for runs with --limit: RingRift's software spreads a hosts file from node to node."""
+def gossip_warning(run_plan: Judgement, observed: t.Mapping[str, ObserveResult], setup: Setup) -> list[str]:
+    """Return a warning for runs with --limit, because RingRift's software spreads a hosts file between nodes."""
     if set(setup["expected"]) <= {*setup["scope"], *setup["heard"]}:
         return []
     names = []
-    for name in judgement["configure"]:
-        seen = observed[name]["observation"]
-        written = [item for item in judgement["nodes"][name]["files"] if item["path"].endswith(_files.HOSTS_FILE)]
-        if is_field(seen) and not all(_plan_file.is_as_wanted(item, seen) for item in written):
+    for name in run_plan["configure"]:
+        observation = observed[name]["observation"]
+        written = [entry for entry in run_plan["nodes"][name]["files"] if entry["path"].endswith(_files.HOSTS_FILE)]
+        if is_field(observation) and not all(_plan_file.is_as_wanted(entry, observation) for entry in written):
             names.append(name)
     return (
         [f"gossip   the hosts file of {_text.names(names, 4)} will spread to all nodes or be overwritten"]
@@ -72,31 +72,33 @@ def gossip_warning(judgement: Judgement, observed: t.Mapping[str, ObserveResult]
     )
 
 
-def dropped_settings(judgement: Judgement) -> list[str]:
-    """Settings of the nodes' own starts that ours drops. Equal ones of several nodes share one line."""
-    dropped = [(name, words) for name, work in judgement["nodes"].items() for words in work.get("dropped") or ()]
-    found = [f"dropped  {_text.names(nodes, 4)}: {_text.one_line(words)}" for nodes, words in _console.merged(dropped)]
-    return _console.shortened(found, "settings that are not kept")
+def dropped_settings(run_plan: Judgement) -> list[str]:
+    """List the original startup settings that are not kept. Equal ones of several nodes share one line."""
+    dropped = [(name, text) for name, work in run_plan["nodes"].items() for text in work.get("dropped") or ()]
+    setting_lines = [
+        f"dropped  {_text.names(nodes, 4)}: {_text.one_line(text)}" for nodes, text in _console.merged(dropped)
+    ]
+    return _console.shortened(setting_lines, "settings that are not kept")
 
 
 def lines(plan: Plan) -> list[str]:
-    """The plan in a few lines."""
-    left = [f"skipped  {name}: {_text.one_line('; '.join(why))}" for name, why in plan["left"].items()]
+    """Summarize the plan in a few lines."""
+    skipped = [f"skipped  {name}: {_text.one_line('; '.join(reasons))}" for name, reasons in plan["left"].items()]
     if not plan["nodes"] and not plan["hosts_file"]:
-        return ["plan     nothing to do", *left]
+        return ["plan     nothing to do", *skipped]
     restarts = sum(len(wave["nodes"]) for wave in plan["waves"])
-    counted = f"{_text.count(len(plan['nodes']), 'node')} to change"
+    counts = f"{_text.count(len(plan['nodes']), 'node')} to change"
     if restarts:
-        counted += f", {_text.count(restarts, 'restart')} in {_text.count(len(plan['waves']), 'wave')}"
-    found = [f"plan     {counted}: {time_in_words(plan)}"]
-    hosts = [f"hosts    {_text.one_line(item)}" for item in plan["hosts_file"]]
-    found += _console.shortened(hosts, "changes to the hosts file")
+        counts += f", {_text.count(restarts, 'restart')} in {_text.count(len(plan['waves']), 'wave')}"
+    summary = [f"plan     {counts}: {time_in_words(plan)}"]
+    hosts = [f"hosts    {_text.one_line(edit)}" for edit in plan["hosts_file"]]
+    summary += _console.shortened(hosts, "changes to the hosts file")
     waves = [
         f"{f'wave {number}':<8} {wave['act']} {_text.names(wave['nodes'], 6)}"
         for number, wave in enumerate(plan["waves"], 1)
     ]
-    found += _console.shortened(waves, "waves")
-    found.append(f"quorum   {tolerance_in_words(plan)}")
-    found += _console.shortened([f"jobs     {text}" for text in jobs_in_words(plan)], "nodes with jobs")
-    found += _console.shortened(left, "skipped nodes")
-    return found
+    summary += _console.shortened(waves, "waves")
+    summary.append(f"quorum   {tolerance_in_words(plan)}")
+    summary += _console.shortened([f"jobs     {text}" for text in jobs_in_words(plan)], "nodes with jobs")
+    summary += _console.shortened(skipped, "skipped nodes")
+    return summary

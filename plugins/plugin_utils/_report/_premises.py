@@ -1,10 +1,10 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a plan depends on, and what of that has changed since. Pure.
+"""Collect the preconditions of a saved plan, and describe those that have changed since. Pure.
 
-Premises hold nothing that changes by itself, such as times, latencies, counters or process ids: two observations of an
-unchanged cluster have equal premises.
+Preconditions contain nothing that changes by itself, such as times, latencies, counters or process IDs. So two checks
+of an unchanged cluster have equal preconditions.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ import json
 import re
 import typing as t
 
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._observation.shapes import Observation, StartMechanism
 from .._base import _text
 from .._base._results import ObserveResult
 from .._base._settings import NOT_PREMISES
@@ -23,141 +23,147 @@ from .._observation._facts import answering_name, answers, orchestrators
 from ._run_shapes import Judgement, Setup
 from ._shapes import Facts, Premises
 
-# Of these only that they are there: a digest of a secret can be guessed at.
+# Only the existence of these files is recorded, because a secret could be guessed from its digest.
 SECRETS = (_paths.TOKEN, _paths.PASSWORD, _paths.SECRETS)
 # How many digits of a digest are shown.
 SHOWN = 12
 
 
 def digest(data: object) -> str:
-    """The sha256 of data as JSON, in hexadecimal."""
+    """Return the SHA-256 of the data as JSON, in hexadecimal."""
     return hashlib.sha256(json.dumps(data, sort_keys=True, default=str).encode()).hexdigest()
 
 
 def _without_pid(text: object) -> str:
-    """A location without the id of the current process."""
+    """Remove the process ID from a location."""
     return re.sub(r"\bpid \d+", "a process", str(text))
 
 
-def _short(data: object) -> str:
+def _short_digest(data: object) -> str:
     return digest(data)[:SHOWN]
 
 
+def _digest_without_location(mechanism: StartMechanism) -> str:
+    return _short_digest({**mechanism, "location": None, "line": None})
+
+
 def facts(result: ObserveResult, connected: bool) -> Facts:
-    """What is known about a node. `result` is what the task that observed it registered."""
-    seen = result.get("observation")
-    if not seen:
+    """Return the preconditions of one node. `result` is the result of checking it."""
+    observation = result.get("observation")
+    if not observation:
         return {"reached": "its answer is no observation" if result.get("observation_invalid") else "no"}
-    running, software, hosts_file = seen["running"], seen["orchestrator"], seen["hosts_file"]
+    running, software, hosts_file = observation["running"], observation["orchestrator"], observation["hosts_file"]
     return {
         "reached": "yes",
         "connected": connected,
-        "answering": answers(seen),
-        "name it answers under": answering_name(seen),
-        **_compared(seen),
-        **_starts(seen),
-        "forced leader": seen["forced_leader"],
-        "running command": _short(running["argv"]),
-        "running environment": _short(running["environment"]),
-        "jobs": sorted(kind for kind, count in seen["jobs"].items() if count),
-        "stale locks": sorted(item["path"] for item in seen["locks"] if item["verdict"] == "stale"),
+        "answering": answers(observation),
+        "name it answers under": answering_name(observation),
+        **_plain_facts(observation),
+        **_startup_facts(observation),
+        "forced leader": observation["forced_leader"],
+        "running command": _short_digest(running["argv"]),
+        "running environment": _short_digest(running["environment"]),
+        "jobs": sorted(kind for kind, count in observation["jobs"].items() if count),
+        "stale locks": sorted(item["path"] for item in observation["locks"] if item["verdict"] == "stale"),
         "hosts file it reads": f"{hosts_file['path']} ({str(hosts_file['sha256'])[:SHOWN]})",
         "files": sorted(
             f"{path} ({'secret' if path in SECRETS else str(item['sha256'])[:SHOWN]},"
             f" {item['mode']} {item['owner']}:{item['group']})"
-            for path, item in seen["files"].items()
+            for path, item in observation["files"].items()
             if item["exists"]
         ),
         "changed source files": sorted(software["changes"]) or software["dirty"],
         "imports": software["imports"]["missing"] or software["imports"]["ok"],
-        "engines": _short(software["engines"]),
-        "modes": _short(software["modes"]),
+        "engines": _short_digest(software["engines"]),
+        "modes": _short_digest(software["modes"]),
         "seeds in its source": sorted(
-            f"{item['file']} {item['variable']} ({_short([item['entries'], item['refusal']])})"
-            for item in seen["seeds"]["literals"]
+            f"{item['file']} {item['variable']} ({_short_digest([item['entries'], item['refusal']])})"
+            for item in observation["seeds"]["literals"]
         ),
-        "service of the system": seen["init"],
-        "machine": seen["machine"],
-        "not told": sorted(seen["errors"]),
+        "service of the system": observation["init"],
+        "machine": observation["machine"],
+        "not told": sorted(observation["errors"]),
     }
 
 
-def _compared(seen: Observation) -> Facts:
-    """Return the facts that a plan compares as they are, under the names that a reader sees."""
-    view, offered = seen["view"], seen["offered"]
+def _plain_facts(observation: Observation) -> Facts:
+    """Return the facts that are compared without any conversion."""
+    view, remote = observation["view"], observation["offered"]
     values = {
         "voting": view["voting"] if view else None,
         "voters it counts": view["voter_node_ids"] if view else None,
-        "identity": seen["identity"]["effective"],
-        "running generation": seen["running"]["generation"],
-        "running user": seen["running"]["user"],
-        "running folder": seen["running"]["directory"],
-        "service manager": seen["service"]["manager"],
-        "service installed": seen["service"]["installed"],
-        "service enabled": seen["service"]["enabled"],
-        "service active": seen["service"]["active"],
-        "unit": seen["service"]["unit_path"],
-        "drop-ins": seen["service"]["drop_ins"],
-        "token": seen["token"]["fingerprint"],
-        "software": seen["orchestrator"]["kind"],
-        "path": seen["orchestrator"]["path"],
-        "release": seen["orchestrator"]["release"],
-        "revision": seen["orchestrator"]["revision"],
-        "running revision": seen["orchestrator"]["running_revision"],
-        "revision that its remote has": offered["revision"] if offered else None,
-        "interpreter": seen["orchestrator"]["interpreter"],
-        "seeds": seen["seeds"]["effective"],
-        "overlay": seen["overlay"]["state"],
-        "overlay's daemon runs": seen["overlay"]["daemon"],
-        "addresses in the overlay": seen["overlay"]["addresses"],
-        "mapped port": seen["mapped_port"]["port"],
-        "lsof": seen["tools"]["lsof"],
-        "Python": seen["python"]["version"],
+        "identity": observation["identity"]["effective"],
+        "running generation": observation["running"]["generation"],
+        "running user": observation["running"]["user"],
+        "running folder": observation["running"]["directory"],
+        "service manager": observation["service"]["manager"],
+        "service installed": observation["service"]["installed"],
+        "service enabled": observation["service"]["enabled"],
+        "service active": observation["service"]["active"],
+        "unit": observation["service"]["unit_path"],
+        "drop-ins": observation["service"]["drop_ins"],
+        "token": observation["token"]["fingerprint"],
+        "software": observation["orchestrator"]["kind"],
+        "path": observation["orchestrator"]["path"],
+        "release": observation["orchestrator"]["release"],
+        "revision": observation["orchestrator"]["revision"],
+        "running revision": observation["orchestrator"]["running_revision"],
+        "revision that its remote has": remote["revision"] if remote else None,
+        "interpreter": observation["orchestrator"]["interpreter"],
+        "seeds": observation["seeds"]["effective"],
+        "overlay": observation["overlay"]["state"],
+        "overlay's daemon runs": observation["overlay"]["daemon"],
+        "addresses in the overlay": observation["overlay"]["addresses"],
+        "mapped port": observation["mapped_port"]["port"],
+        "lsof": observation["tools"]["lsof"],
+        "Python": observation["python"]["version"],
     }
-    # The order of a list says nothing, and an empty one is as good as none.
+    # The order of a list is irrelevant, and an empty list is the same as none.
     return {name: (sorted(value) or None) if isinstance(value, list) else value for name, value in values.items()}
 
 
-def _starts(seen: Observation) -> Facts:
-    """What runs on a node, and what starts, stops or changes it there."""
-    processes = orchestrators(seen)
-    coordinates = [item for item in seen["coordinator_environment"] if item["effective"]]
-    updating = seen["orchestrator"]["self_updating"]
+def _startup_facts(observation: Observation) -> Facts:
+    """Return the facts about what runs on a node, and what starts, stops or updates it."""
+    processes = orchestrators(observation)
+    coordinator_sources = [item for item in observation["coordinator_environment"] if item["effective"]]
+    updating = observation["orchestrator"]["self_updating"]
     return {
         "orchestrators": len(processes),
         "orchestrators of the service": sum(item["service"] for item in processes),
         "starts": sorted(
-            f"{item['kind']} {_without_pid(item['location'])} ({_short({**item, 'location': None, 'line': None})})"
-            for item in seen["start_mechanisms"]
+            f"{item['kind']} {_without_pid(item['location'])} ({_digest_without_location(item)})"
+            for item in observation["start_mechanisms"]
             if item["active"]
         ),
-        "next start": _without_pid(seen["next_start"]["location"] or "none"),
+        "next start": _without_pid(observation["next_start"]["location"] or "none"),
         "competing managers": sorted(
             f"{item['kind']} {item['name']} ({_without_pid(item['location'])}"
             f"{', paused' if item['held'] else '' if item['active'] else ', at rest'})"
-            for item in seen["rivals"]
+            for item in observation["rivals"]
         ),
         "updates itself": sorted(_without_pid(item["location"]) for item in updating),
-        "coordinator set in": sorted(f"{_without_pid(item['location'])}: {item['value']}" for item in coordinates),
+        "coordinator set in": sorted(
+            f"{_without_pid(item['location'])}: {item['value']}" for item in coordinator_sources
+        ),
     }
 
 
-def premises(judgement: Judgement, observed: t.Mapping[str, ObserveResult], setup: Setup, collection: str) -> Premises:
-    """What a plan depends on.
+def premises(run_plan: Judgement, observed: t.Mapping[str, ObserveResult], setup: Setup, collection: str) -> Premises:
+    """Return the preconditions of a plan.
 
-    `judgement` and `setup` are the results of the actions `judge` and `begin`, `observed` {node: what the task that
-    observed it registered}, `collection` the digest of the collection's files.
+    `run_plan` and `setup` are the results of the actions `judge` and `begin`. `observed` has the result of checking
+    each node, and `collection` is the digest of the collection's files.
     """
-    state = judgement["before"]["state"]
-    nodes, work = judgement["before"]["nodes"], judgement["nodes"]
-    premises: Premises = _text.cleaned(
+    state = run_plan["before"]["state"]
+    nodes, work = run_plan["before"]["nodes"], run_plan["nodes"]
+    preconditions: Premises = _text.cleaned(
         {
-            "hosts_file": judgement["digest"],
+            "hosts_file": run_plan["digest"],
             "collection": collection,
             "scope": sorted(setup["scope"]),
             "settings": {key: value for key, value in setup["settings"].items() if key not in NOT_PREMISES},
             "cluster": {
-                "voters": sorted(judgement["voters"]),
+                "voters": sorted(run_plan["voters"]),
                 "voters alive": sorted(state["quorum"]["alive_ids"]),
                 "leader": state["leader"],
                 "agreed on the leader": state["leader_agreed"],
@@ -165,23 +171,23 @@ def premises(judgement: Judgement, observed: t.Mapping[str, ObserveResult], setu
             "nodes": {
                 name: {
                     **facts(observed.get(name) or {}, name in nodes and nodes[name]["connected"]),
-                    # It depends on all settings of the node.
+                    # The generation covers all settings of the node.
                     "wanted generation": work[name]["generation"] if name in work else None,
                 }
                 for name in sorted(setup["scope"])
             },
             "work": {
-                "edits of the hosts file": judgement["edits"],
-                "waves": judgement["waves"],
-                "left as they are": judgement["refused"],
-                "nodes": {name: digest(_text.cleaned(item)) for name, item in work.items()},
+                "edits of the hosts file": run_plan["edits"],
+                "waves": run_plan["waves"],
+                "left as they are": run_plan["refused"],
+                "nodes": {name: digest(_text.cleaned(node_work)) for name, node_work in work.items()},
             },
         }
     )
-    return premises
+    return preconditions
 
 
-def _value(value: object) -> str:
+def _format_value(value: object) -> str:
     if isinstance(value, bool):
         return "yes" if value else "no"
     if value is None or value == []:
@@ -189,53 +195,55 @@ def _value(value: object) -> str:
     return ", ".join(map(str, value)) if isinstance(value, list) else str(value)
 
 
-def _difference(what: str, was: object, now: object) -> str:
-    """`scope: no longer b; new: c`, or `leader was a, is b`."""
-    if not (isinstance(was or now, list) and isinstance(now or was, list)):
-        return f"{what} was {_value(was)}, is {_value(now)}"
-    was, now = t.cast("list[object]", was or []), t.cast("list[object]", now or [])
-    gone, new = [item for item in was if item not in now], [item for item in now if item not in was]
-    parts = [f"no longer {_value(gone)}"] * bool(gone) + [f"new: {_value(new)}"] * bool(new)
-    return f"{what}: {'; '.join(parts) or 'in another order'}"
+def _difference(label: str, before: object, after: object) -> str:
+    """Describe one change, such as `scope: no longer b; new: c` or `leader was a, is b`."""
+    if not (isinstance(before or after, list) and isinstance(after or before, list)):
+        return f"{label} was {_format_value(before)}, is {_format_value(after)}"
+    before, after = t.cast("list[object]", before or []), t.cast("list[object]", after or [])
+    removed, added = [item for item in before if item not in after], [item for item in after if item not in before]
+    parts = [f"no longer {_format_value(removed)}"] * bool(removed) + [f"new: {_format_value(added)}"] * bool(added)
+    return f"{label}: {'; '.join(parts) or 'in another order'}"
 
 
-def _differences(prefix: str, was: Facts, now: Facts) -> list[str]:
-    # Another release may know other names; that the collection has changed is a difference of its own.
+def _differences(prefix: str, before: Facts, after: Facts) -> list[str]:
+    # Another release may have other keys. The change of the collection is reported as a separate difference.
     return [
-        _difference(f"{prefix} {name}", was[name], now[name]) for name in was if name in now and was[name] != now[name]
+        _difference(f"{prefix} {name}", before[name], after[name])
+        for name in before
+        if name in after and before[name] != after[name]
     ]
 
 
-def differences(was: Premises, now: Premises) -> list[str]:
-    """The premises that have changed, one sentence each.
+def differences(saved: Premises, current: Premises) -> list[str]:
+    """Describe the preconditions that have changed, one sentence each.
 
-    What a run would do follows from the premises. It is only named if it differs although no premise does.
+    The planned work follows from the preconditions. It is only mentioned if it differs although they don't.
     """
     digests = (
-        ("hosts file", was["hosts_file"], now["hosts_file"]),
-        ("collection", was["collection"], now["collection"]),
+        ("hosts file", saved["hosts_file"], current["hosts_file"]),
+        ("collection", saved["collection"], current["collection"]),
     )
-    found = [
-        f"the {what} has changed: its digest was {before[:SHOWN]}, is {after[:SHOWN]}"
-        for what, before, after in digests
+    changes = [
+        f"the {label} has changed: its digest was {before[:SHOWN]}, is {after[:SHOWN]}"
+        for label, before, after in digests
         if before != after
     ]
-    if was["scope"] != now["scope"]:
-        found.append(_difference("the scope (-l)", was["scope"], now["scope"]))
-    found += _differences("setting", was["settings"], now["settings"])
-    found += _differences("cluster", was["cluster"], now["cluster"])
-    for name, after in now["nodes"].items():
-        # That a node is new in the plan is a difference of the scope.
-        before = was["nodes"].get(name, after)
+    if saved["scope"] != current["scope"]:
+        changes.append(_difference("the scope (-l)", saved["scope"], current["scope"]))
+    changes += _differences("setting", saved["settings"], current["settings"])
+    changes += _differences("cluster", saved["cluster"], current["cluster"])
+    for name, after in current["nodes"].items():
+        # A node that is new in the plan is reported as a change of the scope.
+        before = saved["nodes"].get(name, after)
         if before["reached"] != after["reached"]:
-            found.append(_difference(f"{name} reached", before["reached"], after["reached"]))
+            changes.append(_difference(f"{name} reached", before["reached"], after["reached"]))
         else:
-            found += _differences(name, before, after)
-    if found:
-        return found
-    old, new = was["work"], now["work"]
-    found = [f"{what} would not be the same" for what in old if what != "nodes" and old[what] != new.get(what)]
-    return found + [
+            changes += _differences(name, before, after)
+    if changes:
+        return changes
+    old, new = saved["work"], current["work"]
+    changes = [f"{label} would not be the same" for label in old if label != "nodes" and old[label] != new.get(label)]
+    return changes + [
         f"{name} would get different changes"
         for name in sorted({*old["nodes"], *new["nodes"]})
         if old["nodes"].get(name) != new["nodes"].get(name)

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds `report.json`: what a run found, did and reached. Pure.
+"""Build `report.json`: what a run found, what it did, and the resulting state. Pure.
 
-The lines on the terminal (`_console.py`) and the pages (`_page.py`) are made from it.
+The terminal output (`_console.py`) and the pages (`_page.py`) are generated from it.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ from ._shapes import (
     Run,
 )
 
-# Stands for the node of a finding about the whole cluster.
+# The placeholder for the node of a finding that is about the whole cluster.
 CLUSTER = "the cluster"
 
 
@@ -53,8 +53,8 @@ def without_history(finding: Finding) -> ReportedFinding:
 
 
 def picture(diagnosis: DiagnosisSummary) -> Picture:
-    """The state of a cluster, from a diagnosis."""
-    state, votes, nodes = diagnosis["state"], diagnosis["state"]["quorum"], diagnosis["nodes"]
+    """Return the state of a cluster according to a diagnosis."""
+    state, quorum, nodes = diagnosis["state"], diagnosis["state"]["quorum"], diagnosis["nodes"]
     return {
         "expected": state["expected"],
         "connected": state["connected"],
@@ -63,54 +63,56 @@ def picture(diagnosis: DiagnosisSummary) -> Picture:
         "leader": state["leader"],
         "leader_agreed": state["leader_agreed"],
         "quorum": {
-            "voters": votes["voters"],
-            "alive": votes["alive"],
-            "majority": votes["majority"],
-            "ok": votes["ok"],
+            "voters": quorum["voters"],
+            "alive": quorum["alive"],
+            "majority": quorum["majority"],
+            "ok": quorum["ok"],
             "status": diagnosis["quorum_status"],
         },
-        "tolerance": max(0, votes["alive"] - votes["majority"]),
+        "tolerance": max(0, quorum["alive"] - quorum["majority"]),
         # The types differ only in that reports of earlier releases have no status.
         "nodes": t.cast("dict[str, NodeSummary]", nodes),
         "findings": [without_history(finding) for finding in diagnosis["findings"]],
     }
 
 
-def _cluster(cluster: ClusterSummary | None, plan: PlanSummary | None, observations: Observations | None) -> Map:
+def _cluster_map(cluster: ClusterSummary | None, plan: PlanSummary | None, observations: Observations | None) -> Map:
     hosts = {name: host for name, host in (cluster["hosts"] if cluster else {}).items() if host["belongs"]}
     assigned = plan["relays"]["assignments"] if plan else {}
-    serving = {name for pair in assigned.values() for name in pair}
+    relays = {name for pair in assigned.values() for name in pair}
     voters = cluster["voters"] if cluster else []
     nodes: dict[str, MappedNode] = {
         name: {
             "provider": host["provider"],
             "voter": name in voters,
-            "relay": name in serving,
+            "relay": name in relays,
             "relays": list(assigned.get(name) or ()),
             "nat": bool(host["nat_blocked"] or host["gateway_only"]),
             "overlay": host["overlay"],
         }
         for name, host in sorted(hosts.items())
     }
-    return {"nodes": nodes, "reach": _answer_times(hosts, observations or {})}
+    return {"nodes": nodes, "reach": _response_times(hosts, observations or {})}
 
 
-def _answer_times(hosts: t.Mapping[str, HostSummary], observations: Observations) -> dict[str, dict[str, float | None]]:
-    """`{observer: {node: milliseconds}}`: the fastest answer at any of its addresses, None if there was none."""
+def _response_times(
+    hosts: t.Mapping[str, HostSummary], observations: Observations
+) -> dict[str, dict[str, float | None]]:
+    """Return each observer's fastest response time in milliseconds from each node, or None without a response."""
     owners = {address: name for name, host in hosts.items() for address in _reach.addresses(host)}
-    found: dict[str, dict[str, float | None]] = {}
+    fastest: dict[str, dict[str, float | None]] = {}
     for observer, observation in sorted(observations.items()):
         times: dict[str, list[float | None]] = {}
-        for address, answer in sorted(observation["candidates"].items()):
-            target = str(answer["node_id"] or owners.get(address))
+        for address, probe in sorted(observation["candidates"].items()):
+            target = str(probe["node_id"] or owners.get(address))
             if target in hosts and target != observer:
-                times.setdefault(target, []).append(answer["milliseconds"] if answer["health"] else None)
+                times.setdefault(target, []).append(probe["milliseconds"] if probe["health"] else None)
         if times:
-            found[observer] = {
+            fastest[observer] = {
                 target: min((round(time, 1) for time in tried if time is not None), default=None)
                 for target, tried in times.items()
             }
-    return found
+    return fastest
 
 
 def durations(result: RestartResult) -> list[float]:
@@ -119,21 +121,21 @@ def durations(result: RestartResult) -> list[float]:
     return [seconds for seconds in parts if seconds is not None]
 
 
-def _restart(item: Restarted) -> Restart:
-    """One restart, from what `orchestrator_service` returned."""
-    result, rolled_back = item["result"], item["rolled_back"]
-    # These parts come from the node as they are, and an incomplete one must not prevent the report.
+def _restart(restart: Restarted) -> Restart:
+    """Return the report's entry for one restart, from the result of `orchestrator_service`."""
+    result, rolled_back = restart["result"], restart["rolled_back"]
+    # These parts come from the node unchecked, and an incomplete one must not prevent the report.
     guard, before = result.get("guard"), result.get("before")
-    spent = durations(result)
+    seconds = durations(result)
     failed = bool(result.get("failed") or result.get("unreachable"))
     return {
-        "node": item["node"],
-        "wave": item["wave"],
+        "node": restart["node"],
+        "wave": restart["wave"],
         "act": "restarted" if before and before.get("pid") else "started",
         "outcome": "rolled back" if rolled_back else "failed" if failed else "left" if result.get("left") else "done",
         "reason": str(result.get("msg") or "") if failed else "",
-        "began": item["began"],
-        "seconds": round(sum(spent), 1) if spent else None,
+        "began": restart["began"],
+        "seconds": round(sum(seconds), 1) if seconds else None,
         "joined_after": result.get("joined_after"),
         "leader": result.get("leader"),
         "alive": guard.get("alive") if guard else None,
@@ -154,19 +156,19 @@ def build(
     restarts: t.Sequence[Restarted] = (),
     evidence: t.Mapping[str, KeptEvidence] | None = None,
 ) -> Report:
-    """The report of one run. `with_history` adds the history.
+    """Build the report of one run. `with_history` adds the history of earlier runs.
 
-    `before` and `after` are results of `_diagnosis.diagnose`. `after` is None if nothing was done. `problems` are those
-    that the diagnosis does not show, such as a refused guard or a node that did not come back. `restarts` are [{node,
-    wave, result (of `orchestrator_service`), began (epoch seconds), rolled_back}] in order. `cluster`, `plan` and
-    `observations` are what the last diagnosis was based on.
+    - `before` and `after` are results of `_diagnosis.diagnose`. `after` is None if nothing was done.
+    - `problems` lists what the diagnosis does not show, such as a guard's refusal or a node that did not come back.
+    - `restarts` lists the restarts in order.
+    - `cluster`, `plan` and `observations` are the inputs of the last diagnosis.
     """
     last, run = after or before, complete_run(run)
-    left = last["problems"]
+    remaining = last["problems"]
     if run["rollback"]:
-        # A rollback restores old problems, too. Its aim is only that all nodes came back and the majority stands.
-        left = [] if last["state"]["quorum"]["ok"] else ["quorum is not confirmed"]
-    reasons = list(dict.fromkeys([*problems, *left]))
+        # A rollback restores old problems too. Its only goal is that all nodes come back and quorum holds.
+        remaining = [] if last["state"]["quorum"]["ok"] else ["quorum is not confirmed"]
+    reasons = list(dict.fromkeys([*problems, *remaining]))
     work = before["work"]
     unreachable = {
         finding["node"] for finding in last["findings"] if finding["code"] == "UNREACHABLE" and finding["node"]
@@ -182,9 +184,9 @@ def build(
             "observed": sorted(observed),
             "work": {"configure": work["configure"], "restart": work["restart"], "down": work["down"]},
             "changes": {node: list(items) for node, items in sorted(changes.items()) if items},
-            "restarts": [_restart(item) for item in restarts],
+            "restarts": [_restart(restart) for restart in restarts],
             "evidence": dict(sorted((evidence or {}).items())),
-            "cluster": _cluster(cluster, plan, observations),
+            "cluster": _cluster_map(cluster, plan, observations),
             "reached": not reasons,
             "stopped": list(problems),
             "problems": reasons,
@@ -194,18 +196,18 @@ def build(
 
 
 def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteSetting] = ()) -> Report:
-    """The report with its history.
+    """Return the report with its history.
 
-    `earlier` is the content of the newest earlier `report.json`, `mutes` the setting `p2p_muted_findings`.
+    `earlier` is the content of the newest earlier `report.json`, and `mutes` is the setting `p2p_muted_findings`.
     """
     report = _text.cleaned({**report, "run": complete_run(report["run"])})
     past = _history.readable(earlier)
     started = str(report["run"]["started"] or "")
-    pictures = [report["before"], report["after"]]
+    snapshots = [report["before"], report["after"]]
     is_resolved = functools.partial(_resolution.is_resolved, report=report)
-    records = _history.update_records(pictures, past, started, is_resolved=is_resolved, mutes=mutes)
+    records = _history.update_records(snapshots, past, started, is_resolved=is_resolved, mutes=mutes)
     if _picture.checked_none(report["after"]):
-        # It is this machine that was away. Otherwise, all others would be gone after a day.
+        # The controller itself was probably offline. Recording this would mark all nodes as gone after a day.
         records = past["findings"]
     point: Point = {
         "id": report["run"]["id"],
@@ -221,7 +223,7 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
 
 
 def open_findings(report: Report) -> list[ReportedFinding]:
-    """The findings that are left, except muted ones and those for information only."""
+    """Return the remaining findings, except muted and informational ones."""
     return [
         finding for finding in report["after"]["findings"] if not finding.get("muted") and finding["severity"] != "info"
     ]
@@ -236,7 +238,7 @@ class Group(t.TypedDict):
     remedy: str
     # The first line of a run, if the finding has its own.
     headline: str | None
-    # The stage that repairs it. None: a person has to.
+    # The stage that repairs it, or None if the operator has to.
     repair: str | None
     # The first command to run.
     first: str
@@ -252,46 +254,46 @@ class Group(t.TypedDict):
     mute_ended: str | None
 
 
-def grouped(picture: Picture) -> list[Group]:
-    """The findings of a cluster in groups, in the order in which every form of the report shows them."""
-    return in_groups(picture["findings"], picture["nodes"])
+def grouped(snapshot: Picture) -> list[Group]:
+    """Return the findings of a cluster in groups, in the order in which every form of the report shows them."""
+    return in_groups(snapshot["findings"], snapshot["nodes"])
 
 
 def in_groups(findings: t.Iterable[ReportedFinding], nodes: t.Mapping[str, NodeSummary]) -> list[Group]:
     """Return equal findings as one group each. `nodes` is the state of the nodes, as far as it is known."""
     equal: dict[object, list[ReportedFinding]] = {}
-    for item in findings:
-        key = (item["code"], item["severity"], item["summary"], item["remedy"], str(item.get("muted")))
-        equal.setdefault(key, []).append(item)
-    return sorted((_group(items, nodes) for items in equal.values()), key=_weight)
+    for finding in findings:
+        key = (finding["code"], finding["severity"], finding["summary"], finding["remedy"], str(finding.get("muted")))
+        equal.setdefault(key, []).append(finding)
+    return sorted((_group(group, nodes) for group in equal.values()), key=_sort_key)
 
 
-def _group(items: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSummary]) -> Group:
-    one, evidence = items[0], dict[str, list[str]]()
-    nodes = list(dict.fromkeys(item["node"] or CLUSTER for item in items))
-    for item in items:
-        for words in item["evidence"]:
-            evidence.setdefault(words, []).append(item["node"] or CLUSTER)
+def _group(findings: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSummary]) -> Group:
+    first, evidence = findings[0], dict[str, list[str]]()
+    nodes = list(dict.fromkeys(finding["node"] or CLUSTER for finding in findings))
+    for finding in findings:
+        for line in finding["evidence"]:
+            evidence.setdefault(line, []).append(finding["node"] or CLUSTER)
     return {
-        "code": one["code"],
-        "severity": one["severity"],
-        "summary": one["summary"],
-        "remedy": _findings.on_nodes(one["remedy"], [item["node"] for item in items if item["node"]]),
-        "headline": one.get("headline"),
-        "repair": one["repair"],
-        "first": _findings.first_command(items),
+        "code": first["code"],
+        "severity": first["severity"],
+        "summary": first["summary"],
+        "remedy": _findings.on_nodes(first["remedy"], [finding["node"] for finding in findings if finding["node"]]),
+        "headline": first.get("headline"),
+        "repair": first["repair"],
+        "first": _findings.first_command(findings),
         "nodes": nodes,
         "out": [name for name in nodes if name in states and _picture.node_status(states[name]) == "failed"],
         "evidence": list(evidence.items()),
-        "new": len({item["node"] for item in items if item["new"]}),
-        "first_seen": min((item["first_seen"] for item in items if item["first_seen"]), default=None),
-        "muted": one.get("muted"),
-        "mute_ended": next((item["mute_ended"] for item in items if item.get("mute_ended")), None),
+        "new": len({finding["node"] for finding in findings if finding["new"]}),
+        "first_seen": min((finding["first_seen"] for finding in findings if finding["first_seen"]), default=None),
+        "muted": first.get("muted"),
+        "mute_ended": next((finding["mute_ended"] for finding in findings if finding.get("mute_ended")), None),
     }
 
 
-def _weight(group: Group) -> tuple[object, ...]:
-    """The worst first, causes before consequences, muted last."""
+def _sort_key(group: Group) -> tuple[object, ...]:
+    """Sort by severity, with causes before their consequences, and muted findings last."""
     return (
         bool(group["muted"]),
         _catalogue.SEVERITIES.index(group["severity"]),
@@ -303,31 +305,31 @@ def _weight(group: Group) -> tuple[object, ...]:
 
 
 def change_groups(changes: t.Mapping[str, t.Sequence[str]]) -> list[tuple[str, dict[str, list[str]]]]:
-    """What was done, by kind: `[("wrote generation", {node: [what was done]})]`."""
+    """Group the changes by kind, as `[("wrote generation", {node: [change]})]`."""
     kinds: dict[str, dict[str, list[str]]] = {}
-    for node, items in changes.items():
-        for item in items:
-            kinds.setdefault(kind_of_change(item), {}).setdefault(node, []).append(item)
+    for node, node_changes in changes.items():
+        for change in node_changes:
+            kinds.setdefault(kind_of_change(change), {}).setdefault(node, []).append(change)
     return sorted(kinds.items(), key=lambda pair: -len(pair[1]))
 
 
-def kind_of_change(item: str) -> str:
-    """The words before the first detail: `wrote generation` of `wrote generation 3f2a: /etc/ringrift/start`."""
+def kind_of_change(change: str) -> str:
+    """Return the words before the first detail: `wrote generation` for `wrote generation 3f2a: /etc/ringrift`."""
     words: list[str] = []
-    for word in item.split()[:6]:
-        bare = word.rstrip(",:;.")
-        if not bare.replace("-", "").isalpha():
+    for word in change.split()[:6]:
+        stripped = word.rstrip(",:;.")
+        if not stripped.replace("-", "").isalpha():
             break
-        words.append(bare)
-        if bare != word:
+        words.append(stripped)
+        if stripped != word:
             break
-    return " ".join(words) or item
+    return " ".join(words) or change
 
 
 def changed_places(changes: t.Iterable[str], findings: t.Iterable[ReportedFinding]) -> list[str]:
-    """The nodes, and the controller, that a run has changed. If a node could not be started, its old files are back."""
+    """Return the changed nodes and the controller, without nodes that could not be started and were reverted."""
     restored = set(not_started(findings))
-    return [place for place in changes if place not in restored]
+    return [host for host in changes if host not in restored]
 
 
 def not_started(findings: t.Iterable[ReportedFinding]) -> list[str]:
@@ -342,11 +344,11 @@ def machine_line(report: Report, path: str | None = None) -> str:
     leader = after["leader"] if after["leader"] and after["leader_agreed"] else "none"
     changed = 0 if report["run"]["check_mode"] else len(changed_places(report["changes"], after["findings"]))
     gpus = _gpus.count(after)
-    protected, known = _protection.count(after)
+    protected, protection_known = _protection.count(after)
     return (
         f"p2p: connected={after['connected']}/{after['expected']} quorum={quorum['alive']}/{quorum['voters']}"
         f" tolerance={after['tolerance']} leader={leader} findings={len(open_findings(report))}"
         f" changed={changed} gpus={gpus['ready']}/{gpus['total']} report={path or 'none'}"
         f" quorum_status={_picture.quorum_status(after)} unknown_nodes={len(after.get('unknown', ()))}"
-        f" unknown_gpus={gpus.get('unknown', 0)} protected={protected}/{known}"
+        f" unknown_gpus={gpus.get('unknown', 0)} protected={protected}/{protection_known}"
     )

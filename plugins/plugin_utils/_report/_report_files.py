@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads and writes the files of reports on the controller."""
+"""Read and write the report files on the controller."""
 
 from __future__ import annotations
 
@@ -17,32 +17,32 @@ from .._base._settings import ReportSettings
 from . import _console, _headline, _history, _next_step, _page, _report
 from ._shapes import EarlierReport, HostsFileBackup, Plan, Report
 
-# How many folders to try: the newest ones may be of unfinished runs.
+# How many folders to try, because the newest ones may belong to unfinished runs.
 TRIED = 10
-# Of each line of the audit log.
+# The format number in each line of the audit log.
 AUDIT_FORMAT = 1
 
 
-def _runs(directory: str) -> list[str]:
-    """The ids of all runs with a folder, the newest first: they sort by time."""
-    with contextlib.suppress(OSError), os.scandir(directory) as found:
-        return sorted((item.name for item in found if item.name[:1].isdigit() and item.is_dir()), reverse=True)
+def _run_ids(directory: str) -> list[str]:
+    """Return the IDs of all runs that have a folder, newest first. IDs sort by time."""
+    with contextlib.suppress(OSError), os.scandir(directory) as entries:
+        return sorted((entry.name for entry in entries if entry.name[:1].isdigit() and entry.is_dir()), reverse=True)
     return []
 
 
 def newest_run(directory: str) -> str | None:
-    """The id of the newest run with a folder, even if that has no report."""
-    return next(iter(_runs(directory)), None)
+    """Return the ID of the newest run that has a folder, even if it has no report."""
+    return next(iter(_run_ids(directory)), None)
 
 
-def _earlier(directory: str, before: str, tried: int) -> t.Iterator[EarlierReport]:
-    """The readable reports of runs before the run ``before``, the newest first.
+def _earlier_reports(directory: str, before: str, budget: int) -> t.Iterator[EarlierReport]:
+    """Yield the readable reports of the runs before the run `before`, newest first.
 
-    Looks are not counted in ``tried``, as there may be dozens a day.
+    At most `budget` folders are tried. Runs of `diagnose` don't count, because there may be dozens a day.
     """
-    for name in (run for run in _runs(directory) if run < before):
-        tried -= 1
-        if tried < 0:
+    for name in (run for run in _run_ids(directory) if run < before):
+        budget -= 1
+        if budget < 0:
             return
         try:
             with open(os.path.join(directory, name, "report.json"), encoding="utf-8") as handle:
@@ -51,25 +51,25 @@ def _earlier(directory: str, before: str, tried: int) -> t.Iterator[EarlierRepor
             continue
         if isinstance(report, dict):
             run = report.get("run")
-            tried += bool(isinstance(run, dict) and run.get("diagnose_only"))
+            budget += bool(isinstance(run, dict) and run.get("diagnose_only"))
             yield t.cast(EarlierReport, report)
 
 
 def newest(directory: str, before: str) -> EarlierReport | None:
-    """The newest readable report of a run before the run ``before``."""
-    return next(_earlier(directory, before, TRIED), None)
+    """Return the newest readable report of a run before the run `before`."""
+    return next(_earlier_reports(directory, before, TRIED), None)
 
 
 def measured_restarts(directory: str, before: str) -> dict[str, list[float]]:
-    """``{node: [seconds]}``: how long restarts took in the last runs before the run ``before``."""
-    found: dict[str, list[float]] = {}
-    for report in _earlier(directory, before, _history.RUNS):
+    """Return the durations in seconds of each node's restarts in the last runs before the run `before`."""
+    durations: dict[str, list[float]] = {}
+    for report in _earlier_reports(directory, before, _history.RUNS):
         restarts = report.get("restarts")
-        for item in restarts if isinstance(restarts, list) else []:
-            seconds = item.get("seconds") if isinstance(item, dict) and item.get("outcome") == "done" else None
+        for restart in restarts if isinstance(restarts, list) else []:
+            seconds = restart.get("seconds") if isinstance(restart, dict) and restart.get("outcome") == "done" else None
             if isinstance(seconds, (int, float)) and not isinstance(seconds, bool) and seconds > 0:
-                found.setdefault(str(item.get("node")), []).append(float(seconds))
-    return found
+                durations.setdefault(str(restart.get("node")), []).append(float(seconds))
+    return durations
 
 
 class ActedRun(t.TypedDict):
@@ -77,27 +77,27 @@ class ActedRun(t.TypedDict):
 
     id: str
     rollback: bool
-    # Where a rollback of this run has something to take back. With a rollback, where it did that.
+    # The nodes on which this run left something to roll back. For a rollback, the nodes that it rolled back.
     nodes: list[str]
     # What a rollback needs to restore the hosts file: its backup and its digest.
     hosts_file: HostsFileBackup | None
 
 
 def acted_runs(directory: str, before: str, run: str = "") -> list[ActedRun]:
-    """The runs before the run ``before`` that changed something, the newest first, back to the run ``run``."""
-    found: list[ActedRun] = []
-    for report in _earlier(directory, before, _history.RUNS if not run else 10**6):
-        told = report.get("run")
-        if not isinstance(told, dict) or told.get("check_mode") or told["id"] < run:
+    """Return the runs that changed something, newest first, from before the run `before` back to the run `run`."""
+    runs: list[ActedRun] = []
+    for report in _earlier_reports(directory, before, _history.RUNS if not run else 10**6):
+        info = report.get("run")
+        if not isinstance(info, dict) or info.get("check_mode") or info["id"] < run:
             continue
-        places = _report.changed_places(report.get("changes") or (), (report.get("after") or {}).get("findings") or ())
-        changed = [name for name in places if name != _changes.CONTROLLER]
-        # Earlier releases didn't tell restarts from what lasts.
-        nodes = [name for name in changed if name in told.get("lasting", changed)]
-        if nodes or told.get("hosts_file"):
-            rollback = bool(told.get("rollback"))
-            found.append({"id": told["id"], "rollback": rollback, "nodes": nodes, "hosts_file": told.get("hosts_file")})
-    return found
+        hosts = _report.changed_places(report.get("changes") or (), (report.get("after") or {}).get("findings") or ())
+        changed = [name for name in hosts if name != _changes.CONTROLLER]
+        # Earlier releases didn't distinguish restarts from lasting changes.
+        nodes = [name for name in changed if name in info.get("lasting", changed)]
+        if nodes or info.get("hosts_file"):
+            rollback = bool(info.get("rollback"))
+            runs.append({"id": info["id"], "rollback": rollback, "nodes": nodes, "hosts_file": info.get("hosts_file")})
+    return runs
 
 
 class Published(t.TypedDict):
@@ -111,17 +111,17 @@ class Published(t.TypedDict):
 
 
 def directory_of(settings: ReportSettings) -> str:
-    """The absolute path of the folder of all reports."""
+    """Return the absolute path of the folder of all reports."""
     return os.path.abspath(os.path.expanduser(str(settings["p2p_reports_directory"])))
 
 
 def write(
     report: Report, audit: t.Sequence[object], settings: ReportSettings, plan: Plan | None = None
 ) -> dict[str, t.Any]:
-    """Writes `report.json`, `report.md`, `report.html`, the link `latest` and the audit log. Raises OSError.
+    """Write `report.json`, `report.md`, `report.html`, the link `latest` and the audit log. Raises OSError.
 
-    With a `plan`, also writes `plan.json` and `plan.html`. Returns the result of the action `run_report`, in which
-    `failing` has the findings for which `p2p_fail_on` asks for an error.
+    With a `plan`, also write `plan.json` and `plan.html`. Return the result of the action `run_report`, in which
+    `failing` lists the findings that fail the run under `p2p_fail_on`.
     """
     directory = directory_of(settings)
     target = os.path.join(directory, report["run"]["id"])
@@ -146,7 +146,7 @@ def write(
         "next_command": step.command,
         "report": os.path.join(target, "report.html"),
     }
-    said: Published = {"p2p_report": report, "p2p_report_path": target, "p2p_failing": failing, "p2p_summary": summary}
+    stats: Published = {"p2p_report": report, "p2p_report_path": target, "p2p_failing": failing, "p2p_summary": summary}
     return {
         "changed": False,
         "path": target,
@@ -154,12 +154,12 @@ def write(
         "summary": summary,
         "problems": report["problems"],
         "failing": failing,
-        "ansible_stats": {"data": said, "per_host": False, "aggregate": False},
+        "ansible_stats": {"data": stats, "per_host": False, "aggregate": False},
     }
 
 
 def write_private(path: str, content: bytes) -> None:
-    """Writes a file in one step. Only its owner can read it, or its folder if that is new. Raises OSError."""
+    """Write a file atomically. Only its owner can read it, or its folder if that is new. Raises OSError."""
     folder = os.path.dirname(path)
     os.makedirs(os.path.dirname(folder), exist_ok=True)
     os.makedirs(folder, mode=0o700, exist_ok=True)

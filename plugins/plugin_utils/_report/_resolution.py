@@ -36,9 +36,9 @@ TAILSCALE = frozenset(
 )
 # These are detected only while the orchestrator runs or tries to start, so a node that is down hides them.
 NEEDS_CONNECTION = SERVICE | {"DESCRIPTORS_LOW", "NAT_WITHOUT_RELAY", "PORT_CLOSED"}
-# These are detected by other nodes, which a run with a limit does not ask.
+# These are detected by other nodes, which a run with a limit does not query.
 NEEDS_ALL_NODES = frozenset({"PORT_CLOSED", "HOSTS_FILE_SPREADING"})
-# {code: the probes that detect it}. A code that is not listed needs every probe of the node.
+# The probes that detect each code. A code that is not listed needs every probe of the node.
 PROBES: dict[str, t.Collection[str]] = {
     **dict.fromkeys(SERVICE, ("view", "processes", "service")),
     **dict.fromkeys(GPU, ("gpus",)),
@@ -75,7 +75,7 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
     if code == NO_LOOK:
         return True
     if _picture.checked_none(after) or any(
-        (item["code"], item["node"] or "") == (code, node) for item in after["findings"]
+        (finding["code"], finding["node"] or "") == (code, node) for finding in after["findings"]
     ):
         return False
     if code in FROM_HOSTS_FILE or code in (NO_NODE, "CONTROLLER_OFFLINE"):
@@ -94,9 +94,9 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
     return all(_was_checked(code, name, report) for name in _required_witnesses(report, witnesses))
 
 
-def _has_spare_voter(picture: Picture) -> bool:
-    quorum = picture["quorum"]
-    return quorum["ok"] and (picture["tolerance"] > 0 or quorum["alive"] == quorum["voters"])
+def _has_spare_voter(snapshot: Picture) -> bool:
+    quorum = snapshot["quorum"]
+    return quorum["ok"] and (snapshot["tolerance"] > 0 or quorum["alive"] == quorum["voters"])
 
 
 def _is_managed(name: str, report: Report) -> bool:

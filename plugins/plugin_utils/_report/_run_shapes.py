@@ -20,9 +20,9 @@ from .._node_files._shapes import CheckoutArguments, LockArguments, ReleaseArgum
 
 
 class Questions(t.TypedDict):
-    """Whom a run asks, and what."""
+    """Which nodes a run probes, and for what."""
 
-    # The nodes that the run may touch.
+    # The nodes that the run may change.
     scope: list[str]
     # All members of the cluster.
     expected: list[str]
@@ -33,13 +33,13 @@ class Questions(t.TypedDict):
     # The addresses that every node tries.
     candidates: list[str]
     voters: list[str]
-    # Voters that the run may not touch. They still vote, so they are asked, too.
+    # Voters that the run may not change. They still vote, so they are queried too.
     voters_outside: list[str]
-    # Members that only other nodes can ask, such as a Mac behind a router.
+    # Unmanaged members, which only other nodes can query, such as a Mac behind a router.
     heard: list[str]
     # The preferred leader and the one in `p2p_leader`, if they are outside the scope.
     leaders_outside: list[str]
-    # {node: its addresses} of those that `askers` ask over HTTP.
+    # The addresses of the nodes that the `askers` query over HTTP.
     others: dict[str, list[str]]
     askers: list[str]
     in_maintenance: list[str]
@@ -53,12 +53,12 @@ class RunId(t.TypedDict):
 
 
 class Setup(Questions):
-    """What the stage `begin` returns."""
+    """The result of the stage `begin`."""
 
     settings: Settings
     # Nodes that an earlier report saw less than `p2p_lost_after` ago.
     seen_lately: list[str]
-    # {node: since when it can't be reached} of those that are away for longer.
+    # The nodes that have been unreachable for longer than that, and since when.
     lost_long: dict[str, str]
     run: RunId
 
@@ -70,19 +70,19 @@ class WayBack(t.TypedDict):
     # The generation that it leads to, and the oldest run that it undoes.
     expected: str | None
     run: str | None
-    # Files that the running process has never read go back without a restart.
+    # Files that the running process has never read are rolled back without a restart.
     state: t.Literal["started", "restarted"]
     # Whether the node has to join, and whether there has to be an agreed leader.
     connected: bool
     leader_agreed: bool
-    # The node's own start decides whether anything runs.
+    # The node's original startup configuration decides whether anything runs.
     as_before: bool
     # The original orchestrator still runs and has never read the files, as after `protect`. It is not restarted.
     files_only: bool
 
 
 class Situation(t.TypedDict):
-    """The state of a node before its files were written. A rollback expects no more."""
+    """The state of a node before its files were written. A rollback expects nothing better."""
 
     connected: bool
     leader_agreed: bool
@@ -91,7 +91,7 @@ class Situation(t.TypedDict):
 
 
 class HiddenVariables(t.TypedDict):
-    """Private variables of the operator."""
+    """The names of the operator's secret variables."""
 
     # The user who reads them.
     owner: str
@@ -109,18 +109,18 @@ class BundleArguments(t.TypedDict):
 class _NodeWork(t.TypedDict):
     generation: str
     service: Service
-    # Files of this generation. They stay when paused managers are put back.
+    # The files of this generation. They are kept when paused watchdogs are resumed.
     leave: list[str]
-    # What happens to competing managers.
+    # What to do with the node's watchdogs.
     rivals: t.Literal["disable", "pause", None]
-    # The command that starts the daemon of the overlay network.
+    # The command that starts the Tailscale daemon.
     overlay: list[str] | None
     # New files may wait for the next start.
     keeps_files: bool
     spares_jobs: bool
     state: t.Literal["started", "restarted"]
     reset_leader: bool
-    # There are orchestrators beside the service's.
+    # There are other orchestrators besides the service's.
     duplicates: bool
     # The node has a turn in the rolling restart.
     has_turn: bool
@@ -134,14 +134,14 @@ class _NodeWork(t.TypedDict):
 
 
 class NodeWork(_NodeWork, total=False):
-    """What a run does on a node. Secrets are only named. The optional keys are there if files are written."""
+    """The work on one node. Secrets appear only by name. The optional keys are present if files are written."""
 
     files: list[Entry]
     secrets: list[str]
     hidden: HiddenVariables
     planned: NodePlan
     user: str
-    # What can't be kept of the node's own start, in sentences.
+    # Warnings about the original startup settings that can't be kept.
     dropped: list[str]
     remove: list[str]
     # How many generations are kept.
@@ -163,7 +163,7 @@ class ClusterSummary(t.TypedDict):
 
 
 class RelaySummary(t.TypedDict):
-    # {client: its relays}
+    # The relays of each client.
     assignments: dict[str, list[str]]
 
 
@@ -179,24 +179,24 @@ class ClusterPart(t.TypedDict):
     digest: str
     cluster: ClusterSummary
     plan: PlanSummary
-    # There is no majority or no agreed leader.
+    # There is no quorum or no agreed leader.
     weak: bool
 
 
 class VotersPart(t.TypedDict):
     voters: list[str]
-    # How many others must be alive when a voter stops. None: a majority.
+    # How many other voters must be alive when a voter stops. None means a quorum.
     voters_needed: int | None
     # The voters that hold leases.
     leased: list[str]
-    # While the list of voters changes: the list in force, new voters, and the list of the hosts file. Otherwise empty.
+    # During a change of voters: the active list, the new voters, and the list in the hosts file. Otherwise empty.
     former_voters: list[str]
     newly_listed: list[str]
     listed_voters: list[str]
     endpoints: dict[str, list[str]]
-    # The node that is asked about the others.
+    # The node that queries the others.
     asked: str | None
-    # Voters that the run may not touch can be the reason why there is no agreed leader.
+    # Voters that the run may not change could be the reason why there is no agreed leader.
     leader_beyond: bool
 
 
@@ -211,11 +211,11 @@ class WorkPart(t.TypedDict):
     configure: list[str]
     # The nodes that restart together, in order.
     waves: list[list[str]]
-    # {node: the jobs that a restart would end}
+    # For each node, the jobs that a restart would kill.
     jobs: dict[str, str]
     # The run needs leases.
     lease: bool
-    # The nodes on which an earlier run left competing managers paused.
+    # The nodes on which an earlier run left watchdogs paused.
     left_paused: list[str]
     # The nodes whose evidence is saved first, because their repair destroys it.
     evidence: list[str]
@@ -224,13 +224,13 @@ class WorkPart(t.TypedDict):
 class FilePart(t.TypedDict):
     """The corrections of the hosts file."""
 
-    # {host: {key: value}}. None removes the key.
+    # The new value of each key of each host. None removes the key.
     edits: Edits
     # Misspelt names, and what they are corrected to.
     misspelt: list[ReportedCorrection]
-    # The new content of `p2p_voters`. None: it stays.
+    # The new value of `p2p_voters`, or None to keep it.
     listed: list[str] | None
-    # The new value of `preferred_leader`. None: it stays.
+    # The new value of `preferred_leader`, or None to keep it.
     preferred_leader: str | None
 
 
@@ -250,40 +250,40 @@ class LeaderPart(t.TypedDict):
 
 
 class OptionalPart(t.TypedDict, total=False):
-    # Why the run does nothing: a change of voters is refused, or the premises of its plan have changed.
+    # Why the run does nothing: a change of voters is refused, or the preconditions of its saved plan have changed.
     held: list[str]
     moved: list[str]
-    # The hosts file has a new list of voters around survivors.
+    # The hosts file has a new voter list that is built from survivors.
     recovering: bool
-    # With a rollback: the copy of the hosts file that comes back.
+    # In a rollback, the backup of the hosts file to restore.
     hosts_back: str
-    # The nodes that start while the run listens (`_early_start`): in the judgement before that, and in the one after.
+    # The nodes that start during the heartbeat wait (`_early_start`), in the run plan before the wait and after it.
     early: list[str]
     started_early: list[str]
-    # At the end of a run: the last look lacks what the run has just seen.
+    # At the end of a run, the final check lacks something that the run has just seen.
     look_again: bool
-    # The nodes that tags have chosen.
+    # The nodes that tags have selected.
     selected: list[str]
-    # For the deprecated step `wanted` of the role `orchestrator`: what every node should have.
+    # The desired state of every node, for the deprecated step `wanted` of the role `orchestrator`.
     wanted: dict[str, dict[str, object]]
-    # What the action `judge` adds: whether and why it failed, and the plan in lines.
+    # The action `judge` adds whether and why it failed, and the plan as lines of text.
     failed: bool
     msg: str
     plan_lines: list[str]
 
 
 class Judgement(ClusterPart, VotersPart, WorkPart, FilePart, LeaderPart, OptionalPart):
-    """The judgement of the cluster, once for all nodes: what was found, and what a run does about it."""
+    """The result of evaluating the whole cluster: the findings, and the work that a run does about them."""
 
     # There is something to do.
     act: bool
-    # The voters have a majority, even if SSH doesn't reach it.
+    # The voters have quorum, even if SSH doesn't reach enough of them.
     serving: bool
-    # {node: generation} of those whose new firewall is confirmed.
+    # The generation of each node whose new firewall is confirmed.
     filtered: dict[str, str]
-    # {node: why it is left as it is}
+    # For each skipped node, the reasons.
     refused: dict[str, list[str]]
-    # Members that don't run with what they should have.
+    # Members that don't run their desired generation.
     behind: list[str]
     # A node gets secrets that the run generated.
     makes_secrets: bool
@@ -295,7 +295,7 @@ class Judgement(ClusterPart, VotersPart, WorkPart, FilePart, LeaderPart, Optiona
 class Restarted(t.TypedDict):
     node: str
     wave: int
-    # What `orchestrator_service` returned.
+    # The result of `orchestrator_service`.
     result: RestartResult
     # When the node was stopped, or started if it did not run.
     began: float

@@ -140,7 +140,7 @@ class MutedAt(t.TypedDict):
 
 
 class Record(t.TypedDict):
-    """What is remembered of a finding between runs."""
+    """The history of one finding across runs."""
 
     first_seen: str
     last_seen: str
@@ -182,7 +182,7 @@ class Report(t.TypedDict):
 
 
 class Reason(t.TypedDict):
-    """A finding for which a node is worked on."""
+    """A finding that is the reason for the work on a node."""
 
     code: str
     severity: Severity
@@ -221,7 +221,7 @@ class PlannedVotes(t.TypedDict):
     tolerance: int
 
 
-# What is known about a node or the cluster, by name: a value, or a list of texts.
+# The preconditions of a node or the cluster, by key. Each is a single value or a list of strings.
 Facts = t.Mapping[str, object]
 
 
@@ -256,7 +256,7 @@ class Plan(t.TypedDict):
 
 
 class HostsFileBackup(t.TypedDict):
-    """The copy of the hosts file from before a run, and the digest of the file after it."""
+    """The backup of the hosts file from before a run, and the digest of the file after it."""
 
     backup: str
     digest: str
@@ -288,7 +288,7 @@ class EarlierRun(t.TypedDict, total=False):
 
 
 class EarlierReport(t.TypedDict, total=False):
-    """What runs read of an earlier `report.json`. Any release may have written it, so any key may be missing."""
+    """The parts of an earlier `report.json` that runs read. Any release may have written it, so all are optional."""
 
     run: EarlierRun
     after: EarlierPicture

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the archive that a user sends to somebody who helps, with secrets masked. Pure."""
+"""Build the archive that an operator sends to get support, with secrets masked. Pure."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .._base import _text
 from .._node_files import _bundle
 from . import _evidence
 
-# Bytes of all files together, and of the part of the audit log that is included.
+# The maximum size of all files together, and of the included part of the audit log.
 LIMIT = 200_000_000
 AUDIT_LIMIT = 1_000_000
 HOSTS_FILE = "distributed_hosts.yaml"
@@ -42,64 +42,66 @@ class Masked(t.NamedTuple):
 
 
 def masked_hosts_file(text: str) -> Masked:
-    """The hosts file without its secrets. It need not be valid YAML, because users often need help with a broken one.
+    """Mask the secrets in a hosts file. It need not be valid YAML, because users often need help with a broken one.
 
     If a key has a secret's name, everything below it is masked as well.
     """
     lines: list[str] = []
     values: dict[str, str] = {}
     count = 0
-    inside: int | None = None
+    secret_indent: int | None = None
     in_list = False
     for number, line in enumerate(text.splitlines()):
         indent = len(line) - len(line.lstrip(" "))
-        if inside is not None and (
-            not line.strip() or indent > inside or (indent == inside and in_list and line.lstrip().startswith("- "))
+        if secret_indent is not None and (
+            not line.strip()
+            or indent > secret_indent
+            or (indent == secret_indent and in_list and line.lstrip().startswith("- "))
         ):
             values[f"SECRET_{number}"] = line.strip().lstrip("- ").strip("'\"")
             continue
-        inside = None
+        secret_indent = None
         match = _KEY.match(line)
         if match and secrets.is_secret_name(match["name"]):
-            inside, in_list = len(match["indent"]) + len(match["dash"] or ""), not match["dash"]
+            secret_indent, in_list = len(match["indent"]) + len(match["dash"] or ""), not match["dash"]
             values[f"SECRET_{number}"] = (match["value"] or "").strip().strip("'\"")
             line = f"{match['indent']}{match['dash'] or ''}{match['name']}: {secrets.MASK}"
             count += 1
         lines.append(line)
-    shown = secrets.text("\n".join(lines))
-    count += shown.count(secrets.MASK) - "\n".join(lines).count(secrets.MASK)
-    return Masked(shown + "\n", secrets.spellings(secrets.values_in(values)), count)
+    masked_text = secrets.text("\n".join(lines))
+    count += masked_text.count(secrets.MASK) - "\n".join(lines).count(secrets.MASK)
+    return Masked(masked_text + "\n", secrets.spellings(secrets.values_in(values)), count)
 
 
 class Addresses:
-    """Replaces each address with the same placeholder everywhere. Loopback addresses and `0.0.0.0` stay."""
+    """Replaces each address with the same placeholder everywhere. Loopback addresses and `0.0.0.0` are kept."""
 
     def __init__(self, hosts_file: str = "") -> None:
-        """`hosts_file`: its text. Host names that it gives as addresses are replaced, too."""
-        self.known: dict[str, str] = {}
-        found = {
+        """Prepare the masking. Host names that the text of `hosts_file` uses as addresses are replaced too."""
+        self.placeholders: dict[str, str] = {}
+        values = {
             match["value"].partition("#")[0].strip().strip("'\"")
             for match in map(_KEY.match, hosts_file.splitlines())
             if match and match["name"] in _ADDRESS_KEYS and match["value"]
         }
-        names = sorted((name for name in found if "." in name and not _is_address(name)), key=len, reverse=True)
+        names = sorted((name for name in values if "." in name and not _parse_address(name)), key=len, reverse=True)
         self._names = re.compile("|".join(rf"(?<![\w.-]){re.escape(name)}(?![\w-])" for name in names) or r"(?!)")
 
     def masked(self, text: str) -> str:
-        """The text without addresses."""
+        """Return the text with its addresses replaced."""
         return _ADDRESS.sub(self._address, self._names.sub(self._placeholder, text))
 
     def _address(self, match: re.Match[str]) -> str:
-        address = _is_address(match.group())
+        address = _parse_address(match.group())
         if address is None or address.is_loopback or address.is_unspecified:
             return match.group()
         return self._placeholder(match)
 
     def _placeholder(self, match: re.Match[str]) -> str:
-        return self.known.setdefault(match.group(), f"address-{len(self.known) + 1}")
+        return self.placeholders.setdefault(match.group(), f"address-{len(self.placeholders) + 1}")
 
 
-def _is_address(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+def _parse_address(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
     try:
         return ipaddress.ip_address(text)
     except ValueError:
@@ -107,30 +109,35 @@ def _is_address(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | No
 
 
 def evidence_of(archive: bytes) -> dict[str, bytes]:
-    """`{NODE/name: content}` of an archive that `_evidence.archive` made. Raises ValueError for any other archive."""
-    found: dict[str, bytes] = {}
-    left = 2 * _evidence.LIMIT
+    """Return the files of an archive from `_evidence.archive`. Raises ValueError for any other archive."""
+    contents: dict[str, bytes] = {}
+    remaining_bytes = 2 * _evidence.LIMIT
     try:
         with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
             for member in tar:
-                left -= member.size
+                remaining_bytes -= member.size
                 stream = tar.extractfile(member) if member.isreg() else None
-                if left < 0 or stream is None or ".." in member.name.split("/") or member.name.startswith("/"):
+                if (
+                    remaining_bytes < 0
+                    or stream is None
+                    or ".." in member.name.split("/")
+                    or member.name.startswith("/")
+                ):
                     raise ValueError(f"{_text.one_line(member.name)} is not an evidence file")
-                found[member.name] = stream.read(member.size)
+                contents[member.name] = stream.read(member.size)
     except (tarfile.TarError, EOFError, OSError, zlib.error) as exc:
         raise ValueError(f"it can't be read: {exc}") from exc
-    return found
+    return contents
 
 
 class Bundle(t.NamedTuple):
     """The archive for the user to send."""
 
     archive: bytes
-    # {name: bytes}
+    # The size of each file in bytes.
     inside: dict[str, int]
     left_out: list[str]
-    # How many secrets and addresses were masked. None: addresses were not masked.
+    # How many secrets and addresses were masked. `addresses` is None if they were not masked.
     secrets: int
     addresses: int | None
 
@@ -143,42 +150,44 @@ def build(
     mask_addresses: bool,
     left_out: t.Sequence[str] = (),
 ) -> Bundle:
-    """Builds the bundle `name`. The same files always give the same bytes.
+    """Build the bundle `name`. The same files always produce the same bytes.
 
     `evidence` holds the archives of nodes, by name. The secrets of the hosts file are masked in all files. Other
     secrets were masked when the files were written.
     """
-    found, missing = dict(files), list(left_out)
+    contents, omitted = dict(files), list(left_out)
     for node, content in sorted(evidence.items()):
         try:
-            found.update({f"evidence/{path}": text for path, text in evidence_of(content).items()})
+            contents.update({f"evidence/{path}": text for path, text in evidence_of(content).items()})
         except ValueError as exc:
-            missing.append(f"evidence/{node}: {exc}")
+            omitted.append(f"evidence/{node}: {exc}")
     masked = masked_hosts_file(hosts_file or "")
     if hosts_file is not None:
-        found[HOSTS_FILE] = masked.text.encode("utf-8")
+        contents[HOSTS_FILE] = masked.text.encode("utf-8")
     addresses = Addresses(hosts_file or "")
-    kept: dict[str, bytes] = {}
-    left = LIMIT
-    for path, content in sorted(found.items()):
-        if len(content) > left:
-            missing.append(f"{path}: {len(content)} bytes, which exceeds the bundle's limit of {LIMIT}")
+    included: dict[str, bytes] = {}
+    remaining_bytes = LIMIT
+    for path, content in sorted(contents.items()):
+        if len(content) > remaining_bytes:
+            omitted.append(f"{path}: {len(content)} bytes, which exceeds the bundle's limit of {LIMIT}")
             continue
-        left -= len(content)
+        remaining_bytes -= len(content)
         text = secrets.scrub(content.decode("utf-8", "replace"), masked.secrets)
-        kept[path] = (addresses.masked(text) if mask_addresses else text).encode("utf-8")
-    listing = [f"{hashlib.sha256(content).hexdigest()}  {len(content):>9}  {path}\n" for path, content in kept.items()]
-    listing += [f"left out: {item}\n" for item in missing]
-    kept["CONTENTS.txt"] = "".join(listing).encode("utf-8")
-    inside = {path: len(content) for path, content in sorted(kept.items())}
-    archive = _bundle.archive({f"{name}/{path}": content for path, content in kept.items()})
-    return Bundle(archive, inside, missing, masked.replacements, len(addresses.known) if mask_addresses else None)
+        included[path] = (addresses.masked(text) if mask_addresses else text).encode("utf-8")
+    listing = [
+        f"{hashlib.sha256(content).hexdigest()}  {len(content):>9}  {path}\n" for path, content in included.items()
+    ]
+    listing += [f"left out: {reason}\n" for reason in omitted]
+    included["CONTENTS.txt"] = "".join(listing).encode("utf-8")
+    sizes = {path: len(content) for path, content in sorted(included.items())}
+    archive = _bundle.archive({f"{name}/{path}": content for path, content in included.items()})
+    return Bundle(archive, sizes, omitted, masked.replacements, len(addresses.placeholders) if mask_addresses else None)
 
 
 def lines(path: str, bundle: Bundle) -> list[str]:
-    """The summary for the operator."""
+    """Summarize the bundle for the operator."""
     nodes = sorted({item.split("/")[1] for item in bundle.inside if item.startswith("evidence/")})
-    single = [item for item in bundle.inside if "/" not in item]
+    top_level = [item for item in bundle.inside if "/" not in item]
     addresses = (
         "addresses are not masked; to mask them, run `ansible-playbook ringrift.p2p.bundle -e p2p_mask_addresses=true`"
         if bundle.addresses is None
@@ -186,7 +195,7 @@ def lines(path: str, bundle: Bundle) -> list[str]:
     )
     return [
         f"bundle   {path} ({len(bundle.archive) / 1000:.0f} kB)",
-        f"inside   {', '.join(single)}",
+        f"inside   {', '.join(top_level)}",
         f"evidence {_text.count(len(nodes), 'node')}{f' ({_text.names(nodes)})' if nodes else ''}",
         f"masked   {_text.count(bundle.secrets, 'value')} of {HOSTS_FILE} that may be secrets, wherever they appear",
         f"         {addresses}",

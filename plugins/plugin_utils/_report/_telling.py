@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Send notifications, and store the open alerts on the controller (`told.json`, see `_message.Memory`)."""
+"""Send notifications, and store the open alerts on the controller (`told.json`, see `_alerts.AlertState`)."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from ._shapes import Report
 
 NAME = "told.json"
 FILES_OF_A_LOOK = ["report.html", "report.json", "report.md"]
-_RUN = re.compile(r"\d{8}T\d{6}[\d.]*Z\Z")
+_RUN_ID = re.compile(r"\d{8}T\d{6}[\d.]*Z\Z")
 # One byte that is shared with Ansible's forked workers. It is set once this run has decided on its notification.
 _HANDLED = mmap.mmap(-1, 1)
 
@@ -34,28 +34,31 @@ class Outcome(t.NamedTuple):
     failed: bool = False
 
 
-def tell(directory: str, address: str, result: Report | _message.Look) -> Outcome:
+def tell(directory: str, webhook_url: str, result: Report | _message.Look) -> Outcome:
     """Send a message if there is something to report.
 
     `directory` is the folder of all reports. `result` is the report of the run, or the failure if it has none.
     """
     mark_handled()
     run = None if isinstance(result, _message.Look) else result["run"]
-    with _memory(directory, address) as memory:
+    with _locked_state(directory, webhook_url) as state:
         if isinstance(result, _message.Look):
-            look = result
+            check = result
         else:
-            look = _message.look_at(result, _message.known_problems(memory), memory.get("witnesses"))
-        decision = _message.decide(look, memory, time.time())
-        outcome, updated = Outcome("none sent, because no change is confirmed since the last one"), decision.arrived
+            check = _message.look_at(result, _message.known_problems(state), state.get("witnesses"))
+        decision = _message.decide(check, state, time.time())
+        outcome, updated = (
+            Outcome("none sent, because no change is confirmed since the last one"),
+            decision.if_delivered,
+        )
         if decision.text is not None:
             try:
-                _channel.send(address, decision.text)
+                _channel.send(webhook_url, decision.text)
                 outcome = Outcome("sent")
             except OSError as exc:
-                outcome, updated = Outcome(f"not sent; the next check tries again: {exc}", True), decision.lost
+                outcome, updated = Outcome(f"not sent; the next check tries again: {exc}", True), decision.if_lost
         elif run and run["diagnose_only"]:
-            updated["quiet"] = _without_old(directory, [*updated["quiet"], run["id"]])
+            updated["quiet"] = _prune_quiet_reports(directory, [*updated["quiet"], run["id"]])
         try:
             files.write(os.path.join(directory, NAME), (json.dumps(updated, indent=1, sort_keys=True) + "\n").encode())
         except OSError as exc:
@@ -87,8 +90,8 @@ def alert_at_exit(destination: t.Callable[[], tuple[str, str] | None]) -> None:
 
 
 @contextlib.contextmanager
-def _memory(directory: str, address: str) -> t.Iterator[_message.Memory]:
-    """Yield the stored memory under a lock. If the folder is unusable, alerts are still sent, from an empty memory."""
+def _locked_state(directory: str, webhook_url: str) -> t.Iterator[_message.Memory]:
+    """Yield the stored state under a lock. If the folder is unusable, alerts are still sent, from an empty state."""
     with contextlib.ExitStack() as stack:
         data = None
         with contextlib.suppress(OSError):
@@ -99,21 +102,24 @@ def _memory(directory: str, address: str) -> t.Iterator[_message.Memory]:
         path = os.path.join(directory, NAME)
         with contextlib.suppress(OSError, ValueError, RecursionError), open(path, encoding="utf-8") as file:
             data = json.load(file)
-        memory, channel = _message.readable(data), _channel.mark(address)
+        state, channel = _message.readable(data), _channel.mark(webhook_url)
         # A new channel has not received any alert yet.
-        yield memory if memory["channel"] == channel else {**memory, "channel": channel, "at": 0.0, "told": []}
+        yield state if state["channel"] == channel else {**state, "channel": channel, "at": 0.0, "told": []}
 
 
-def _without_old(directory: str, runs: t.Sequence[str]) -> list[str]:
-    """The runs whose reports are younger than a day. The reports of the others are removed: there are dozens a day."""
-    first = time.strftime("%Y%m%dT%H%M%S", time.gmtime(time.time() - _message.DAY))
+def _prune_quiet_reports(directory: str, runs: t.Sequence[str]) -> list[str]:
+    """Delete the reports of these runs that are older than a day, and return the other runs.
+
+    There can be dozens of such reports a day.
+    """
+    cutoff = time.strftime("%Y%m%dT%H%M%S", time.gmtime(time.time() - _message.DAY))
     for run in runs:
-        if _RUN.match(run) and run < first:
+        if _RUN_ID.match(run) and run < cutoff:
             with contextlib.suppress(OSError):
                 folder = os.path.join(directory, run)
-                # With a plan, or something of the operator's, it stays.
+                # A folder that also has a plan or a file of the operator is kept.
                 if sorted(os.listdir(folder)) == FILES_OF_A_LOOK:
                     for name in FILES_OF_A_LOOK:
                         os.unlink(os.path.join(folder, name))
                     os.rmdir(folder)
-    return [run for run in runs if run >= first]
+    return [run for run in runs if run >= cutoff]

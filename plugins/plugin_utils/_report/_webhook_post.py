@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Post one JSON request to a webhook. `_channel` runs this file as a program, with the standard library only.
+"""Post one JSON request to a webhook. `_webhook` runs this file as a program, with the standard library only.
 
 On macOS, looking up a name or the system's proxies can crash a forked process such as an Ansible worker, so the request
 needs a fresh one. The request arrives on standard input, which keeps the URL out of the process list.
@@ -23,7 +23,7 @@ MAX_BODY = 65536
 class Reply(t.TypedDict):
     """The webhook's response, or the reason why there was none."""
 
-    # 0: there was no response.
+    # 0 if there was no response.
     status: int
     # The body of the response, or the error.
     text: str

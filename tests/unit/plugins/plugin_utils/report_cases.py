@@ -55,7 +55,7 @@ def plan(size):
 
 
 def observations(size, targets=20):
-    """What each node said of the addresses that all of them tried; one address is dead."""
+    """Return each node's probe results for the addresses that all of them tried. One address is dead."""
     hosts = cluster(size)["hosts"]
     tried = [name for name in hosts if hosts[name]["public_address"]][:targets]
     return {
@@ -106,7 +106,7 @@ def diagnosis(size, out=(), findings=(), leader=None, alive=5):
 
 
 def sick(size=22, out=9):
-    """Nine of the nodes are out for two reasons, one voter among them."""
+    """Return a diagnosis in which nine nodes, including one voter, are disconnected for two reasons."""
     nodes = names(size)
     lost = [nodes[3], *nodes[5 : 4 + out]]
     findings = [
@@ -144,7 +144,7 @@ def restarts(found):
 
 
 def repaired(size=22, out=9, **changes):
-    """A run that repaired all of it."""
+    """Return the report of a run that repaired everything."""
     found = sick(size, out)
     done = {
         name: [
@@ -167,7 +167,7 @@ def repaired(size=22, out=9, **changes):
 
 
 def healthy(size=22, **changes):
-    """A run that found nothing to do."""
+    """Return the report of a run that found nothing to do."""
     return _report.build(
         diagnosis(size),
         None,
@@ -180,7 +180,7 @@ def healthy(size=22, **changes):
 
 
 def diagnosed(size=22, out=9, **changes):
-    """A look at the sick cluster."""
+    """Return the report of a check of the unhealthy cluster."""
     return _report.build(
         sick(size, out),
         None,

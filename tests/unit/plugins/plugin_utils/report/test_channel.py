@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Messages go to the operator's channel, and nobody gets to see its address."""
+"""Messages reach the operator's webhook, and its URL is never revealed."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ SLACK = "https://hooks.slack.com/services/T00/B00/SECRET="
 
 @pytest.fixture(autouse=True)
 def home(tmp_path, monkeypatch):
-    """An operator without any address, and without proxies."""
+    """Set up an operator without a webhook URL and without proxies."""
     monkeypatch.setenv("HOME", str(tmp_path))
     for name in (*_channel.VARIABLES, "http_proxy", "HTTP_PROXY", "no_proxy", "NO_PROXY"):
         monkeypatch.delenv(name, raising=False)
@@ -40,11 +40,11 @@ def test_without_the_setting_there_are_no_messages(setting):
 @pytest.mark.parametrize(
     "setting", [SLACK, f" {SLACK}\n", f'"{SLACK}"', f"<{SLACK}>", f"\u201c{SLACK}\u201d", f"\u200b{SLACK}"]
 )
-def test_an_address_may_be_pasted(setting):
+def test_a_pasted_url_is_accepted(setting):
     assert _channel.address_of(setting) == SLACK
 
 
-def test_true_uses_the_address_of_ringrifts_own_scripts(home, monkeypatch):
+def test_true_uses_the_url_of_ringrifts_own_scripts(home, monkeypatch):
     (home / ".ringrift_slack_webhook").write_text(f"{SLACK}\n")
     for setting in (True, "true", "Yes"):
         assert _channel.address_of(setting) == SLACK
@@ -69,14 +69,14 @@ def test_true_uses_the_address_of_ringrifts_own_scripts(home, monkeypatch):
         ["https://hooks.slack.com/SECRET"],
     ],
 )
-def test_anything_else_is_refused_without_showing_it(setting):
+def test_other_values_are_rejected_without_being_shown(setting):
     with pytest.raises(ValueError, match="p2p_notify") as caught:
         _channel.address_of(setting)
     assert "SECRET" not in str(caught.value) and caught.value.__cause__ is None
 
 
 @pytest.mark.parametrize("text", [None, "", "SECRET\n", f"{SLACK} SECRET"])
-def test_true_without_a_usable_address_says_where_it_belongs(home, text):
+def test_true_without_a_usable_url_says_where_to_put_one(home, text):
     if text is not None:
         (home / ".ringrift_slack_webhook").write_text(text)
     with pytest.raises(ValueError, match=r"~/\.ringrift_slack_webhook") as caught:
@@ -84,7 +84,7 @@ def test_true_without_a_usable_address_says_where_it_belongs(home, text):
     assert "SECRET" not in str(caught.value)
 
 
-def test_slack_and_mattermost_get_their_form(server):
+def test_slack_and_mattermost_get_their_format(server):
     _channel.send(server.address, "a < b & c")
     ((path, body, headers),) = server.requests
     assert path == chat.PATH and body == {"text": "a &lt; b &amp; c"}
@@ -104,21 +104,21 @@ def test_slack_and_mattermost_get_their_form(server):
         ("mydiscord.com", "/hooks/x", {"text": "a &lt; b"}),
     ],
 )
-def test_discord_gets_its_own_form_and_a_proxy_is_used(server, monkeypatch, host, path, wanted):
+def test_discord_gets_its_own_format_and_a_proxy_is_used(server, monkeypatch, host, path, wanted):
     monkeypatch.setenv("http_proxy", f"http://127.0.0.1:{server.server_port}")
     _channel.send(f"http://{host}{path}", "a < b")
     assert [(asked, body) for asked, body, _headers in server.requests] == [(f"http://{host}{path}", wanted)]
 
 
 @pytest.mark.parametrize(("answer", "said"), [(404, "404 Not Found"), (302, "302 Found"), (500, "500")])
-def test_a_refusal_is_an_error_without_the_address(server, answer, said):
+def test_a_rejection_is_an_error_without_the_url(server, answer, said):
     server.answer = answer
     with pytest.raises(OSError, match=said) as caught:
         _channel.send(server.address, "x")
     assert "SECRET" not in str(caught.value) and caught.value.__cause__ is None and server.requests == []
 
 
-def test_a_channel_that_nobody_serves_is_an_error_without_the_address(server):
+def test_a_refused_connection_is_an_error_without_the_url(server):
     server.shutdown()
     server.server_close()
     with pytest.raises(OSError, match="refused") as caught:
@@ -126,7 +126,7 @@ def test_a_channel_that_nobody_serves_is_an_error_without_the_address(server):
     assert "127.0.0.1" not in str(caught.value)
 
 
-def test_a_channel_that_does_not_answer_is_not_waited_for_long(server, monkeypatch):
+def test_a_webhook_that_does_not_respond_times_out(server, monkeypatch):
     server.shutdown()
     monkeypatch.setattr(_channel, "TIMEOUT", 0.2)
     with pytest.raises(OSError, match="timed out"):

@@ -21,12 +21,12 @@ OBSERVE = _console.STAGES["Observe and judge"]
 
 
 def back(*parts, **more):
-    """What `orchestrator_service` returns of a node that came back: seconds to stop, to start, to join."""
+    """Return the result of `orchestrator_service` for a node that took these seconds to stop, start and join."""
     return {**dict(zip(("stopped_after", "started_after", "joined_after"), parts)), **more}
 
 
 def rolled(progress, nodes, began, ended, result=None):
-    """A wave whose nodes begin and end together: its lines."""
+    """Run a wave whose nodes begin and end together, and return its lines."""
     progress.begin("Restart the orchestrator", began, restarting=True)
     for node in nodes:
         progress.start(node, began)
@@ -80,7 +80,7 @@ def test_the_remaining_time_includes_the_guard():
     assert rolled(progress, "c", 30.0, 240.0) == ["restarting 3 of 4: c back after 14 s, about 4 min left"]
 
 
-def test_skipped_and_lost_nodes_are_counted_as_restarts():
+def test_skipped_and_unreachable_nodes_are_counted_as_restarts():
     progress = _console.Progress(RESTART, 0.0, waves=[_console.Wave(1)] * 5)
     left = {"left": True, "left_reason": "2 training jobs still run; the orchestrator was not touched."}
     assert rolled(progress, "a", 0.0, 1.0, left)[0].startswith(
@@ -96,7 +96,7 @@ def test_skipped_and_lost_nodes_are_counted_as_restarts():
     assert rolled(progress, "e", 5.0, 6.0, back(None, None, None)) == [None]
 
 
-def test_an_observation_counts_the_nodes_that_answered():
+def test_an_observation_counts_the_nodes_that_responded():
     progress = _console.Progress(OBSERVE, 0.0)
     progress.begin("Observe each node", 0.0)
     for node in "abc":
@@ -208,7 +208,7 @@ def test_the_end_shows_why_a_run_stopped_and_what_a_check_would_do():
 
 
 def test_the_end_shows_each_reason_that_no_finding_explains():
-    """Otherwise a run that ends with an error only shows findings that are none of its business."""
+    """Otherwise a run that ends with an error would only show unrelated findings."""
     node = cases.names(22)[0]
     left = [f"{node} is connected, but not as it should be (STALE_LOCK)", "no agreed leader: none named"]
     diagnosis = {
@@ -255,7 +255,7 @@ def test_a_healthy_run_prints_at_most_twelve_lines():
     assert any(line.startswith("The report has ") for line in lines)
 
 
-def test_equal_differences_are_merged():
+def test_equal_diffs_are_merged():
     assert _console.merged([("a", "x"), ("b", "y"), ("c", "x"), ("a", "x")]) == [(["a", "c"], "x"), (["b"], "y")]
 
 

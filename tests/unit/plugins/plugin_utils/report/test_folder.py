@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where reports lie; `test_distributed_hosts.py` has the usual cases."""
+"""Where reports are stored. `test_distributed_hosts.py` has the usual cases."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import os
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _folder
 
 
-def test_with_an_inventory_that_only_others_may_change_reports_lie_where_one_stands(tmp_path, monkeypatch):
+def test_reports_go_to_the_working_folder_if_the_inventory_folder_is_read_only(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for may_write, wanted in ((True, "/etc/cluster/reports"), (False, f"{tmp_path}/reports")):
         monkeypatch.setattr(os, "access", lambda _path, _mode, answer=may_write: answer)
@@ -23,7 +23,7 @@ def test_the_working_folder_gets_no_link_to_a_folder_that_the_operator_chose(tmp
     assert os.listdir(tmp_path) == []
 
 
-def test_a_working_folder_that_cannot_take_the_link_is_no_error(tmp_path, monkeypatch):
+def test_a_read_only_working_folder_is_not_an_error(tmp_path, monkeypatch):
     (tmp_path / "job").mkdir()
     (tmp_path / "job" / "reports").write_text("the operator's own file", encoding="utf-8")
     monkeypatch.chdir(tmp_path / "job")

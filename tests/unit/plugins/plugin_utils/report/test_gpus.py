@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each form of a report says how many GPUs can work, and have nothing to do."""
+"""Each form of a report shows how many GPUs are ready, and how many are idle."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ SCHEMA = json.loads((Path(__file__).parents[5] / "docs/report.schema.json").read
 
 
 def with_gpus(found: t.Any) -> t.Any:
-    """The diagnosis, with eight GPUs on one node and a broken one on another."""
+    """Return the diagnosis with eight GPUs on one node and a broken one on another."""
     names = iter(found["nodes"])
     found["nodes"][next(names)]["gpus"] = {"total": 8, "ready": 8, "without_job": 3}
     found["nodes"][next(names)]["gpus"] = {"total": 1, "ready": 0, "without_job": 0}
@@ -40,7 +40,7 @@ def test_every_form_of_a_report_counts_the_gpus() -> None:
     assert "GPUs: 8 of 9 ready, 3 without a job" in _page.as_markdown(report)
 
 
-def test_the_gpus_after_a_repair_are_those_that_count() -> None:
+def test_gpus_are_counted_after_a_repair() -> None:
     report = _report.build(cases.sick(), with_gpus(cases.well()), {}, cases.RUN)
     lines = _console.report_lines(report)
     after = next(number for number, line in enumerate(lines) if line.startswith("after "))
@@ -54,7 +54,7 @@ def test_a_healthy_run_with_gpus_stays_short() -> None:
     assert len(_console.report_lines(with_some, "/r/1")) == len(_console.report_lines(without, "/r/1")) + 1 == 11
 
 
-def test_a_cluster_without_gpus_hears_nothing_of_them() -> None:
+def test_a_cluster_without_gpus_has_no_gpu_line() -> None:
     report = cases.diagnosed()
     assert not [line for line in _console.report_lines(report) if line.startswith("gpus")]
     assert "GPU" not in _page.as_html(report) and "GPU" not in _page.as_markdown(report)

@@ -17,7 +17,7 @@ MUTE = {"code": "CLOCK_SKEW", "node": "hetzner-node-0", "until": "2026-02-01", "
 
 
 def look(day, findings, earlier=None, mutes=(), **run):
-    """What a run of that day in January reports, `findings` {node: severity} of CLOCK_SKEW."""
+    """Return the report of a run on that day in January. `findings` has each node's severity of CLOCK_SKEW."""
     found = cases.diagnosis(
         22, findings=[_findings.make("CLOCK_SKEW", node, ["off"], severity=how) for node, how in findings.items()]
     )
@@ -77,14 +77,14 @@ def test_a_muted_finding_is_shown_and_not_counted():
     assert len(_report.open_findings(report)) == 1 and "findings=1 " in _report.machine_line(report)
 
 
-def test_a_mute_ends_after_its_last_day():
+def test_a_mute_expires_after_its_last_day():
     mute = {**MUTE, "until": datetime.date(2026, 1, 10)}
     assert only(look(10, {"hetzner-node-0": "medium"}, mutes=[mute]))["hetzner-node-0"]["muted"]
     over = only(look(11, {"hetzner-node-0": "medium"}, mutes=[mute]))["hetzner-node-0"]
     assert "muted" not in over and over["mute_ended"] == "the mute ended on 2026-01-10"
 
 
-def test_a_mute_ends_when_the_finding_gets_worse():
+def test_a_mute_expires_when_the_finding_gets_worse():
     report = look(1, {"hetzner-node-0": "medium"}, mutes=[MUTE])
     report = look(2, {"hetzner-node-0": "high"}, report, [MUTE])
     worse = only(report)["hetzner-node-0"]
@@ -107,7 +107,7 @@ def test_a_mute_without_a_node_applies_to_all_nodes():
     assert not _report.open_findings(look(1, {"hetzner-node-0": "medium", "lambda-node-1": "low"}, mutes=[mute]))
 
 
-def test_all_faults_of_mutes_are_reported_together():
+def test_all_validation_errors_of_mutes_are_reported_together():
     told = _mutes.faults([{"code": "NO_SUCH", "until": "soon", "reason": " ", "nodes": "a"}, "CLOCK_SKEW", MUTE])
     assert [line.partition(":")[0] for line in told] == [
         "p2p_muted_findings[0]",
@@ -119,7 +119,7 @@ def test_all_faults_of_mutes_are_reported_together():
     assert _mutes.faults({"code": "x"}) and not _mutes.faults([MUTE])
 
 
-def test_a_date_is_read_as_people_write_it_unless_it_could_be_two():
+def test_common_date_formats_are_accepted_unless_they_are_ambiguous():
     for written in (
         "2026-12-31",
         "31.12.2026",

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which messages people get while a cluster is looked at again and again."""
+"""Which notifications are sent while a cluster is checked repeatedly."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import rep
 
 START, HALF_AN_HOUR = 1769310000.0, 1800.0
 A, B, VOTER = "nebius-node-8", "vast-node-10", "hetzner-node-0"
-# As the first release with messages stores it.
+# This is how the first release with notifications stores it.
 STORED = """{
  "at": 1769310000.0, "channel": "3f2a", "format": 1, "looks": [["SERVICE_DOWN nebius-node-8"], []],
  "quiet": ["20260125T030000.000000Z"], "told": ["SERVICE_DOWN nebius-node-8"]
@@ -31,7 +31,7 @@ def down(*names):
 
 
 def report(findings=(), alive=5, lost=(), muted=(), **run):
-    """The report of a look. `lost`: nodes that SSH does not reach."""
+    """Return the report of a check. `lost` lists the nodes that SSH does not reach."""
     findings = [*findings, *(finding("UNREACHABLE", name) for name in lost)]
     out = [item["node"] for item in findings if item["code"] in ("SERVICE_DOWN", "UNREACHABLE")]
     found = cases.diagnosis(12, [name for name in cases.names(12) if name in out], findings, alive=alive)
@@ -42,7 +42,7 @@ def report(findings=(), alive=5, lost=(), muted=(), **run):
 
 
 class Looks:
-    """Looks every half an hour. Each call is one, and returns the delivered message without its counts."""
+    """Checks every half hour. Each call is one check, and returns the delivered message without its counts."""
 
     def __init__(self):
         self.memory, self.now, self.arrives = _message.readable(None), START, True
@@ -52,8 +52,10 @@ class Looks:
 
     def see(self, look):
         decision = _message.decide(look(_message.known_problems(self.memory)), self.memory, self.now)
-        # It is stored between looks.
-        self.memory = _message.readable(json.loads(json.dumps(decision.arrived if self.arrives else decision.lost)))
+        # The state is stored between checks.
+        self.memory = _message.readable(
+            json.loads(json.dumps(decision.if_delivered if self.arrives else decision.if_lost))
+        )
         self.now += HALF_AN_HOUR
         lines = decision.text.splitlines() if decision.text and self.arrives else []
         return [line for line in lines if not line.startswith("state: ")] or None
@@ -61,13 +63,13 @@ class Looks:
 
 @pytest.fixture
 def look():
-    """The looks at a cluster that was healthy in the first one."""
+    """Return the checks of a cluster that was healthy in the first one."""
     looks = Looks()
     assert looks()[0] == "The cluster is healthy."
     return looks
 
 
-def test_the_first_look_tells_what_is_there():
+def test_the_first_check_reports_the_current_state():
     first = Looks()(*down(A))
     assert first == [
         "1 of 12 nodes is disconnected.",
@@ -76,7 +78,7 @@ def test_the_first_look_tells_what_is_there():
     ]
 
 
-def test_a_node_that_stops_starts_and_stops_again_is_told_three_times(look):
+def test_a_node_that_stops_starts_and_stops_again_causes_three_messages(look):
     states = [True, True, True, False, False, False, True, True, False]
     messages = [look(*(down(A) if stopped else ())) for stopped in states]
     assert [message and message[1].partition(" ")[0] for message in messages] == [
@@ -86,11 +88,11 @@ def test_a_node_that_stops_starts_and_stops_again_is_told_three_times(look):
     ]
 
 
-def test_one_slow_answer_is_not_told(look):
+def test_one_slow_response_causes_no_alert(look):
     assert [look(*down(A)), look(), look(), look()] == [None] * 4
 
 
-def test_a_node_that_is_down_at_every_other_look_is_told_once(look):
+def test_a_node_that_is_down_at_every_other_check_causes_one_alert(look):
     messages = [look(*(down(A) if number % 2 else ())) for number in range(1, 20)]
     assert len([message for message in messages if message]) == 1
 
@@ -102,13 +104,13 @@ def test_equal_problems_of_many_nodes_are_one_line(look):
     assert line == f"new: SERVICE_DOWN {names[0]}, {names[1]} and 5 more: The orchestrator is not running"
 
 
-def test_only_severe_findings_that_are_not_muted_are_told(look):
+def test_only_severe_findings_that_are_not_muted_cause_alerts(look):
     mute = {"code": "SERVICE_DOWN", "node": A, "until": "2027-01-01", "reason": "the rack moves"}
     for _number in range(3):
         assert look(*down(A), finding("CLOCK_SKEW", B), muted=[mute]) is None
 
 
-def test_what_is_muted_or_in_maintenance_is_not_called_over(look):
+def test_a_muted_problem_or_one_in_maintenance_is_not_reported_as_resolved(look):
     look(*down(A, B))
     assert look(*down(A, B))
     mute = {"code": "SERVICE_DOWN", "node": A, "until": "2027-01-01", "reason": "the rack moves"}
@@ -116,7 +118,7 @@ def test_what_is_muted_or_in_maintenance_is_not_called_over(look):
         assert look(*down(A), finding("MAINTENANCE", B), muted=[mute]) is None
 
 
-def test_the_loss_of_the_majority_is_told_at_once(look):
+def test_a_lost_quorum_is_reported_at_once(look):
     voters = cases.names(3)
     risk = finding("QUORUM_AT_RISK", None)
     message = look(*down(*voters), risk, alive=2)
@@ -124,7 +126,7 @@ def test_the_loss_of_the_majority_is_told_at_once(look):
     assert not any("SERVICE_DOWN" in line for line in message)
 
 
-def test_voters_that_only_this_machine_does_not_reach_are_no_lost_majority(look):
+def test_voters_that_only_the_controller_cannot_reach_are_not_a_lost_quorum(look):
     # The others still see their heartbeats.
     seen = report([finding("QUORUM_UNKNOWN", None)], alive=2, lost=cases.names(3))
     seen["after"]["quorum"]["status"] = "unknown"
@@ -133,7 +135,7 @@ def test_voters_that_only_this_machine_does_not_reach_are_no_lost_majority(look)
     assert look.see(lambda told: _message.look_at(seen, told)) is None
 
 
-def test_a_machine_without_a_network_accuses_no_node_and_calls_nothing_over(look):
+def test_an_offline_controller_blames_no_node_and_resolves_nothing(look):
     look(*down(A))
     assert look(*down(A))
     offline = finding("CONTROLLER_OFFLINE", None)
@@ -144,7 +146,7 @@ def test_a_machine_without_a_network_accuses_no_node_and_calls_nothing_over(look
     assert look(*down(A))[1:-1] == ["resolved: NO_NODE"]
 
 
-def test_a_node_that_can_not_be_reached_keeps_its_other_problems(look):
+def test_an_unreachable_node_keeps_its_other_problems(look):
     look(*down(A))
     assert look(*down(A))
     look(lost=[A])
@@ -153,7 +155,7 @@ def test_a_node_that_can_not_be_reached_keeps_its_other_problems(look):
     assert look()[1:] == [f"resolved: SERVICE_DOWN {A}", f"resolved: UNREACHABLE {A}"]
 
 
-def test_looks_that_fail_are_told_when_it_happens_twice(look):
+def test_a_failing_check_causes_an_alert_the_second_time(look):
     def fail(_told):
         return _message.failed("the hosts file can't be used")
 
@@ -167,7 +169,7 @@ def test_looks_that_fail_are_told_when_it_happens_twice(look):
     assert look()[1] == "resolved: NO_LOOK"
 
 
-def test_only_what_has_arrived_counts_as_told(look):
+def test_only_delivered_alerts_count_as_sent(look):
     look.arrives = False
     for _number in range(3):
         assert look(*down(A)) is None
@@ -197,14 +199,14 @@ def test_there_is_one_message_each_day_even_if_nothing_changes(look):
     assert sick[47][1] == f"still open: SERVICE_DOWN {A}: The orchestrator is not running"
 
 
-def test_a_clock_that_was_wrong_silences_nobody_for_ever(look):
+def test_a_wrong_clock_does_not_suppress_messages_forever(look):
     look.now += 10 * 365 * 86400
     assert look()
     look.now -= 10 * 365 * 86400
     assert look()
 
 
-def test_a_run_that_has_repaired_the_cluster_tells_it_at_once(look):
+def test_a_run_that_has_repaired_the_cluster_notifies_at_once(look):
     look(*down(A, B))
     assert look(*down(A, B))
 
@@ -224,14 +226,14 @@ def test_a_message_is_never_long(look):
     assert len("\n".join(look(*many))) < 2000
 
 
-def test_the_name_of_a_leader_calls_nobody_in_the_chat(look):
+def test_the_name_of_a_leader_cannot_mention_anyone_in_the_chat(look):
     seen = report(down(A))
     seen["after"]["leader"] = "@everyone"
     text = _message.decide(_message.look_at(seen, []), _message.readable(None), START).text
     assert "everyone" in text and "@" not in text
 
 
-def test_what_a_release_has_stored_is_remembered():
+def test_the_alert_state_of_an_earlier_release_is_read():
     memory = _message.readable(json.loads(STORED))
     assert memory == json.loads(STORED)
     assert _message.decide(_message.look_at(report(down(A)), memory["told"]), memory, START + 60).text is None
@@ -253,7 +255,7 @@ def test_what_a_release_has_stored_is_remembered():
         {"channel": None},
     ],
 )
-def test_a_broken_memory_is_no_error(change):
+def test_a_damaged_alert_state_is_not_an_error(change):
     data = {**json.loads(STORED), **change} if isinstance(change, dict) else change
     memory = _message.readable(data)
     assert memory["told"] == [] and _message.decide(_message.look_at(report(), []), memory, START).text

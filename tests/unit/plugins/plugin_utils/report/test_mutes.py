@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A mute is applied as people write it, or the run says why not."""
+"""A mute is applied as the operator writes it, or the run reports why not."""
 
 from __future__ import annotations
 
@@ -49,6 +49,6 @@ def test_a_name_that_selects_nothing_gets_a_warning_and_does_not_mute_everything
 @pytest.mark.parametrize(
     "change", [{"node": []}, {"node": {"a": 1}}, {"node": True}, {"code": []}, {"code": {"a": 1}}, {"code": [["x"]]}]
 )
-def test_other_values_are_rejected_with_their_place(change):
+def test_other_values_are_rejected_with_their_position(change):
     (error,) = _mutes.faults([{**MUTE, **change}])
     assert error.startswith(f"p2p_muted_findings[0].{next(iter(change))}: ")

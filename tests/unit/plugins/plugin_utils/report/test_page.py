@@ -41,7 +41,7 @@ class Page(html.parser.HTMLParser):
 
 
 def evil():
-    """A report in which everything that a node or a person may say is an attack."""
+    """Return a report in which all text from nodes and operators is an attack."""
     findings = [_findings.make("CLOCK_SKEW", EVIL, [EVIL], summary=EVIL, remedy=EVIL)]
     found = cases.diagnosis(22, findings=findings, leader=EVIL)
     found["nodes"][EVIL] = {"connected": False, "findings": ["CLOCK_SKEW", EVIL], "status": "failed"}
@@ -78,7 +78,7 @@ def test_text_from_nodes_is_escaped_in_the_page():
     page = _page.as_html(evil())
     parsed = Page(page)
     assert {tag for tag, _attributes in parsed.elements} & {"script", "img", "iframe", "object", "link"} == set()
-    # The one link is to what lies beside the page, whatever it is called.
+    # The only link is to a file next to the page, whatever its name.
     (link,) = [attributes["href"] for tag, attributes in parsed.elements if tag == "a"]
     assert re.fullmatch(r"evidence/[\w.%/-]+\.tar\.gz", link, re.ASCII) and ".." not in link.split("/")
     assert not [name for _tag, attributes in parsed.elements for name in attributes if name.startswith("on")]
@@ -137,10 +137,10 @@ def test_the_matrix_of_large_clusters_shows_providers():
 
 def test_restarts_are_drawn_by_time():
     restarts = cases.repaired()["restarts"]
-    drawn = _page._time_line(restarts)
+    drawn = _page._timeline(restarts)
     assert drawn["seconds"] == 400 + restarts[-1]["seconds"]
     assert [round(item["left"] * drawn["seconds"]) for item in drawn["bars"]] == [5000 * place for place in range(9)]
-    assert _page._time_line([])["bars"] == []
+    assert _page._timeline([])["bars"] == []
 
 
 def test_a_report_without_details_has_a_page():
@@ -204,7 +204,7 @@ def test_text_can_not_break_a_markdown_table():
     assert len(re.findall(r"(?<!\\)\|", row)) == 7
 
 
-# A page around the page: how wide it is in a window of some width, and its colours.
+# A wrapper page that measures the report's width in a window of a given size, and its colours.
 AROUND = """<iframe id="page" src="report.html" style="border:0;height:900px;width:{width}px"></iframe>
 <script>onload = () => {{
   const shown = page.contentDocument, style = page.contentWindow.getComputedStyle(shown.body);
@@ -216,7 +216,7 @@ AROUND = """<iframe id="page" src="report.html" style="border:0;height:900px;wid
 
 @pytest.fixture
 def browse(tmp_path):
-    """Opens a page in Chromium: `(what it is after its scripts ran, what the browser complained about)`."""
+    """Open a page in Chromium, and return its content after scripts have run and the browser's errors."""
     if not shutil.which("chromium"):
         pytest.skip("there is no chromium")
     options = (
@@ -228,7 +228,7 @@ def browse(tmp_path):
         (tmp_path / "report.html").write_text(page, encoding="utf-8")
         (tmp_path / "around.html").write_text(around or "", encoding="utf-8")
         place = tmp_path / ("around.html" if around else "report.html")
-        # The browser looks for servers of its makers, whatever it is told.
+        # The browser contacts its vendor's servers, whatever its options say.
         alone = ["unshare", "--net"] if os.geteuid() == 0 else []
         argv = [
             *alone,

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A plan says what a run would do, and applies until one of its premises changes."""
+"""A plan lists what a run would do, and applies until one of its preconditions changes."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ COLLECTION = "c" * 64
 
 
 class Look:
-    """One look at a cluster in which a worker and two voters are to be restarted; what it saw can be changed."""
+    """One check of a cluster in which a worker and two voters need a restart. Tests can change its observations."""
 
     def __init__(self, observed):
         self.observed, self.text, self.settings, self.collection = observed, TEXT, {}, COLLECTION
@@ -76,7 +76,7 @@ def again(whole):
 
 
 def moved(before, after):
-    """What has moved between two looks, of which the first was written to a file."""
+    """Return the differences between two checks, the first of which was saved to a file."""
     return _premises.differences(
         _plan_file.read(json.dumps(before.plan()).encode(), "p")["premises"], after.plan()["premises"]
     )
@@ -86,7 +86,7 @@ def moved(before, after):
 
 
 def later(look):
-    """The same cluster a minute later: clocks, counters and latencies have gone on, others were chosen to watch."""
+    """Advance the cluster by a minute: clocks, counters, latencies and the choice of watchers change."""
     for number, (name, item) in enumerate(look.observed.items()):
         seen = item["observation"]
         seen["time"] += 60
@@ -101,7 +101,7 @@ def later(look):
     return look
 
 
-def test_an_unchanged_cluster_has_the_same_premises_a_minute_later(look, again):
+def test_an_unchanged_cluster_has_the_same_preconditions_a_minute_later(look, again):
     for seen in (look, again):
         for name in seen.observed:
             seen.node(name)["locks"] = []
@@ -114,7 +114,7 @@ def test_an_unchanged_cluster_has_the_same_premises_a_minute_later(look, again):
     assert _premises.digest(look.plan()["premises"]) == _premises.digest(again.plan()["premises"])
 
 
-def test_another_process_id_changes_no_premise(look, again):
+def test_another_process_id_changes_no_precondition(look, again):
     again.node(WELL)["processes"][0].update(pid=99, start_ticks=4)
     again.node(WELL)["running"].update(pid=99)
     assert moved(look, again) == []
@@ -164,7 +164,7 @@ LITERAL = {
 }
 LOCK = {"path": "/tmp/p2p.lock", "format": "pid", "owner_pid": 4711, "verdict": "stale", "reason": "it is dead"}
 ENABLED = {"location": "/root/.env", "line": 1, "value": "true", "effective": True}
-# What changes on one node, and what is said of it.
+# Each change on one node, and how it is reported.
 OF_A_NODE = {
     "running generation": (put("running", generation="third"), " running generation was "),
     "nothing runs": (keep(processes=[]), " orchestrators was 1, is 0"),
@@ -232,7 +232,7 @@ OF_A_NODE = {
 
 
 @pytest.mark.parametrize("kind", OF_A_NODE)
-def test_a_change_on_a_node_is_named_with_old_and_new_value(look, again, kind):
+def test_a_change_on_a_node_is_reported_with_its_old_and_new_value(look, again, kind):
     change, said = OF_A_NODE[kind]
     change(again.node(WELL))
     found = moved(look, again)
@@ -328,13 +328,13 @@ OF_THE_CLUSTER = {
 
 
 @pytest.mark.parametrize("kind", OF_THE_CLUSTER)
-def test_a_change_outside_of_nodes_is_named(look, again, kind):
+def test_a_change_outside_of_nodes_is_reported(look, again, kind):
     change, said = OF_THE_CLUSTER[kind]
     change(again)
     assert any(said in sentence for sentence in moved(look, again)), moved(look, again)
 
 
-def test_all_changes_are_named_together(look, again):
+def test_all_changes_are_reported_together(look, again):
     again.text += "# a note\n"
     again.collection = "d" * 64
     again.settings["p2p_batch"] = 50
@@ -346,12 +346,12 @@ def test_all_changes_are_named_together(look, again):
         assert any(said in sentence for sentence in found), (said, found)
 
 
-def test_settings_of_the_report_are_no_premises(look, again):
+def test_settings_of_the_report_are_not_preconditions(look, again):
     again.settings.update(p2p_fail_on="high", p2p_plan="/x/plan.json", p2p_reports_directory="elsewhere")
     assert moved(look, again) == []
 
 
-def test_different_work_from_equal_premises_is_named():
+def test_different_work_with_equal_preconditions_is_reported():
     was = {"hosts_file": "", "collection": "", "scope": [], "settings": {}, "cluster": {}, "nodes": {}}
     old, new = ({**was, "work": {"waves": [["a"], [name]], "nodes": {"a": name}}} for name in "bc")
     assert _premises.differences(old, new) == ["waves would not be the same", "a would get different changes"]
@@ -369,7 +369,7 @@ def test_the_plan_of_check_mode_is_the_plan_of_a_run(look):
     assert _premises.differences(first, _premises.premises(told, look.observed, begun, COLLECTION)) == []
 
 
-def test_no_digest_of_a_secret_is_written_down(look):
+def test_no_digest_of_a_secret_is_stored(look):
     seen = look.node(WORKER)["files"]
     text = json.dumps(look.plan())
     for path in ("/etc/ringrift/cluster-token", "/etc/ringrift/election-password"):
@@ -380,7 +380,7 @@ def test_no_digest_of_a_secret_is_written_down(look):
 # --- following it ---
 
 
-def test_a_run_does_nothing_if_a_premise_has_changed(look):
+def test_a_run_does_nothing_if_a_precondition_has_changed(look):
     plan = look.plan()
     held = _judgement.with_outdated_plan(look.told, plan, ["the hosts file has changed"])
     assert look.told["act"] and look.told["lease"] and not held["act"] and not held["lease"]
@@ -415,7 +415,7 @@ def test_a_file_that_is_not_a_plan_is_refused(look, change, said):
     assert "ringrift.p2p.plan" in str(refused.value)
 
 
-# --- what it tells ---
+# --- its content ---
 
 
 def test_a_plan_has_the_work_the_reasons_the_order_and_the_risk(look):
@@ -467,7 +467,7 @@ def test_a_started_voter_counts_from_the_next_wave(look):
     assert plan["nodes"][VOTER]["does"][-1] == "start the orchestrator in wave 1"
 
 
-def test_without_a_majority_it_says_so(look):
+def test_a_plan_reports_a_missing_quorum(look):
     for name in ("vultr-1", "nebius-2", "lambda-3"):
         look.node(name)["view"].update(answers=False, error="refused")
     assert _plan_words.tolerance_in_words(look.plan()).startswith("not confirmed: 2 of 5 voters")
@@ -476,11 +476,11 @@ def test_without_a_majority_it_says_so(look):
 def test_the_estimated_time_uses_measured_restarts_if_there_are_any(look):
     reckoned = look.plan()["time"]
     assert (reckoned["basis"], reckoned["restarts"]) == ("settings", 0)
-    # Three waves, a heartbeat's watch for each of two voters, and the look at the end.
+    # Three waves, the guard's window for each of two voters, and the final check.
     assert reckoned["seconds"] == 3 * 30 + 2 * 15 + 2 * 15 + 10
     assert "assuming 30 s per restart" in _plan_words.lines(look.plan())[0]
     plan = look.plan(measured={WORKER: [10.0, 20.0, 60.0], VOTER: [30.0]})
-    # The leader, of which nothing was measured, takes as long as the others.
+    # The leader has no measured restarts, so it takes as long as the others.
     assert [wave["seconds"] for wave in plan["waves"]] == [20.0, 45.0, 40.0]
     assert "based on 4 measured restarts" in _plan_words.lines(plan)[0]
 
@@ -513,14 +513,14 @@ def test_a_plan_with_nothing_to_do_says_so(whole):
     assert "There is nothing to do" in _page.plan_as_html(plan)
 
 
-def test_what_is_left_alone_is_in_the_plan(look):
+def test_skipped_nodes_are_in_the_plan(look):
     look.node(WORKER)["machine"] = "sparc64"
     plan = look.plan()
     assert "sparc64" in plan["left"][WORKER][0] and WORKER not in plan["nodes"]
     assert any(line.startswith(f"skipped  {WORKER}: ") for line in _plan_words.lines(plan))
 
 
-def test_every_plan_keeps_its_published_schema(look, whole):
+def test_every_plan_matches_its_published_schema(look, whole):
     schema = json.loads((ROOT / "docs" / "plan.schema.json").read_text(encoding="utf-8"))
     jsonschema.Draft202012Validator.check_schema(schema)
     lost = Look(copy.deepcopy(whole))
@@ -536,7 +536,7 @@ def test_every_plan_keeps_its_published_schema(look, whole):
 # --- the page ---
 
 
-def test_what_a_node_says_is_text_on_the_page_and_nothing_else(look):
+def test_text_from_nodes_is_escaped_on_the_page(look):
     seen = look.node(WORKER)
     seen["rivals"] = [rival(name=EVIL, location=EVIL)]
     seen["running"].update(user=EVIL, directory=EVIL)
@@ -567,7 +567,7 @@ def test_the_page_of_a_thousand_nodes_stays_small(look):
     assert len(_page.plan_as_html(plan).encode()) < 1_000_000
 
 
-def test_the_page_tells_the_order_the_risk_and_the_reasons(look):
+def test_the_page_shows_the_order_the_risk_and_the_reasons(look):
     text = " ".join(" ".join(Page(_page.plan_as_html(look.plan())).text).split())
     for part in (
         "3 nodes would be changed",

@@ -90,7 +90,7 @@ class Channel:
     def __call__(self, report):
         look = _message.look_at(report, _message.known_problems(self.memory), self.memory.get("witnesses"))
         decision = _message.decide(look, self.memory, self.now)
-        self.memory, self.now = _message.readable(json.loads(json.dumps(decision.arrived))), self.now + 1800
+        self.memory, self.now = _message.readable(json.loads(json.dumps(decision.if_delivered))), self.now + 1800
         return decision.text or ""
 
     @property

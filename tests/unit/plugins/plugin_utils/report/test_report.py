@@ -36,7 +36,7 @@ MAKES = {
 
 
 @pytest.mark.parametrize("make", MAKES.values(), ids=MAKES)
-def test_every_report_keeps_its_published_schema(make):
+def test_every_report_matches_its_published_schema(make):
     jsonschema.Draft202012Validator.check_schema(SCHEMA)
     muted = _report.with_history(
         make(), cases.diagnosed(), [{"code": "CLOCK_SKEW", "until": "2027-01-01", "reason": "x"}]
@@ -45,7 +45,7 @@ def test_every_report_keeps_its_published_schema(make):
         jsonschema.validate(json.loads(json.dumps(report, allow_nan=False)), SCHEMA)
 
 
-def test_the_schema_refuses_what_is_no_report():
+def test_the_schema_rejects_invalid_reports():
     for broken in (
         {"schema": 1},
         {**cases.healthy(), "more": 1},
@@ -56,7 +56,7 @@ def test_the_schema_refuses_what_is_no_report():
             jsonschema.validate(broken, SCHEMA)
 
 
-def test_before_after_and_what_may_still_fail():
+def test_a_report_has_the_state_before_and_after_and_the_failure_tolerance():
     report = cases.repaired()
     assert (report["before"]["connected"], report["after"]["connected"]) == (13, 22)
     assert (report["before"]["tolerance"], report["after"]["tolerance"]) == (1, 2)
@@ -65,13 +65,13 @@ def test_before_after_and_what_may_still_fail():
     assert lost["after"]["tolerance"] == 0 and not lost["after"]["quorum"]["ok"]
 
 
-def test_what_ended_a_run_early_comes_first_and_the_aim_is_not_reached():
+def test_the_reason_for_an_early_stop_comes_first_and_the_goal_is_not_reached():
     report = _report.build(cases.sick(), None, {}, cases.RUN, ["the guard refused to stop hetzner-node-0"])
     assert report["problems"][0] == report["stopped"][0] == "the guard refused to stop hetzner-node-0"
     assert not report["reached"] and len(report["problems"]) == 10
 
 
-def test_a_run_that_could_not_judge_has_a_report():
+def test_a_run_whose_evaluation_failed_has_a_report():
     observed = {name: {"unreachable": True} for name in cases.names(5)}
     failed = _judgement.without_judgement(cases.names(5), cases.names(5), observed)
     arguments = {name: failed[name] for name in ("cluster", "plan")}
@@ -81,14 +81,14 @@ def test_a_run_that_could_not_judge_has_a_report():
     assert "the hosts file is gone" in _page.as_html(report) and "the hosts file is gone" in _page.as_markdown(report)
 
 
-def test_a_rollback_aims_at_the_majority_alone():
+def test_a_rollback_only_needs_quorum_to_succeed():
     back = {**cases.RUN, "rollback": True}
     report = _report.build(cases.well(), cases.sick(), {}, back)
     assert report["reached"] and _headline.lines(report)[-1] == "There was nothing to roll back."
     assert not _report.build(cases.well(), cases.diagnosis(22, alive=2), {}, back)["reached"]
 
 
-def test_who_reaches_whom_is_told_by_name_with_the_fastest_answer():
+def test_reachability_is_reported_by_name_with_the_fastest_response():
     hosts = {
         name: {"belongs": name != "gone", "public_address": address, "public_port": port, "overlay": False}
         for name, address, port in (
@@ -111,7 +111,7 @@ def test_who_reaches_whom_is_told_by_name_with_the_fastest_answer():
     assert made["cluster"]["reach"] == {"a": {"b": 31.3}, "b": {"a": None}}
 
 
-def test_equal_findings_of_many_nodes_are_one_and_causes_stand_before_what_follows():
+def test_equal_findings_are_grouped_and_causes_come_before_consequences():
     findings = [
         *(_findings.make("NOT_CONNECTED", name, ["no record moved"]) for name in cases.names(22)[5:9]),
         *(_findings.make("STALE_LOCK", name, ["/tmp/x: dead"]) for name in cases.names(22)[5:8]),
@@ -163,7 +163,7 @@ def test_changes_are_counted_by_kind():
             "9 of 22 nodes are disconnected.",
             ("Repair the cluster", "ansible-playbook ringrift.p2p.stabilize -l vast"),
         ),
-        # What a limited run has reached says nothing of the nodes outside.
+        # The result of a limited run proves nothing about the nodes outside the limit.
         (
             _report.build({**cases.sick(), "problems": []}, None, {}, {**cases.RUN, "limit": "vast"}),
             "9 of 22 nodes are disconnected.",
@@ -185,7 +185,7 @@ def test_changes_are_counted_by_kind():
                 "ansible-playbook ringrift.p2p.stabilize --check --diff",
             ),
         ),
-        # What is only told is left for nobody to do.
+        # An informational finding needs no next step.
         (
             _report.build(cases.diagnosis(22, findings=[_findings.make("MAINTENANCE", "x")]), None, {}, cases.RUN),
             "The cluster is healthy.",
@@ -200,11 +200,11 @@ def test_changes_are_counted_by_kind():
         ),
     ],
 )
-def test_how_things_stand_and_the_one_next_step(report, verdict, step):
+def test_each_state_has_its_headline_and_next_step(report, verdict, step):
     assert (_headline.lines(report)[0], _next_step.next_step(report)) == (verdict, step)
 
 
-def test_a_repair_that_is_not_through_is_not_answered_with_a_side_issue():
+def test_the_next_step_after_an_unfinished_repair_is_not_a_minor_finding():
     findings = [*cases.sick()["findings"], _findings.make("LOOP_BLOCKED", cases.names(22)[1], ["1066 ms"])]
     lost = cases.sick()["work"]["down"]
     report = _report.build(cases.sick(), cases.diagnosis(22, lost, findings), {}, cases.RUN)
@@ -214,7 +214,7 @@ def test_a_repair_that_is_not_through_is_not_answered_with_a_side_issue():
     assert _next_step.next_step(report).why.startswith(f"UNREACHABLE on {lost[0]}: Check that the machine")
 
 
-def test_a_look_at_nodes_that_nobody_reaches_does_not_advise_a_run_that_could_do_nothing():
+def test_a_check_of_unreachable_nodes_does_not_recommend_a_useless_run():
     lost = cases.names(22)[:3]
     findings = [_findings.make("UNREACHABLE", name, ["timed out"]) for name in lost]
     found = cases.diagnosis(22, lost, [*findings, _findings.make("QUORUM_AT_RISK", None, ["2 of 5 alive"])], alive=2)
@@ -223,19 +223,19 @@ def test_a_look_at_nodes_that_nobody_reaches_does_not_advise_a_run_that_could_do
     assert _next_step.next_step(report).command == f"ansible {','.join(lost)} -m ping -vvv"
 
 
-def test_a_check_of_what_would_be_refused_does_not_advise_to_run():
+def test_check_mode_does_not_recommend_a_run_that_would_be_refused():
     check = {**cases.RUN, "check_mode": True}
     report = _report.build(cases.sick(), None, {}, check, ["a is left as it is: no password"])
     assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.stabilize --check --diff"
 
 
-def test_a_look_at_nodes_that_no_run_may_repair_says_what_is_missing():
+def test_a_check_of_nodes_that_no_run_may_repair_says_what_is_missing():
     look = {**cases.RUN, "diagnose_only": True, "refused": True}
     report = _report.build(cases.sick(), None, {}, look, ["a is left as it is: no password"])
     assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.diagnose"
 
 
-def test_a_critical_finding_for_a_person_comes_before_a_difference_in_configuration():
+def test_a_critical_manual_finding_comes_before_a_difference_in_configuration():
     nodes = cases.names(22)
     findings = [_findings.make("CONFIG_DRIFT", name, ["/etc/ringrift/start differs"]) for name in nodes[2:20]]
     findings.append(_findings.make("UNREACHABLE", nodes[1], ["timed out"]))
@@ -243,13 +243,13 @@ def test_a_critical_finding_for_a_person_comes_before_a_difference_in_configurat
     report = _report.build(cases.diagnosis(22, nodes[1:2], findings), None, {}, look)
     assert [group["code"] for group in _report.grouped(report["after"])] == ["UNREACHABLE", "CONFIG_DRIFT"]
     assert _next_step.next_step(report).command == f"ansible {nodes[1]} -m ping -vvv"
-    # What a run can repair and is as grave comes first.
+    # An equally severe finding that a run can repair comes first.
     findings.append(_findings.make("SERVICE_DOWN", nodes[3], ["no process"]))
     report = _report.build(cases.diagnosis(22, nodes[1:4:2], findings), None, {}, look)
     assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.stabilize"
 
 
-def test_a_machine_that_has_ended_is_accepted_and_not_looked_for_again():
+def test_a_terminated_machine_is_accepted_and_not_searched_for_again():
     lost = cases.names(22)[6:8]
     findings = [_findings.make(code, name, ["x"]) for name in lost for code in ("UNREACHABLE", "MACHINE_GONE")]
     found = cases.diagnosis(22, lost, findings)
@@ -260,7 +260,7 @@ def test_a_machine_that_has_ended_is_accepted_and_not_looked_for_again():
     )
 
 
-def test_the_next_command_goes_to_the_same_cluster():
+def test_the_next_command_targets_the_same_cluster():
     run = {**cases.RUN, "given": "-i prod.yml -e @vault.yml", "gone": "a,b", "limit": "vast"}
     report = _report.build(cases.sick(), None, {}, {**run, "check_mode": True})
     assert _next_step.next_step(report).command == (
@@ -277,7 +277,7 @@ def test_a_known_cause_comes_before_the_log_of_a_node_that_could_not_be_started(
         assert step.why.startswith(f"{cause} on {down}: "), step
 
 
-def test_a_run_that_found_nothing_but_starting_nodes_advises_to_look_again():
+def test_a_run_that_only_found_starting_nodes_recommends_another_check():
     started = cases.names(22)[6]
     found = cases.diagnosis(22, [started], [_findings.make("STARTING", started, ["20 s ago"], starting=True)])
     found = partial.diagnosis({**found, "problems": [f"{started} is not connected"], "work": {}})
@@ -285,14 +285,14 @@ def test_a_run_that_found_nothing_but_starting_nodes_advises_to_look_again():
     assert step.command == "ansible-playbook ringrift.p2p.diagnose -l vast"
 
 
-def test_a_run_that_met_another_one_advises_to_wait():
+def test_a_run_that_was_blocked_by_another_one_recommends_waiting():
     other = "run 20260125T0 of bob on desk (pid 7)"
     report = _report.build(cases.sick(), None, {}, {**cases.RUN, "other_run": other}, ["the lease is held"])
     step = _next_step.next_step(report)
     assert step == (f"Wait for {other} to finish, then run this again", "ansible-playbook ringrift.p2p.stabilize")
 
 
-def test_the_line_for_machines():
+def test_the_summary_line():
     assert _report.machine_line(cases.healthy(), "/r/1") == (
         "p2p: connected=22/22 quorum=5/5 tolerance=2 leader=hetzner-node-0 findings=0 changed=0 gpus=0/0 report=/r/1"
         " quorum_status=ok unknown_nodes=0 unknown_gpus=0 protected=0/0"
@@ -302,7 +302,7 @@ def test_the_line_for_machines():
     assert " changed=0 " in _report.machine_line(cases.repaired(check_mode=True))
 
 
-def test_restarts_tell_how_they_ended():
+def test_restarts_have_their_outcome():
     given = [
         {"node": "a", "wave": 1, "result": {"failed": True, "msg": "not back"}, "rolled_back": True, "began": 5.0},
         {"node": "b", "wave": 2, "result": {"failed": True, "msg": "refused"}, "rolled_back": False, "began": None},

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the reports of earlier runs say about the next rollback."""
+"""What the next rollback learns from the reports of earlier runs."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ def write(folder, number, changed, **run):
     return run["id"]
 
 
-def test_runs_that_changed_something_are_found_with_the_nodes_where_that_lasts(tmp_path):
+def test_runs_with_changes_are_found_with_the_nodes_that_have_lasting_changes(tmp_path):
     edited = {"backup": "hosts.1", "digest": "d"}
     first = write(tmp_path, 1, ["a", "b", "controller"], hosts_file=edited)
     write(tmp_path, 2, "ab", check_mode=True)
     write(tmp_path, 3, "")
-    # What could not be started (in capitals) has its old files again.
+    # A node that could not be started (in capitals) has its old files again.
     write(tmp_path, 4, "X")
     # It wrote files on a, and only restarted b.
     second = write(tmp_path, 5, "ab", lasting=["a"])

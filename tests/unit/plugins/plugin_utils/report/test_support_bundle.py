@@ -66,7 +66,7 @@ def made(mask_addresses=False, files=None, hosts=HOSTS, archives=None):
 
 
 @pytest.mark.parametrize("hosts", [HOSTS, HOSTS + "  broken: [\n", HOSTS.replace("\n", "\r\n")])
-def test_no_secret_of_the_hosts_file_is_in_it_and_all_else_stays(hosts):
+def test_secrets_in_the_hosts_file_are_masked_and_everything_else_is_kept(hosts):
     masked = _support_bundle.masked_hosts_file(hosts)
     assert [secret for secret in SECRETS if secret in masked.text] == []
     for line in ("    gpu: GH200", "    role: coordinator", "    status: ready", "    ssh_host: 203.0.113.11"):
@@ -94,7 +94,7 @@ def test_what_only_looks_like_an_address_stays():
     assert masked("[2001:db8::5]:8770, 10.0.0.1.") == "[address-1]:8770, address-2."
 
 
-def test_it_lists_its_content_and_is_the_same_of_the_same():
+def test_the_bundle_lists_its_content_and_is_reproducible():
     bundle = made()
     assert bundle.archive == made().archive
     whole = opened(bundle.archive)
@@ -119,7 +119,7 @@ def test_it_lists_its_content_and_is_the_same_of_the_same():
 @pytest.mark.parametrize(
     "archive", [b"no archive", evidence()[:60], _bundle.archive({"../../x": b"y"}), _bundle.archive({"/etc/x": b"y"})]
 )
-def test_what_is_no_evidence_is_left_out_and_told(archive):
+def test_invalid_evidence_is_omitted_and_reported(archive):
     bundle = made(archives={"a.tar.gz": archive})
     assert [name for name in bundle.inside if name.startswith("evidence")] == []
     assert bundle.left_out[0].startswith("evidence/a.tar.gz: ")
@@ -127,12 +127,12 @@ def test_what_is_no_evidence_is_left_out_and_told(archive):
     assert any(line.startswith("left out evidence/a.tar.gz") for line in _support_bundle.lines("x", bundle))
 
 
-def test_an_archive_that_swells_is_left_out():
+def test_a_decompression_bomb_is_omitted():
     bundle = made(archives={"a.tar.gz": _bundle.archive({"a/x.txt": b"x" * (2 * _evidence.LIMIT + 1)})})
     assert [name for name in bundle.inside if name.startswith("evidence")] == [] and bundle.left_out
 
 
-def test_what_does_not_fit_is_left_out_and_told(monkeypatch):
+def test_files_beyond_the_size_limit_are_omitted_and_reported(monkeypatch):
     monkeypatch.setattr(_support_bundle, "LIMIT", 2000)
     bundle = made(files={"a.json": b"x" * 900, "b.json": b"y" * 1900})
     assert "a.json" in bundle.inside and "b.json" not in bundle.inside and "b.json: 1900 bytes" in bundle.left_out[0]

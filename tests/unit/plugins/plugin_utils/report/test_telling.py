@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Looks every half an hour for weeks: what they leave on the controller, and what others still find there."""
+"""What weeks of half-hourly checks leave on the controller, and what other runs can still find there."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ START = 1769310000
 
 @pytest.fixture
 def controller(tmp_path, monkeypatch):
-    """Time passes only by looks."""
+    """Set up a controller on which only checks advance the time."""
     with chat.running() as server:
         found = Controller(str(tmp_path / "reports"), server)
         monkeypatch.setattr(time, "time", lambda: float(found.now))
@@ -33,7 +33,7 @@ class Controller:
         self.reports, self.server, self.now = reports, server, START
 
     def run(self, make=cases.healthy, notify=True, **changes):
-        """A run half an hour after the one before it. Returns its id and what became of the message."""
+        """Simulate a run half an hour after the previous one, and return its ID and the notification's outcome."""
         self.now += 1800
         moment = time.gmtime(self.now)
         run = time.strftime("%Y%m%dT%H%M%S.000000Z", moment)
@@ -55,14 +55,14 @@ def repaired(**changes):
 
 
 def offline(**changes):
-    """A look of a laptop without a network."""
+    """Simulate a check from a laptop without a network."""
     lost = [_findings.make("CONTROLLER_OFFLINE", None, ["timed out"])]
     return _report.build(
         cases.diagnosis(22, cases.names(22), lost, alive=0), None, {}, {**cases.RUN, **changes}, observations={}
     )
 
 
-def test_a_rollback_finds_its_run_after_weeks_of_looks(controller):
+def test_a_rollback_finds_its_run_after_weeks_of_checks(controller):
     repair, _said = controller.run(repaired, notify=False)
     for _number in range(14 * 48):
         controller.look()
@@ -71,7 +71,7 @@ def test_a_rollback_finds_its_run_after_weeks_of_looks(controller):
     assert _report_files.measured_restarts(controller.reports, before)
 
 
-def test_reports_that_nobody_was_told_of_are_kept_for_a_day(controller):
+def test_reports_without_a_notification_are_kept_for_a_day(controller):
     person, _said = controller.run(notify=False, diagnose_only=True)
     first, said = controller.look()
     assert said == "sent"
@@ -85,12 +85,12 @@ def test_reports_that_nobody_was_told_of_are_kept_for_a_day(controller):
     assert {person, first, noted, newest} <= set(left) and quiet not in left
     assert len(os.listdir(os.path.join(controller.reports, noted))) == 4
     assert os.path.isdir(os.path.join(controller.reports, "latest"))
-    # Those of a day, and the few that people were told of.
+    # These are the reports of one day, and the few that led to a notification.
     assert len(left) < 48 + 8
     assert len(controller.server.texts) == 4
 
 
-def test_a_run_that_acts_keeps_its_report(controller):
+def test_a_run_that_changes_something_keeps_its_report(controller):
     controller.look()
     acted, said = controller.run()
     assert said.startswith("none")
@@ -99,8 +99,8 @@ def test_a_run_that_acts_keeps_its_report(controller):
     assert acted in controller.runs()
 
 
-def test_days_without_a_network_make_no_node_a_lost_one(controller):
-    """The laptop that looks was on a journey."""
+def test_days_without_a_network_mark_no_node_as_lost(controller):
+    """The laptop that runs the checks was offline."""
     controller.look()
     for _number in range(3 * 48):
         controller.look(offline)
@@ -117,7 +117,7 @@ def test_a_new_channel_gets_a_first_message(controller):
 
 
 @pytest.mark.parametrize("content", [b"", b"{", b"[]", b"\xff\xfe", b"[" * 100000])
-def test_a_broken_memory_is_replaced(controller, content):
+def test_a_damaged_alert_state_is_replaced(controller, content):
     controller.look()
     path = os.path.join(controller.reports, _telling.NAME)
     with open(path, "wb") as file:
