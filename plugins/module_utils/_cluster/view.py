@@ -1,10 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What nodes report about their cluster, and what follows from it. Pure: no clock, no network, no files.
+"""Summarize what nodes report about their cluster, and evaluate it. Pure: no clock, no network, no files.
 
-A `Sample` is one answer of one node, a `View` what one node reported over a window, and a `State` what all views
-together prove (`judge`). One sample proves nothing about a peer. Only a heartbeat record that moves does.
+A `Sample` is one response of one node. A `View` is what one node reported over a window. A `ClusterState` is what all
+views together prove (`evaluate_cluster`). One sample proves nothing about a peer; only a heartbeat timestamp that
+advances does.
 """
 
 from __future__ import annotations
@@ -22,15 +23,15 @@ Json = t.Dict[str, t.Any]
 
 @t.final
 class Answer(t.TypedDict):
-    """One answer of one node, as it came."""
+    """One unprocessed response of one node."""
 
-    # Seconds by any clock that only moves forward, the same for all samples of a window.
+    # Seconds on a monotonic clock, which is the same for all samples of a window.
     time: float
     # The bodies of `GET /status` and `GET /health`.
     status: Json | None
     health: Json | None
     error: str | None
-    # Epoch seconds by the clock of the node that answered, if it tells.
+    # Epoch seconds on the responding node's clock, if it reports them.
     clock: float | None
 
 
@@ -49,31 +50,33 @@ class Facts(t.TypedDict):
     capabilities: list[str] | None
     version: str | None
     lag_ms: float | None
-    # Of the orchestrator, not of the machine.
+    # The uptime of the orchestrator, not of the machine.
     uptime_seconds: float | None
 
 
 @t.final
 class Sample(Facts):
-    """The parts of an answer that a `View` needs: small enough to be kept and sent by the hundred."""
+    """The parts of a response that a `View` needs. It is small enough to keep and send hundreds."""
 
     time: float
     clock: float | None
     answers: bool
     error: str | None
     node_id: str | None
-    # {peer: its last heartbeat, in epoch seconds}
+    # The last heartbeat of each peer, in epoch seconds.
     peers: dict[str, float | None] | None
-    # {peer: after how many seconds without a heartbeat the node gives it up}, where the software tells.
+    # After how many seconds without a heartbeat the node declares each peer dead, if the software reports that.
     patience: dict[str, float]
 
 
 class Peer(t.TypedDict):
+    """What one observer knows about the heartbeats of one peer."""
+
     # Whether it sent a heartbeat within the window.
     moved: bool
-    # Whether it has been silent for a whole window. Neither is true if the answers were too few or too late to tell.
+    # Whether it sent none for a whole window. Both are false if the responses were too few or too late to decide.
     silent: bool
-    # Seconds since its last heartbeat. None if the observer has given it up, or does not tell when it would.
+    # Seconds since its last heartbeat. None if the observer has declared it dead, or does not report its timeout.
     quiet_for: float | None
 
 
@@ -81,20 +84,20 @@ class View(Facts):
     """What one node reports about its cluster over a window."""
 
     observer: str
-    # Whether the newest sample was answered, under the right name.
+    # Whether the node responded to the newest request, under the right name.
     answers: bool
     error: str | None
-    # The name in the newest answer, if it is not the observer's.
+    # The name in the newest response, if it is not the observer's.
     other_name: str | None
     # Whether it is a voter that has lost its election state.
     state_lost: bool
     samples: int
-    # How many samples were not answered.
+    # How many requests got no response.
     failures: int
     window: float
     roles_seen: list[str]
     leaders_seen: list[str]
-    # Seconds for which it has named its present leader, with the same role and term.
+    # For how many seconds it has reported its current leader, with the same role and term.
     leader_for: float
     peers: dict[str, Peer]
 
@@ -105,10 +108,10 @@ LEADER_SECONDS = 35.0
 # adopt it again with the next heartbeat. A gap of up to this many seconds is not a change of leader.
 LEADER_GAP = 20.0
 
-# (role, leader, term)
+# The role, leader and term that a node reports.
 Lead = t.Tuple[t.Optional[str], t.Optional[str], t.Optional[int]]
 
-# {node: its view}, None for a node that was asked and did not answer.
+# The view of each node, or None for a node that was queried and did not respond.
 Views = t.Mapping[str, t.Optional[t.Mapping[str, t.Any]]]
 
 
@@ -122,10 +125,10 @@ class Quorum(t.TypedDict):
 
 class NodeState(t.TypedDict):
     connected: bool
-    # None: the node was not asked.
+    # None if the node was not queried.
     answers: bool | None
     seen_by: list[str]
-    # Nodes that have not heard it for a whole window.
+    # The nodes that received no heartbeat from it for a whole window.
     missed_by: list[str]
     role: str | None
     leader_id: str | None
@@ -147,7 +150,7 @@ class StateSummary(t.TypedDict):
 
 
 class State(StateSummary):
-    """What all views together prove."""
+    """What all views together prove about the cluster and each of its nodes."""
 
     nodes: dict[str, NodeState]
 
@@ -167,7 +170,7 @@ class ReachedState(WatchedState):
 
 
 class Round(t.TypedDict):
-    """One answer of every node that is asked."""
+    """One response from every node that is queried."""
 
     time: float
     nodes: t.Mapping[str, Answer | Sample]
@@ -175,14 +178,14 @@ class Round(t.TypedDict):
 
 _Value = t.TypeVar("_Value")
 
-# Names for the event-loop lag in milliseconds, the best first.
+# The keys that may hold the event-loop lag in milliseconds, in order of preference.
 _LAG_KEYS = ("loop_lag_max_ms", "event_loop_lag_max_ms", "event_loop_lag_ms", "loop_lag_ms", "lag_ms")
 # Every release of the embedded orchestrator reports a lost election state with these words in `election_fault`.
 _STATE_LOST = "election.journal is lost, and "
 
 
 def _mapping(value: object) -> t.Mapping[str, t.Any]:
-    """The mapping itself. Empty if the part was not collected or has another shape."""
+    """Return the value if it is a mapping, or an empty one if that part was not collected or has another type."""
     return value if isinstance(value, dict) and not isinstance(value.get("error"), str) else {}
 
 
@@ -200,7 +203,7 @@ def _number(value: object) -> float | None:
 
 
 def _last_entry(election: t.Mapping[str, t.Any]) -> str | None:
-    """The newest leadership that the election's log records."""
+    """Describe the newest leadership in the election's log."""
     history = election.get("history")
     last = history[-1] if isinstance(history, list) and history else None
     if not isinstance(last, list) or len(last) != 2:
@@ -213,7 +216,7 @@ def _boolean(value: object) -> bool | None:
 
 
 def epoch_seconds(value: object) -> float | None:
-    """Epoch seconds of a number, of a number in text or of ISO 8601 text (naive is UTC); None for anything else."""
+    """Convert a number, a numeric string or an ISO 8601 time (UTC by default) to epoch seconds, or return None."""
     if not isinstance(value, str):
         return _number(value)
     with contextlib.suppress(ValueError):
@@ -229,7 +232,7 @@ def _names(value: object) -> list[str] | None:
 
 
 def _first(values: t.Iterable[_Value | None]) -> _Value | None:
-    """The first value that is not None."""
+    """Return the first value that is not None."""
     return next((value for value in values if value is not None), None)
 
 
@@ -239,29 +242,29 @@ def _lag(*parts: t.Mapping[str, t.Any]) -> float | None:
 
 
 def _heartbeats(status: t.Mapping[str, t.Any]) -> dict[str, float | None]:
-    """{peer: its last heartbeat in epoch seconds}, from `peers` and `all_peers` of a status. The later one wins."""
-    found: dict[str, float | None] = {}
+    """Return each peer's last heartbeat in epoch seconds. If `peers` and `all_peers` differ, the later one wins."""
+    last_heartbeats: dict[str, float | None] = {}
     for part in ("all_peers", "peers"):
         for name, record in _mapping(status.get(part)).items():
             if isinstance(record, dict) and isinstance(name, str):
-                beats = (found.get(name), epoch_seconds(record.get("last_heartbeat")))
-                found[name] = max((beat for beat in beats if beat is not None), default=None)
-    return found
+                beats = (last_heartbeats.get(name), epoch_seconds(record.get("last_heartbeat")))
+                last_heartbeats[name] = max((beat for beat in beats if beat is not None), default=None)
+    return last_heartbeats
 
 
 def _patience(status: t.Mapping[str, t.Any]) -> dict[str, float]:
-    """{peer: after how many seconds without a heartbeat the node gives it up}. RingRift's orchestrator tells it."""
+    """Return after how many seconds without a heartbeat RingRift's orchestrator declares each peer dead."""
     records = {name: _mapping(record) for name, record in _mapping(status.get("peers")).items()}
-    found = {str(name): _number(record.get("effective_timeout")) for name, record in records.items()}
-    return {name: seconds for name, seconds in found.items() if seconds}
+    timeouts = {str(name): _number(record.get("effective_timeout")) for name, record in records.items()}
+    return {name: seconds for name, seconds in timeouts.items() if seconds}
 
 
 def reduce_sample(sample: Answer | Sample) -> Sample:
-    """The parts of an answer that a `View` needs. A sample that is already reduced is returned as it is."""
+    """Return the parts of a response that a `View` needs. A sample that is already reduced is returned unchanged."""
     if "answers" in sample:
         return sample
     status, health = _mapping(sample.get("status")), _mapping(sample.get("health"))
-    own = _mapping(status.get("self"))
+    self_status = _mapping(status.get("self"))
     term = _first(map(_number, (status.get("term"), _mapping(status.get("raft")).get("term"), health.get("term"))))
     leaders = (status.get("leader_id"), status.get("effective_leader_id"), health.get("leader_id"))
     has_peers = any(_mapping(status.get(part)) or status.get(part) == {} for part in ("peers", "all_peers"))
@@ -278,11 +281,11 @@ def reduce_sample(sample: Answer | Sample) -> Sample:
         "voting": _first((_boolean(status.get("voting")), _boolean(health.get("voting")))),
         "election_fault": _text(status.get("election_fault")) or _text(health.get("election_fault")),
         "last_entry": _last_entry(_mapping(status.get("election"))),
-        "nat_blocked": _boolean(own.get("nat_blocked")),
-        "relay_via": _text(own.get("relay_via")),
-        "capabilities": _names(own.get("capabilities")),
-        "version": _text(own.get("version")) or _text(status.get("version")) or _text(health.get("version")),
-        "lag_ms": _lag(health, status, own),
+        "nat_blocked": _boolean(self_status.get("nat_blocked")),
+        "relay_via": _text(self_status.get("relay_via")),
+        "capabilities": _names(self_status.get("capabilities")),
+        "version": _text(self_status.get("version")) or _text(status.get("version")) or _text(health.get("version")),
+        "lag_ms": _lag(health, status, self_status),
         "uptime_seconds": _number(health.get("uptime_seconds", status.get("uptime_seconds"))),
         "peers": _heartbeats(status) if has_peers else None,
         "patience": _patience(status),
@@ -290,7 +293,7 @@ def reduce_sample(sample: Answer | Sample) -> Sample:
 
 
 def _peers(samples: t.Iterable[Sample | None]) -> dict[str, Peer]:
-    """What the records of one observer prove about each peer. `samples` come oldest first."""
+    """Return what one observer's records prove about each peer. `samples` is ordered oldest first."""
     heartbeats = Heartbeats()
     for sample in samples:
         if sample and sample["answers"]:
@@ -303,69 +306,70 @@ def _unique(values: t.Iterable[_Value | None]) -> list[_Value]:
 
 
 def view_from_samples(observer: str, samples: t.Sequence[Answer | Sample]) -> View:
-    """The view of `observer` (the node's name in the hosts file) over all `samples`, oldest first.
+    """Return the view of `observer`, the node's name in the hosts file, from its `samples`, oldest first.
 
-    A node that answers under another name, such as its host name, counts as not answering. Never raises, whatever a
-    node sends.
+    A node that responds under another name, such as its host name, counts as not responding. This function never
+    raises, whatever a node sends.
     """
     reduced = [reduce_sample(sample) for sample in samples]
-    answered = [sample for sample in reduced if sample["answers"]]
-    latest = answered[::-1]
-    newest = latest[0] if latest else None
+    responses = [sample for sample in reduced if sample["answers"]]
+    newest_first = responses[::-1]
+    newest = newest_first[0] if newest_first else None
 
-    answers = bool(reduced and reduced[-1]["answers"])
+    responds = bool(reduced and reduced[-1]["answers"])
     error = reduced[-1]["error"] if reduced else "not sampled"
-    name = _first(sample["node_id"] for sample in latest)
-    other_name = name if answers and name != observer else None
+    name = _first(sample["node_id"] for sample in newest_first)
+    other_name = name if responds and name != observer else None
     if other_name:
-        answers, error = False, f"answers under the name {other_name}"
+        responds, error = False, f"answers under the name {other_name}"
     return {
         "observer": observer,
-        "answers": answers,
-        "error": None if answers else error,
+        "answers": responds,
+        "error": None if responds else error,
         "other_name": other_name,
         "samples": len(reduced),
-        "failures": len(reduced) - len(answered),
+        "failures": len(reduced) - len(responses),
         "window": reduced[-1]["time"] - reduced[0]["time"] if reduced else 0.0,
-        "roles_seen": _unique(sample["role"] for sample in answered),
-        "leaders_seen": _unique(sample["leader_id"] for sample in answered),
-        "leader_for": _leader_for(latest),
-        # These can end, so only the newest answer counts.
+        "roles_seen": _unique(sample["role"] for sample in responses),
+        "leaders_seen": _unique(sample["leader_id"] for sample in responses),
+        "leader_for": _leader_for(newest_first),
+        # These values can be cleared, so only the newest response counts.
         "role": newest["role"] if newest else None,
         "leader_id": newest["leader_id"] if newest else None,
         "voting": newest["voting"] if newest else None,
         "election_fault": newest["election_fault"] if newest else None,
         "state_lost": newest is not None and _STATE_LOST in (newest["election_fault"] or ""),
         "relay_via": newest["relay_via"] if newest else None,
-        # These last, so the newest answer that has them counts.
-        "term": _first(sample["term"] for sample in latest),
-        "voter_node_ids": _first(sample["voter_node_ids"] for sample in latest),
-        "last_entry": _first(sample["last_entry"] for sample in latest),
-        "nat_blocked": _first(sample["nat_blocked"] for sample in latest),
-        "capabilities": _first(sample["capabilities"] for sample in latest),
-        "version": _first(sample["version"] for sample in latest),
-        "uptime_seconds": _first(sample["uptime_seconds"] for sample in latest),
-        "lag_ms": max((sample["lag_ms"] for sample in answered if sample["lag_ms"] is not None), default=None),
-        "peers": _peers(answered),
+        # These values persist, so the newest response that has them counts.
+        "term": _first(sample["term"] for sample in newest_first),
+        "voter_node_ids": _first(sample["voter_node_ids"] for sample in newest_first),
+        "last_entry": _first(sample["last_entry"] for sample in newest_first),
+        "nat_blocked": _first(sample["nat_blocked"] for sample in newest_first),
+        "capabilities": _first(sample["capabilities"] for sample in newest_first),
+        "version": _first(sample["version"] for sample in newest_first),
+        "uptime_seconds": _first(sample["uptime_seconds"] for sample in newest_first),
+        "lag_ms": max((sample["lag_ms"] for sample in responses if sample["lag_ms"] is not None), default=None),
+        "peers": _peers(responses),
     }
 
 
 def lead_of(sample: Sample) -> Lead:
-    """What an answer says about the lead."""
+    """Return the role, leader and term in a response."""
     return sample["role"], sample["leader_id"], sample["term"]
 
 
-def _leader_for(latest: t.Sequence[Sample]) -> float:
-    """Since when a node has said the same about the lead. `latest`: its answers, the newest first."""
-    same = list(itertools.takewhile(lambda sample: lead_of(sample) == lead_of(latest[0]), latest))
-    return same[0]["time"] - same[-1]["time"] if same else 0.0
+def _leader_for(newest_first: t.Sequence[Sample]) -> float:
+    """Return for how many seconds a node has reported the same role, leader and term."""
+    unchanged = list(itertools.takewhile(lambda sample: lead_of(sample) == lead_of(newest_first[0]), newest_first))
+    return unchanged[0]["time"] - unchanged[-1]["time"] if unchanged else 0.0
 
 
 def over_window(view: View | None) -> View | None:
-    """The view, with the only leader that it named within the window if its newest answer names none.
+    """Return the view with its leader smoothed over the window, for reports. The guard uses the newest response.
 
-    For reports: an orchestrator that is blocked for a moment does not disagree. The guard uses the newest answer. What
-    came before does not count if the node has named its leader for LEADER_SECONDS since: there was an election.
+    If the newest response has no leader and the node reported only one within the window, that one is used: an
+    orchestrator that is blocked for a moment does not disagree. If the node has reported its leader for
+    LEADER_STABLE_SECONDS, earlier leaders are dropped, because there was an election.
     """
     if view and view["leader_id"] and view.get("leader_for", 0.0) >= LEADER_SECONDS:
         return {**view, "leaders_seen": [view["leader_id"]], "roles_seen": [view["role"]] if view["role"] else []}
@@ -375,73 +379,73 @@ def over_window(view: View | None) -> View | None:
 
 
 def abstains(view: t.Mapping[str, t.Any] | None) -> bool:
-    """Whether a node reports that it does not vote. Orchestrators that report nothing count as voting."""
+    """Return whether a node reports that it does not vote. Orchestrators that report nothing count as voting."""
     return bool(view and view["voting"] is False)
 
 
 def majority(voters: t.Iterable[str]) -> int:
-    """How many of `voters` (names) make a majority."""
+    """Return how many of the `voters` form a quorum."""
     return len(set(voters)) // 2 + 1
 
 
 def same_voters(reported: t.Collection[str], listed: t.Collection[str], needed: t.Collection[str]) -> bool:
-    """Whether the voters that a node reports are those `listed` in the hosts file.
+    """Return whether the voters that a node reports are those `listed` in the hosts file.
 
-    Listed voters that are not `needed`, because they are out of the cluster, may be missing.
+    Listed voters that are not `needed`, because they are disconnected, may be missing.
     """
     return set(needed) <= set(reported) <= {*listed, *needed}
 
 
 def judge(views: Views, expected: t.Iterable[str], voters: t.Iterable[str], without: t.Iterable[str] = ()) -> State:
-    """What the views prove together.
+    """Return what the views together prove.
 
     `expected` and `voters` are names from the hosts file. Nodes in `without` count as down whatever they report.
 
-    A node is connected if another node that answers has heard it within the window. A busy node may answer too late and
-    still take part. A voter only counts for the quorum if it also answers, or was not asked, and does not
-    report that it abstains.
+    A node is connected if another responding node has received its heartbeat within the window, so a busy node that
+    responds too late can still be connected. A voter counts towards quorum if it is connected, responds (or was not
+    queried), and does not report that it abstains.
     """
     down = set(without)
     voters = _unique(voters)
     expected = _unique(expected)
     names = _unique([*expected, *voters, *views])
-    speaking = {name: view for name, view in views.items() if view and view["answers"] and name not in down}
+    responding = {name: view for name, view in views.items() if view and view["answers"] and name not in down}
     seen_by: dict[str, list[str]] = {name: [] for name in names}
     missed_by: dict[str, list[str]] = {name: [] for name in names}
-    for observer, view in speaking.items():
-        for peer, record in view["peers"].items():
+    for observer, view in responding.items():
+        for peer, peer_status in view["peers"].items():
             if peer == observer or peer not in seen_by:
                 continue
-            if record["moved"]:
+            if peer_status["moved"]:
                 seen_by[peer].append(observer)
-            elif record.get("silent"):
+            elif peer_status.get("silent"):
                 missed_by[peer].append(observer)
 
     nodes: dict[str, NodeState] = {}
     for name in names:
-        asked_view = views.get(name)
-        answers = bool(asked_view and asked_view["answers"]) if name in views else None
+        own_view = views.get(name)
+        answers = bool(own_view and own_view["answers"]) if name in views else None
         nodes[name] = {
-            # Nobody else can see the only node of a cluster.
+            # The only node of a cluster has no peer that could receive its heartbeats.
             "connected": name not in down and bool(seen_by[name] or (answers and len(names) == 1)),
             "answers": answers,
             "seen_by": seen_by[name],
             "missed_by": missed_by[name],
-            "role": asked_view["role"] if asked_view else None,
-            "leader_id": asked_view["leader_id"] if asked_view else None,
-            "term": asked_view["term"] if asked_view else None,
+            "role": own_view["role"] if own_view else None,
+            "leader_id": own_view["leader_id"] if own_view else None,
+            "term": own_view["term"] if own_view else None,
         }
 
     serving = [name for name in voters if nodes[name]["connected"] and nodes[name]["answers"] is not False]
     alive = [name for name in serving if not abstains(views.get(name))]
-    named = {speaking[name]["leader_id"] for name in (alive if voters else expected) if name in speaking}
-    claiming = {name for name, view in speaking.items() if view["role"] == "leader"}
-    leader = next(iter(named)) if len(named) == 1 else None
+    reported_leaders = {responding[name]["leader_id"] for name in (alive if voters else expected) if name in responding}
+    claiming = {name for name, view in responding.items() if view["role"] == "leader"}
+    leader = next(iter(reported_leaders)) if len(reported_leaders) == 1 else None
     # A leader that is not a voter may be out of reach, such as a Mac behind a home router. Others see its heartbeat.
-    heard = (
+    leader_has_heartbeat = (
         leader is not None
-        and leader not in (*voters, *speaking)
-        and any(leader in view["peers"] and view["peers"][leader]["moved"] for view in speaking.values())
+        and leader not in (*voters, *responding)
+        and any(leader in view["peers"] and view["peers"][leader]["moved"] for view in responding.values())
     )
     connected_ids = [name for name in expected if nodes[name]["connected"]]
     return {
@@ -450,9 +454,9 @@ def judge(views: Views, expected: t.Iterable[str], voters: t.Iterable[str], with
         "connected_ids": connected_ids,
         "missing": [name for name in expected if not nodes[name]["connected"]],
         "leader": leader,
-        "leaders_seen": _unique(seen for view in speaking.values() for seen in view["leaders_seen"]),
-        "leader_agreed": leader is not None and (claiming == {leader} or (heard and not claiming)),
-        "term": max((view["term"] for view in speaking.values() if view["term"] is not None), default=None),
+        "leaders_seen": _unique(seen for view in responding.values() for seen in view["leaders_seen"]),
+        "leader_agreed": leader is not None and (claiming == {leader} or (leader_has_heartbeat and not claiming)),
+        "term": max((view["term"] for view in responding.values() if view["term"] is not None), default=None),
         "quorum": {
             "voters": len(voters),
             "alive": len(alive),
@@ -465,40 +469,40 @@ def judge(views: Views, expected: t.Iterable[str], voters: t.Iterable[str], with
 
 
 def leaders_in_words(state: State) -> str:
-    """Who is named as leader, and who claims to lead: for messages about nodes that do not agree."""
-    answering = {name: node for name, node in state["nodes"].items() if node["answers"]}
-    naming = sorted({node["leader_id"] or "nobody" for node in answering.values()})
-    claiming = sorted(name for name, node in answering.items() if node["role"] == "leader")
-    return f"named {', '.join(naming) or 'by no one'}, calling themselves leader: {', '.join(claiming) or 'none'}"
+    """Describe which leaders the nodes report and which nodes claim to lead, for messages about a disagreement."""
+    responding = {name: node for name, node in state["nodes"].items() if node["answers"]}
+    reported = sorted({node["leader_id"] or "nobody" for node in responding.values()})
+    claiming = sorted(name for name, node in responding.items() if node["role"] == "leader")
+    return f"named {', '.join(reported) or 'by no one'}, calling themselves leader: {', '.join(claiming) or 'none'}"
 
 
 def shortfall(state: State, min_connected: int) -> list[str]:
-    """Why a cluster is not healthy, as sentences. Empty if it is."""
-    lacks = []
+    """Return why a cluster is not healthy, one sentence each. The list is empty if it is healthy."""
+    problems = []
     if state["connected"] < min_connected:
-        lacks.append(
+        problems.append(
             f"{state['connected']} of {state['expected']} nodes are connected, {min_connected} are asked for; "
             f"missing: {', '.join(state['missing'])}"
         )
     quorum = state["quorum"]
     if not quorum["ok"]:
-        lacks.append(f"{quorum['alive']} of {quorum['voters']} voters are alive, a majority is {quorum['majority']}")
+        problems.append(f"{quorum['alive']} of {quorum['voters']} voters are alive, a majority is {quorum['majority']}")
     if not state["leader_agreed"]:
-        lacks.append(f"there is no agreed leader: {leaders_in_words(state)}")
-    return lacks
+        problems.append(f"there is no agreed leader: {leaders_in_words(state)}")
+    return problems
 
 
 def reached(state: WatchedState, stable_for: float) -> ReachedState:
-    """The state, with whether the cluster has been healthy under one leader for the last `stable_for` seconds."""
-    lasted = state["healthy"] and state["stable_for"] >= stable_for
+    """Add to the state whether the cluster has been healthy under one leader for the last `stable_for` seconds."""
+    is_stable = state["healthy"] and state["stable_for"] >= stable_for
     reason = state["reason"]
-    if state["healthy"] and not lasted:
+    if state["healthy"] and not is_stable:
         reason = f"healthy for {state['stable_for']:.1f} s only, {stable_for:g} s are asked for"
-    return {**state, "reached": lasted, "reason": reason}
+    return {**state, "reached": is_stable, "reason": reason}
 
 
 class Watch:
-    """Judges a cluster over a sliding window of rounds. The time comes with each round."""
+    """Evaluates a cluster over a sliding window of rounds. Each round has its own time."""
 
     def __init__(
         self,
@@ -510,7 +514,7 @@ class Watch:
         listed: t.Collection[str] = (),
         required_leader: str | None = None,
     ) -> None:
-        """`listed`: the voters of the hosts file, if the nodes have to use that list."""
+        """Start with an empty window. `listed` has the hosts file's voters, if the nodes must use that list."""
         self.required_leader = required_leader
         self.expected = list(expected)
         self.voters = list(voters)
@@ -522,66 +526,73 @@ class Watch:
         self._rounds: list[tuple[float, dict[str, Sample]]] = []
         self._healthy_since: float | None = None
         self._leader: str | None = None
-        # {node: the leader that it named last, and when}
-        self._last_named: dict[str, tuple[str, float]] = {}
+        # The leader that each node reported last, and when.
+        self._last_reported_leader: dict[str, tuple[str, float]] = {}
 
     def add(self, this_round: Round) -> WatchedState:
-        """Adds a round, and returns the state over the window."""
+        """Add a round, and return the state over the window."""
         now = this_round["time"]
-        # One round from before the window stays, so that the rest spans the whole window.
+        # One round from before the window is kept, so that the rounds span the whole window.
         while len(self._rounds) > 1 and now - self._rounds[1][0] >= self.window:
             self._rounds.pop(0)
         self._rounds.append((now, {name: reduce_sample(sample) for name, sample in this_round["nodes"].items()}))
         self.samples += 1
-        state = judge(self._without_gaps(self.views(), now), self.expected, self.voters, self.without)
-        lacks = shortfall(state, self.min_connected) + self._other_lists()
+        state = judge(self._fill_leader_gaps(self.views(), now), self.expected, self.voters, self.without)
+        problems = shortfall(state, self.min_connected) + self._voter_list_problems()
         if state["leader_agreed"] and self.required_leader not in (None, state["leader"]):
-            lacks.append(f"{state['leader']} leads instead of {self.required_leader}")
-        if lacks or state["leader"] != self._leader:
+            problems.append(f"{state['leader']} leads instead of {self.required_leader}")
+        if problems or state["leader"] != self._leader:
             self._healthy_since = None
         self._leader = state["leader"]
-        if not lacks and self._healthy_since is None:
+        if not problems and self._healthy_since is None:
             self._healthy_since = now
         return {
             **state,
             "samples": self.samples,
             "stable_for": 0.0 if self._healthy_since is None else now - self._healthy_since,
-            "healthy": not lacks,
-            "reason": "; ".join(lacks) or None,
+            "healthy": not problems,
+            "reason": "; ".join(problems) or None,
         }
 
-    def _without_gaps(self, views: dict[str, View], now: float) -> dict[str, View]:
-        """Return the views with the last leader of each node of RingRift's orchestrator that has none for a moment."""
+    def _fill_leader_gaps(self, views: dict[str, View], now: float) -> dict[str, View]:
+        """Return the views with the last leader filled in where RingRift's orchestrator briefly reports none."""
         for name, view in views.items():
             if view["leader_id"] and view["answers"]:
-                self._last_named[name] = view["leader_id"], now
-            elif name in self._last_named and view["voting"] is None and now - self._last_named[name][1] <= LEADER_GAP:
-                view["leader_id"] = self._last_named[name][0]
+                self._last_reported_leader[name] = view["leader_id"], now
+            elif (
+                name in self._last_reported_leader
+                and view["voting"] is None
+                and now - self._last_reported_leader[name][1] <= LEADER_GAP
+            ):
+                view["leader_id"] = self._last_reported_leader[name][0]
         return views
 
-    def _other_lists(self) -> list[str]:
-        """Which voters use another list of voters than the hosts file's."""
-        lists = {name: view["voter_node_ids"] for name, view in self.views().items() if self.listed and view["answers"]}
-        others = [
+    def _voter_list_problems(self) -> list[str]:
+        """Return a problem if any voter uses a voter list that differs from the hosts file."""
+        voter_lists = {
+            name: view["voter_node_ids"] for name, view in self.views().items() if self.listed and view["answers"]
+        }
+        mismatches = [
             f"{name} counts {', '.join(names)}"
-            for name, names in lists.items()
+            for name, names in voter_lists.items()
             if names and name in self.voters and not same_voters(names, self.listed, self.voters)
         ]
-        return [f"the list of voters is still changing: {'; '.join(others)}"] if others else []
+        return [f"the list of voters is still changing: {'; '.join(mismatches)}"] if mismatches else []
 
     def views(self, seconds: float = math.inf) -> dict[str, View]:
-        """{node: its view} over the window, for all nodes of the newest round.
+        """Return the view over the window of each node in the newest round.
 
-        `seconds` limits how far back answers count, but not heartbeats: those may move only once a minute.
+        `seconds` limits how far back responses count. Heartbeats use the whole window, because they may arrive only
+        once a minute.
         """
         if not self._rounds:
             return {}
         now, newest = self._rounds[-1]
-        # One round from before these seconds stays, so that the rest spans all of them.
+        # One round from before this period is kept, so that the rounds span all of it.
         first = max(0, sum(now - time >= seconds for time, _nodes in self._rounds) - 1)
-        found: dict[str, View] = {}
+        views: dict[str, View] = {}
         for name in newest:
             samples = [nodes.get(name) for _time, nodes in self._rounds]
-            found[name] = view_from_samples(name, [sample for sample in samples[first:] if sample])
-            found[name]["peers"] = _peers(samples)
-        return found
+            views[name] = view_from_samples(name, [sample for sample in samples[first:] if sample])
+            views[name]["peers"] = _peers(samples)
+        return views

@@ -48,15 +48,15 @@ _DEFAULTS: dict[tuple[object, str], t.Callable[[Partial], object]] = {
 }
 
 
-def complete(record: t.Callable[..., _Record], given: Partial | None) -> _Record:
-    """Return a copy of `given` with every required key of the TypedDict `record`, at all levels."""
-    given = given or {}
-    completed = dict(given)
+def complete(record: t.Callable[..., _Record], partial: Partial | None) -> _Record:
+    """Return a copy of `partial` with every required key of the TypedDict `record`, at all levels."""
+    partial = partial or {}
+    completed = dict(partial)
     for key, hint in _required(record).items():
-        if key not in given and (record, key) in _DEFAULTS:
-            completed[key] = _DEFAULTS[record, key](given)
+        if key not in partial and (record, key) in _DEFAULTS:
+            completed[key] = _DEFAULTS[record, key](partial)
         else:
-            completed[key] = _value(hint, given.get(key))
+            completed[key] = _complete_value(hint, partial.get(key))
     return t.cast(_Record, completed)
 
 
@@ -65,66 +65,66 @@ def _required(record: t.Any) -> dict[str, t.Any]:
     return {key: hint for key, hint in t.get_type_hints(record).items() if key in record.__required_keys__}
 
 
-def _value(hint: t.Any, given: t.Any) -> object:
+def _complete_value(hint: t.Any, value: t.Any) -> object:
     kind, arguments = t.get_origin(hint), t.get_args(hint)
     if kind in (t.Union, types.UnionType):
         is_record = t.is_typeddict(arguments[0])
-        return (complete(arguments[0], given) if given else None) if is_record else given
+        return (complete(arguments[0], value) if value else None) if is_record else value
     if kind is list:
-        return [_value(arguments[0], item) for item in given or ()]
+        return [_complete_value(arguments[0], item) for item in value or ()]
     if kind is dict:
         # An empty entry would otherwise become a record, such as an attempt to connect that has failed.
-        entries = {key: item for key, item in (given or {}).items() if item or not t.is_typeddict(arguments[1])}
-        return {key: _value(arguments[1], item) for key, item in entries.items()}
+        entries = {key: item for key, item in (value or {}).items() if item or not t.is_typeddict(arguments[1])}
+        return {key: _complete_value(arguments[1], item) for key, item in entries.items()}
     # Only the collection creates findings, so they are complete.
     if t.is_typeddict(hint) and hint is not Finding:
-        return complete(hint, given)
-    return hint() if given is None and hint in (str, int, float, bool) else given
+        return complete(hint, value)
+    return hint() if value is None and hint in (str, int, float, bool) else value
 
 
-def observation(given: Partial) -> Observation:
+def observation(partial: Partial) -> Observation:
     """Return a complete observation."""
-    completed = complete(Observation, given)
-    if not given.get("overlay"):
+    completed = complete(Observation, partial)
+    if not partial.get("overlay"):
         # Otherwise it would show that Tailscale is not installed.
         completed["errors"].setdefault("overlay", "not reported")
     return completed
 
 
-def observations(given: t.Mapping[str, Partial | None] | None) -> dict[str, Observation]:
+def observations(partials: t.Mapping[str, Partial | None] | None) -> dict[str, Observation]:
     """Return the complete observations of the nodes that have any."""
-    return {name: observation(item) for name, item in (given or {}).items() if item}
+    return {name: observation(partial) for name, partial in (partials or {}).items() if partial}
 
 
-def plan(given: Partial, cluster: Cluster) -> ClusterPlan:
+def plan(partial: Partial, cluster: Cluster) -> ClusterPlan:
     """Return a complete plan with an entry for each member of the cluster."""
     # An empty entry would be dropped.
     members: Partial = {name: {"peers": []} for name, host in cluster["hosts"].items() if host["belongs"]}
-    return complete(ClusterPlan, {**given, "nodes": {**members, **(given.get("nodes") or {})}})
+    return complete(ClusterPlan, {**partial, "nodes": {**members, **(partial.get("nodes") or {})}})
 
 
 def failure(message: str, command: str | None = None) -> Failure:
     """Return the failure for a message of the filter `cluster_unreachable`, which passes on nothing but text."""
-    named = (cause for cause in _causes.with_variants() if message.startswith(f"{cause.meaning}: "))
-    causes = sorted(named, key=lambda cause: not cause.pattern.search(message))
+    matching = (cause for cause in _causes.with_variants() if message.startswith(f"{cause.meaning}: "))
+    causes = sorted(matching, key=lambda cause: not cause.pattern.search(message))
     return Failure(message, causes[0] if causes else _causes.of(message), command)
 
 
-def context(given: Partial) -> Context:
-    """Return what the argument `settings` of the filter `cluster_diagnosis` has besides the limits."""
-    known = {key: value for key, value in given.items() if key in Context._fields and value is not None}
-    commands = given.get("ways_out") or {}
+def context(settings: Partial) -> Context:
+    """Return the parts of the argument `settings` of the filter `cluster_diagnosis` that are not limits."""
+    fields = {key: value for key, value in settings.items() if key in Context._fields and value is not None}
+    commands = settings.get("ways_out") or {}
     converters: dict[str, t.Callable[[str, t.Any], object]] = {
         "targets": lambda _name, target: complete(Target, target),
         "unreachable": lambda name, message: failure(message, commands.get(name)),
         "views": lambda _name, view: complete(View, view) if view else None,
         "unfiltered": lambda _name, reason: _firewall.Missing(reason) if reason else None,
     }
-    for key in converters.keys() & known.keys():
-        known[key] = {name: converters[key](name, value) for name, value in known[key].items()}
-    return Context(**known)
+    for key in converters.keys() & fields.keys():
+        fields[key] = {name: converters[key](name, value) for name, value in fields[key].items()}
+    return Context(**fields)
 
 
-def report(given: Partial) -> Report:
+def report(partial: Partial) -> Report:
     """Return a report with a complete description of its run."""
-    return t.cast(Report, {**given, "run": _report.complete_run(given["run"])})
+    return t.cast(Report, {**partial, "run": _report.complete_run(partial["run"])})

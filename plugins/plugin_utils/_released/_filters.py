@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The filters of the first release, for playbooks that use them. Each calls today's code and answers as it did then."""
+"""The filters of the first release. Each calls the current code, and returns what it returned in that release."""
 
 from __future__ import annotations
 
@@ -36,29 +36,29 @@ PLAN_SETTINGS: Options = {
     "touch": {"type": "list", "elements": "str"},
     "gpu_role": {"type": "raw"},
 }
-# The limits of the first release, with its defaults. All later settings have their present defaults.
+# The limits of the first release, with its defaults. All later settings have their current defaults.
 LIMITS = {"join_grace": 120.0, "lag_limit_ms": 1000.0, "clock_limit": 5.0, "disk_limit_percent": 5.0}
 
 
-def _checked(options: Options, settings: Known | None) -> Data:
-    """The settings in their types: a template makes text of numbers."""
-    found, faults = _settings.checked(options, settings or {})
-    if faults:
-        raise AnsibleFilterError("; ".join(faults))
-    return found
+def _validated(options: Options, settings: Known | None) -> Data:
+    """Return the settings converted to their types, because a template turns numbers into strings."""
+    values, errors = _settings.checked(options, settings or {})
+    if errors:
+        raise AnsibleFilterError("; ".join(errors))
+    return values
 
 
 def cluster_file(text: str, source: str, providers: dict[str, list[str]] | None = None) -> Data:
-    """The cluster that a hosts file describes; every fault of the file in one error."""
+    """Return the cluster that a hosts file describes. One error lists all problems in the file."""
     try:
-        # What stands in the operator's file is data and never rendered.
+        # The content of the operator's file is data, and must never be rendered.
         return t.cast(Data, as_data(_cluster_file.parse(text, source, providers)))
     except (_cluster_file.ClusterFileError, ValueError) as exc:
         raise AnsibleFilterError(str(exc)) from exc
 
 
 def hosts_file_edited(text: str, edits: dict[str, Data], source: str) -> str:
-    """The text of a hosts file with edits applied, as the module hosts_file would write it."""
+    """Return the text of a hosts file with edits applied, as the module `hosts_file` would write it."""
     try:
         return str(as_data(_hosts_edit.edit(text.encode("utf-8"), edits, source).content.decode("utf-8")))
     except _hosts_edit.HostsEditError as exc:
@@ -66,31 +66,31 @@ def hosts_file_edited(text: str, edits: dict[str, Data], source: str) -> str:
 
 
 def cluster_plan(cluster: Known, observations: Known | None = None, settings: Known | None = None) -> Data:
-    """Seeds, relays, the edits of the hosts file that follow from them, and an order of restarts."""
-    given = _checked(PLAN_SETTINGS, settings)
-    role, observed = given.pop("gpu_role", None), _completion.observations(observations)
-    whole = complete(Cluster, cluster)
-    faults = [] if role is None else _gpu_roles.role_faults(role)
-    if not 1 <= given.get("batch_percent", 1) <= 100:
-        faults.append(f"batch_percent: a whole number from 1 to 100 is needed, not {given['batch_percent']}")
-    if faults:
-        raise AnsibleFilterError("; ".join(faults))
+    """Return seeds, relays, the resulting edits of the hosts file, and an order of restarts."""
+    options = _validated(PLAN_SETTINGS, settings)
+    role, observed = options.pop("gpu_role", None), _completion.observations(observations)
+    full_cluster = complete(Cluster, cluster)
+    errors = [] if role is None else _gpu_roles.role_faults(role)
+    if not 1 <= options.get("batch_percent", 1) <= 100:
+        errors.append(f"batch_percent: a whole number from 1 to 100 is needed, not {options['batch_percent']}")
+    if errors:
+        raise AnsibleFilterError("; ".join(errors))
     if role is not None:
-        whole["gpu_edits"] = _gpu_roles.edits(whole["hosts"], role)
+        full_cluster["gpu_edits"] = _gpu_roles.edits(full_cluster["hosts"], role)
     try:
-        planned = _plan.plan(whole, observed, t.cast(_plan.Options, given))
+        planned = _plan.plan(full_cluster, observed, t.cast(_plan.Options, options))
     except _plan.PlanError as exc:
         raise AnsibleFilterError(str(exc)) from exc
     plan = t.cast(Data, planned)
-    _describe_seeds(plan, observed, given)
-    plan["relays"]["capacity"] = given.get("relay_capacity", _relays.DEFAULT_CAPACITY)
+    _describe_seeds(plan, observed, options)
+    plan["relays"]["capacity"] = options.get("relay_capacity", _relays.DEFAULT_CAPACITY)
     plan["relays"]["added"] = [name for name, edit in plan["edits"].items() if edit.get("relay_capable")]
-    leaders = [item["view"]["leader_id"] for item in observed.values() if item["view"]]
+    leaders = [observation["view"]["leader_id"] for observation in observed.values() if observation["view"]]
     state = {
         "leader": max(sorted(filter(None, leaders)), key=leaders.count, default=None),
         "nodes": {name: {"answers": _reach.is_up(observed.get(name))} for name in observations or ()},
     }
-    waves = _wave_order.waves(plan["nodes"], whole, planned, complete(State, state), _wave_options(given))
+    waves = _wave_order.waves(plan["nodes"], full_cluster, planned, complete(State, state), _wave_options(options))
     order = [name for wave in waves for name in wave]
     voters = [name for name in order if name in cluster["voters"]]
     plan["restarts"] = {"waves": waves, "order": order, "voters": voters}
@@ -102,7 +102,7 @@ def _wave_options(settings: Known) -> _wave_order.Options:
 
 
 def _describe_seeds(plan: Data, observations: Known, settings: Known) -> None:
-    """Adds where the seeds come from, and which of them no node has reached."""
+    """Add to the plan where the seeds come from, and which of them no node has reached."""
     pinned = {str(item.get("address")) for item in settings.get("pinned_seeds") or ()}
     tried = [(item or {}).get("candidates") or {} for item in observations.values()]
     for seeds in plan["seeds"].values():
@@ -118,13 +118,15 @@ def _describe_seeds(plan: Data, observations: Known, settings: Known) -> None:
 
 
 def cluster_diagnosis(cluster: Known, plan: Known, observations: Known, settings: Known | None = None) -> Data:
-    """Findings, state and work. `disk_limit_percent` is the least free share."""
-    limits = {**LIMITS, **_checked({name: {"type": "float"} for name in LIMITS}, settings)}
+    """Return findings, state and work. Here `disk_limit_percent` is the minimum share of free space."""
+    limits = {**LIMITS, **_validated({name: {"type": "float"} for name in LIMITS}, settings)}
     limits["disk_limit_percent"] = 100 - limits["disk_limit_percent"]
     run_settings = t.cast(Settings, {**_options.default_settings(), **{f"p2p_{name}": limits[name] for name in limits}})
-    whole, observed = complete(Cluster, cluster), _completion.observations(observations)
+    full_cluster, observed = complete(Cluster, cluster), _completion.observations(observations)
     context = _completion.context(settings or {})
-    return dict(_diagnosis.diagnose(whole, _completion.plan(plan, whole), observed, run_settings, context))
+    return dict(
+        _diagnosis.diagnose(full_cluster, _completion.plan(plan, full_cluster), observed, run_settings, context)
+    )
 
 
 def cluster_diagnosis_lines(diagnosis: Known) -> list[str]:
@@ -135,22 +137,22 @@ def cluster_diagnosis_lines(diagnosis: Known) -> list[str]:
 def cluster_waves(
     names: t.Iterable[str], cluster: Known, plan: Known, state: Known, settings: Known | None = None
 ) -> list[list[str]]:
-    """The order of restarts, as waves of nodes that may go together."""
-    options = _wave_options(_checked(PLAN_SETTINGS, settings))
+    """Return the order of restarts, as waves of nodes that may restart together."""
+    options = _wave_options(_validated(PLAN_SETTINGS, settings))
     return _wave_order.waves(
         names, complete(Cluster, cluster), complete(ClusterPlan, plan), complete(State, state), options
     )
 
 
 def cluster_next_wave(planned: list[list[str]], done: list[str], leader: str | None = None) -> list[str]:
-    """The wave to restart now: the next one that is left, and whoever leads at this moment last."""
+    """Return the wave to restart now. That is the next remaining one, but the current leader goes last."""
     return _wave_order.first_left(planned, done, leader or None)
 
 
 def cluster_report(
     before: Known, after: Known | None, changes: dict[str, list[str]], run: _report.Run, problems: t.Sequence[str] = ()
 ) -> _report.Report:
-    """The report of a run."""
+    """Return the report of a run."""
     verified = complete(DiagnosisSummary, after) if after else None
     return _report.build(complete(DiagnosisSummary, before), verified, changes, run, problems)
 
@@ -166,43 +168,43 @@ def cluster_report_markdown(report: Known) -> str:
 
 
 def cluster_endpoints(names: t.Iterable[str], cluster: Known) -> dict[str, list[str]]:
-    """`{node: [host:port]}`: where each node is asked by others, its public address first."""
+    """Return the `host:port` addresses at which other nodes query each node, the public one first."""
     hosts = {name: cluster["hosts"][name] for name in names if name in cluster["hosts"]}
-    found = {name: _reach.addresses(host) for name, host in hosts.items()}
-    return {name: addresses for name, addresses in found.items() if addresses}
+    addresses_by_node = {name: _reach.addresses(host) for name, host in hosts.items()}
+    return {name: addresses for name, addresses in addresses_by_node.items() if addresses}
 
 
 def cluster_gather(hosts: t.Iterable[str], hostvars: Known, *path: str) -> Data:
-    """`{host: value}` of the host variable that `path` leads to, for the hosts that have it."""
-    found = {}
+    """Return the host variable at `path` for each host that has it."""
+    values = {}
     for host in hosts:
         value = hostvars.get(host) or {}
         for key in path:
             value = value.get(key) if isinstance(value, t.Mapping) else None
         if value is not None:
-            found[host] = value
-    return found
+            values[host] = value
+    return values
 
 
-def _acts(hosts: t.Iterable[str], hostvars: t.Any) -> list[_changes.Act]:
-    # Rendering every variable of a host may fail, and what tasks registered needs none.
-    own = getattr(hostvars, "raw_get", hostvars.get)
-    return _changes.acts({host: own(host) or {} for host in hosts})
+def _steps(hosts: t.Iterable[str], hostvars: t.Any) -> list[_changes.Act]:
+    # Rendering every variable of a host may fail, and registered results need no rendering.
+    raw_variables = getattr(hostvars, "raw_get", hostvars.get)
+    return _changes.acts({host: raw_variables(host) or {} for host in hosts})
 
 
 def cluster_changes(hosts: t.Iterable[str], hostvars: Known) -> dict[str, list[str]]:
-    """`{node or "controller": [what was done, in words]}` out of what tasks registered."""
-    return _changes.changes(_acts(hosts, hostvars))
+    """Describe what was done on each node and on the controller, from the registered results."""
+    return _changes.changes(_steps(hosts, hostvars))
 
 
 def cluster_events(hosts: t.Iterable[str], hostvars: Known, run: Known, summary: Known) -> list[Data]:
-    """The events of a run for the audit log."""
+    """Return the events of a run for the audit log."""
     described = {**dict.fromkeys(RunInfo.__annotations__), **run}
-    return _changes.events(_acts(hosts, hostvars), t.cast(RunInfo, described), summary)
+    return _changes.events(_steps(hosts, hostvars), t.cast(RunInfo, described), summary)
 
 
 def cluster_stopped(wave: t.Iterable[str], hostvars: Known) -> str:
-    """Why a run must stop after this wave of restarts; empty when every node of it came back."""
+    """Return why a run must stop after this wave of restarts, or an empty string if all its nodes came back."""
     reasons = []
     for name in wave:
         host = hostvars.get(name) or {}
@@ -215,7 +217,7 @@ def cluster_stopped(wave: t.Iterable[str], hostvars: Known) -> str:
 
 
 def cluster_unreachable(hosts: t.Iterable[str], hostvars: Known, register: str) -> dict[str, str]:
-    """`{host: reason}` for the hosts on which the task that registered `register` came to nothing."""
+    """Return the reason for each host on which the task that registered `register` failed or was unreachable."""
     results = cluster_gather(hosts, hostvars, register)
     return {
         host: _changes.reason(result)
@@ -225,7 +227,7 @@ def cluster_unreachable(hosts: t.Iterable[str], hostvars: Known, register: str) 
 
 
 def cluster_views(asked: Known) -> Data:
-    """`{node: View or None}` out of a registered loop of node_info over nodes; None where a node could not be asked."""
+    """Return each node's view from a registered loop of `node_info`, or None if the node could not be queried."""
     return {
         result["item"]: (result.get("observation") or {}).get("view")
         for result in asked.get("results", ())
@@ -234,17 +236,17 @@ def cluster_views(asked: Known) -> Data:
 
 
 def managed_files(settings: Known) -> Data:
-    """One generation, its identity and what it replaces."""
+    """Return one generation, its identity and what it replaces."""
     return t.cast(Data, as_data(_managed_files.managed_files(settings)))
 
 
 def adopted_start(observation: Known) -> Data:
-    """What of a node's own start is the operator's."""
+    """Return the operator's settings in a node's original startup configuration."""
     return t.cast(Data, as_data(_managed_files.adopted_start(observation)))
 
 
 def environment_value(value: t.Any) -> str:
-    """A value as systemd's EnvironmentFile and a POSIX shell both read it."""
+    """Quote a value so that systemd's EnvironmentFile and a POSIX shell both read it the same way."""
     text = str(value)
     if "\n" in text or "\0" in text:
         raise AnsibleFilterError(f"a value of the orchestrator's environment has more than one line: {text!r}")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The first release's way to put a node's generation together, frozen: `_wanted` does it otherwise today."""
+"""A frozen copy of how the first release assembled a node's generation. Current runs use `_desired_state`."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ MANAGED_ENVIRONMENT = frozenset(
     RINGRIFT_PREFER_PUBLIC_IP
     """.split()
 )
-# The operator's own arguments, and how many words follow each.
+# The operator's own arguments, and how many values follow each.
 KEPT_ARGUMENTS = {"--host": 1, "--advertise-port": 1, "--storage-type": 1, "--require-auth": 0, "--training-only": 0}
 TAKEN_PREFIXES = ("RINGRIFT_", "P2P_")
 MASKED = "********"
@@ -31,9 +31,9 @@ NOT_EDITED = ("/etc/systemd/", "/run/", "/usr/lib/", "/lib/", "/etc/cron", "/var
 
 
 def adopted_start(observation: Known) -> Data:
-    """What of the node's own start is the operator's: `{environment, arguments, pythonpath, unreadable [names]}`.
+    """Return the operator's `environment`, `arguments` and `pythonpath` in a node's original startup.
 
-    `unreadable` are secrets that stand in the start itself, so that they can't be carried over from here.
+    `unreadable` lists the secrets that are set in that configuration itself, and therefore can't be carried over.
     """
     mechanisms = [item for item in observation.get("start_mechanisms") or [] if item.get("active")]
     starting = [item for item in mechanisms if item.get("arguments") is not None]
@@ -42,18 +42,18 @@ def adopted_start(observation: Known) -> Data:
     environment: dict[str, str] = {}
     for source in [*(item.get("environment") or {} for item in starting), running.get("environment") or {}]:
         environment.update({str(name): str(value) for name, value in source.items()})
-    taken = {name: value for name, value in sorted(environment.items()) if name.startswith(TAKEN_PREFIXES)}
+    relevant = {name: value for name, value in sorted(environment.items()) if name.startswith(TAKEN_PREFIXES)}
     arguments = running.get("argv") or (starting[0]["arguments"] if starting else [])
     return {
-        "environment": {n: value for n, value in taken.items() if n not in MANAGED_ENVIRONMENT and value != MASKED},
+        "environment": {n: value for n, value in relevant.items() if n not in MANAGED_ENVIRONMENT and value != MASKED},
         "arguments": kept_arguments([str(word) for word in arguments]),
         "pythonpath": environment.get("PYTHONPATH"),
-        "unreadable": [name for name, value in taken.items() if value == MASKED],
+        "unreadable": [name for name, value in relevant.items() if value == MASKED],
     }
 
 
 def kept_arguments(argv: t.Sequence[str]) -> list[str]:
-    """The operator's own arguments out of a command line of the orchestrator."""
+    """Return the operator's own arguments from a command line of the orchestrator."""
     kept: list[str] = []
     index = 0
     while index < len(argv):
@@ -66,31 +66,36 @@ def kept_arguments(argv: t.Sequence[str]) -> list[str]:
 
 
 def replaced(
-    observation: Known, service: str, hooks: t.Sequence[str], hook: str, own: t.Container[str], coordinator: bool
+    observation: Known,
+    service: str,
+    hooks: t.Sequence[str],
+    hook: str,
+    managed_paths: t.Container[str],
+    coordinator: bool,
 ) -> Data:
-    """The edits, links and removals that leave `service` as the only start: `{files [for node_config], remove}`.
+    """Return the `files` to edit or link and the paths to `remove`, so that only `service` starts an orchestrator.
 
-    `hooks` are scripts that a container runs at its start, `hook` the lines that start ours from there.
+    `hooks` lists the scripts that a container runs when it starts, and `hook` has the lines that start the service.
     """
     edits: dict[str, Data] = {path: {"path": path, "on_start": True, "block": hook, "mode": "0755"} for path in hooks}
     masked: set[str] = set()
     remove: set[str] = set()
-    for item in observation.get("start_mechanisms") or []:
-        location, kind, name = str(item.get("location") or ""), item.get("kind"), str(item.get("name") or "")
-        if location in own:
+    for source in observation.get("start_mechanisms") or []:
+        location, kind, name = str(source.get("location") or ""), source.get("kind"), str(source.get("name") or "")
+        if location in managed_paths:
             continue
         if kind == "drop_in" and name == f"{service}.service" and location.startswith(UNIT_FOLDER):
-            # A drop-in that sets neither is the operator's tuning and stays.
-            if item.get("command") or item.get("environment"):
+            # A drop-in that sets neither only tunes the unit, so it is kept.
+            if source.get("command") or source.get("environment"):
                 remove.add(location)
-        elif kind == "unit" and name != f"{service}.service" and item.get("active"):
+        elif kind == "unit" and name != f"{service}.service" and source.get("active"):
             masked.add(UNIT_FOLDER + name)
-        elif kind == "on_start" and item.get("active"):
+        elif kind == "on_start" and source.get("active"):
             edits.setdefault(location, {"path": location, "on_start": True})
-    for item in [] if coordinator else observation.get("coordinator_environment") or []:
-        location, value = str(item.get("location") or ""), str(item.get("value")).strip().lower()
-        left_alone = not location.startswith("/") or location.startswith(NOT_EDITED) or location in own
-        if left_alone or location in remove or value not in ("1", "true", "yes", "on"):
+    for source in [] if coordinator else observation.get("coordinator_environment") or []:
+        location, value = str(source.get("location") or ""), str(source.get("value")).strip().lower()
+        is_skipped = not location.startswith("/") or location.startswith(NOT_EDITED) or location in managed_paths
+        if is_skipped or location in remove or value not in ("1", "true", "yes", "on"):
             continue
         if location in edits:
             edits[location]["without"] = [COORDINATOR]
@@ -101,51 +106,62 @@ def replaced(
 
 
 def digest(text: str) -> str:
-    """The sha256 of a text as it lands in a file, in hexadecimal."""
+    """Return the SHA-256 of a text as it is written to a file, in hexadecimal."""
     return hashlib.sha256(text.encode("utf-8")).hexdigest()
 
 
 def managed_files(settings: Known) -> Data:
-    """One generation, ready for node_config and for the diagnosis.
+    """Return one generation, for `node_config` and for the diagnosis.
 
-    `settings`: `files` [{path, content, mode, owner}], `environment_file` (path of the one that gets the generation's
-    identity as its last line), `apart` [{path, content, …}] (files that don't decide over a restart), `secrets` [{path,
-    secret, …}], `links` [{path, link}], `restart_digest` (what else decides over a restart), `release`, `manifest`
-    {path, content}, and for `replaced`: `observation`, `service`, `hooks`, `hook`, `coordinator`.
+    `settings` has these keys:
 
-    Returns `{generation, files, remove, target {files {path: sha256}, generation, release}}`; `files` has no secrets.
+    - `files`: [{path, content, mode, owner}].
+    - `environment_file`: the path of the file that gets the generation's identity as its last line.
+    - `apart`: [{path, content, …}], the files whose change needs no restart.
+    - `secrets`: [{path, secret, …}].
+    - `links`: [{path, link}].
+    - `restart_digest`: a digest of anything else whose change needs a restart.
+    - `release`, and its `manifest` {path, content}.
+    - `observation`, `service`, `hooks`, `hook` and `coordinator`, which are passed to `replaced`.
+
+    The result is `{generation, files, remove, target {files {path: sha256}, generation, release}}`. Its `files` has no
+    secrets.
     """
     observation = settings.get("observation") or {}
     secrets, links, release = settings.get("secrets") or [], settings.get("links") or [], settings.get("release")
     identity = {
-        "files": [[item["path"], item["content"], item.get("mode"), item.get("owner")] for item in settings["files"]],
-        "secrets": [[item["path"], digest(item["secret"])] for item in secrets],
-        "links": [[item["path"], item["link"]] for item in links],
+        "files": [
+            [entry["path"], entry["content"], entry.get("mode"), entry.get("owner")] for entry in settings["files"]
+        ],
+        "secrets": [[entry["path"], digest(entry["secret"])] for entry in secrets],
+        "links": [[entry["path"], entry["link"]] for entry in links],
         "release": release,
         "restart": settings.get("restart_digest"),
     }
     generation = digest(json.dumps(identity, sort_keys=True))[:16]
-    files = [dict(item) for item in settings["files"]]
-    for item in files:
-        if item["path"] == settings["environment_file"]:
-            item["content"] += f"RINGRIFT_P2P_GENERATION={generation}\n"
-    files += [dict(item) for item in settings.get("apart") or []]
-    wanted = {item["path"]: digest(item["content"]) for item in files}
-    wanted.update({item["path"]: digest(item["secret"]) for item in secrets})
-    there = observation.get("hosts_file") or {}
-    if there.get("path") in wanted and there.get("sha256") == wanted[there["path"]]:
-        # Compared here: its place depends on the node, so nobody may have asked for it by path.
-        del wanted[there["path"]]
-    own = {item["path"] for item in [*files, *links]}
+    files = [dict(entry) for entry in settings["files"]]
+    for entry in files:
+        if entry["path"] == settings["environment_file"]:
+            entry["content"] += f"RINGRIFT_P2P_GENERATION={generation}\n"
+    files += [dict(entry) for entry in settings.get("apart") or []]
+    digests = {entry["path"]: digest(entry["content"]) for entry in files}
+    digests.update({entry["path"]: digest(entry["secret"]) for entry in secrets})
+    hosts_file = observation.get("hosts_file") or {}
+    if hosts_file.get("path") in digests and hosts_file.get("sha256") == digests[hosts_file["path"]]:
+        # It is compared here, because its path depends on the node, and may not be among the requested files.
+        del digests[hosts_file["path"]]
+    managed_paths = {entry["path"] for entry in [*files, *links]}
     hooks, hook = settings.get("hooks") or [], settings.get("hook") or ""
-    out = replaced(observation, settings["service"], hooks, hook, own, bool(settings.get("coordinator")))
+    replacements = replaced(
+        observation, settings["service"], hooks, hook, managed_paths, bool(settings.get("coordinator"))
+    )
     manifest = settings.get("manifest")
     if manifest and manifest["path"] in (observation.get("files") or {}):
-        # It belongs to the release and is compared only where it was looked at.
-        wanted[manifest["path"]] = digest(manifest["content"])
+        # It belongs to the release, and is only compared if the node has reported it.
+        digests[manifest["path"]] = digest(manifest["content"])
     return {
         "generation": generation,
-        "files": files + [dict(item) for item in links] + out["files"],
-        "remove": out["remove"],
-        "target": {"files": wanted, "generation": generation, "release": release},
+        "files": files + [dict(entry) for entry in links] + replacements["files"],
+        "remove": replacements["remove"],
+        "target": {"files": digests, "generation": generation, "release": release},
     }
