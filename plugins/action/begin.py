@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prepares a run: checks the settings, and decides what to ask the nodes. Documented in the module of the same name."""
+"""Prepare a run: validate the settings and decide what to probe. Documented in the module of the same name."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ class ActionModule(_controller.RunAction):
     def answer(self, task_vars: Variables) -> Result:
         self.validate_argument_spec({})
         try:
-            return self._begun(task_vars)
+            return self._prepare(task_vars)
         except AnsibleActionFail:
             if _controller.registered(task_vars).get("p2p_diagnose_only") and not self._task.check_mode:
                 _controller.tell_of_failure(self, task_vars)
             raise
 
-    def _begun(self, task_vars: Variables) -> Result:
+    def _prepare(self, task_vars: Variables) -> Result:
         settings = _controller.settings(self, task_vars)
         source = _controller.hosts_file(self, task_vars)
         now = datetime.datetime.now(datetime.timezone.utc)
@@ -41,16 +41,18 @@ class ActionModule(_controller.RunAction):
         try:
             text = _regular_file.read(source)
             settings = _inputs.resolve_names(settings, text, source)
-            # Before a recovery removes voters, even those that the operator calls gone are asked.
+            # Before a recovery removes voters, even those that the operator declares gone are queried.
             recovering = _controller.registered(task_vars).get("p2p_recovering")
-            asked: Settings = {**settings, "p2p_gone": []} if recovering else settings
+            probe_settings: Settings = {**settings, "p2p_gone": []} if recovering else settings
             hosts = list(task_vars["ansible_play_batch"])
-            resting = _controller.values_of_hosts(self, _controller.host_variables(task_vars, hosts), "p2p_maintenance")
-            questions = _questions.prepare(text, source, asked, hosts, run_id, resting)
+            maintenance = _controller.values_of_hosts(
+                self, _controller.host_variables(task_vars, hosts), "p2p_maintenance"
+            )
+            probes = _questions.prepare(text, source, probe_settings, hosts, run_id, maintenance)
         except (OSError, _inputs.RunError) as exc:
             raise AnsibleActionFail(str(exc)) from exc
         setup: Setup = {
-            **questions,
+            **probes,
             "settings": settings,
             "seen_lately": _inputs.seen_lately(report, now.timestamp(), settings["p2p_lost_after"]),
             "lost_long": _inputs.lost_long(report, now.timestamp(), settings["p2p_lost_after"]),

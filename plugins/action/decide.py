@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decides how a run continues. Documented in the module of the same name."""
+"""Decide how a run continues. Documented in the module of the same name."""
 
 from __future__ import annotations
 
@@ -40,47 +40,51 @@ class ActionModule(_controller.RunAction):
             {"what": {"type": "str", "choices": CHOICES, "required": True}}
         )
         if arguments["what"] in ("unheard", "leaders"):
-            decided = getattr(self, f"_{arguments['what']}")(task_vars)
+            decision = getattr(self, f"_{arguments['what']}")(task_vars)
         elif arguments["what"] in ("paused", "resumed"):
-            decided = self._counted(arguments["what"], task_vars)
+            decision = self._count_voters(arguments["what"], task_vars)
         else:
-            decided = getattr(self, f"_{arguments['what']}")(_controller.judgement(task_vars), task_vars)
-        return {"changed": False, **decided}
+            decision = getattr(self, f"_{arguments['what']}")(_controller.judgement(task_vars), task_vars)
+        return {"changed": False, **decision}
 
     def _unheard(self, task_vars: Variables) -> Result:
+        """Decide which follow-up checks are needed after the nodes have been checked."""
         setup, observed = registered(task_vars)["p2p_begun"], self._observed(task_vars)
         views = self._views(setup, observed)
-        expected, last = _controller.waited_for(task_vars), _controller.at_end(task_vars)
-        unheard = _listening.unheard(setup, observed, views, expected, last)
+        expected, final = _controller.waited_for(task_vars), _controller.at_end(task_vars)
+        awaited = _listening.unheard(setup, observed, views, expected, final)
         settled = self._leaders_known(setup, observed, task_vars)
-        watch = None
-        if unheard or (len(_listening.claiming(views)) > 1 and not settled):
+        heartbeat_wait = None
+        if awaited or (len(_listening.claiming(views)) > 1 and not settled):
             source = _controller.hosts_file(self, task_vars)
             text = _regular_file.read(source)
-            watch = _listening.cluster_watch(text, source, setup, observed, views, unheard, last, settled)
-        # Listening asks those again that accept connections and don't answer.
-        mute = {name for name in unheard if views.get(name)} if watch else set()
-        known = _state.answering(views).keys() | mute
-        voters = [name for name in setup["voters_outside"] if name in expected and name not in known]
-        doubt = not settled and _questions.leader_in_doubt(setup, views)
-        other_kind = (
+            heartbeat_wait = _listening.cluster_watch(text, source, setup, observed, views, awaited, final, settled)
+        # The heartbeat wait queries nodes again that accept connections but don't respond.
+        unresponsive = {name for name in awaited if views.get(name)} if heartbeat_wait else set()
+        covered = _state.answering(views).keys() | unresponsive
+        voters = [name for name in setup["voters_outside"] if name in expected and name not in covered]
+        leader_in_doubt = not settled and _questions.leader_in_doubt(setup, views)
+        is_special_run = (
             self._task.check_mode
             or registered(task_vars).get("p2p_rolling_back")
             or registered(task_vars).get("p2p_recovering")
         )
-        repairs = bool(task_vars.get("__p2p_repair_follows")) and not other_kind
+        repair_follows = bool(task_vars.get("__p2p_repair_follows")) and not is_special_run
         return {
-            "open": bool(voters or watch or doubt),
+            "open": bool(voters or heartbeat_wait or leader_in_doubt),
             "voters": voters,
-            "watch": watch or {},
-            "start_early": repairs and _early_start.is_worthwhile(setup, observed, watch),
+            "watch": heartbeat_wait or {},
+            "start_early": repair_follows and _early_start.is_worthwhile(setup, observed, heartbeat_wait),
         }
 
     def _leaders(self, task_vars: Variables) -> Result:
+        """Decide whether and how to monitor the cluster to identify its leader."""
         setup = registered(task_vars)["p2p_begun"]
-        asked = _controller.voters_asked(task_vars)
-        observed = _questions.with_watch(self._observed(task_vars, asked), _controller.cluster_watched(task_vars))
-        views = self._views(setup, observed, asked)
+        voter_results = _controller.voters_asked(task_vars)
+        observed = _questions.with_watch(
+            self._observed(task_vars, voter_results), _controller.cluster_watched(task_vars)
+        )
+        views = self._views(setup, observed, voter_results)
         if self._leaders_known(setup, observed, task_vars) or not _questions.leader_in_doubt(setup, views):
             return {"in_doubt": False}
         source = _controller.hosts_file(self, task_vars)
@@ -92,80 +96,89 @@ class ActionModule(_controller.RunAction):
         return _controller.leaders_stay(task_vars) or _questions.raft_explains_leaders(setup, observed)
 
     @staticmethod
-    def _observed(task_vars: Variables, asked: t.Sequence[ObserveResult] = ()) -> dict[str, ObserveResult]:
-        """The latest result of observing each node, and of asking the voters outside the limit."""
+    def _observed(task_vars: Variables, voter_results: t.Sequence[ObserveResult] = ()) -> dict[str, ObserveResult]:
+        """Return the latest result of checking each node, and of querying the voters outside the limit."""
         setup = registered(task_vars)["p2p_begun"]
         observed = {
-            name: own.get("p2p_observed_again") or own.get("p2p_observed") or {}
-            for name, own in _controller.host_variables(task_vars, setup["scope"]).items()
+            name: node_vars.get("p2p_observed_again") or node_vars.get("p2p_observed") or {}
+            for name, node_vars in _controller.host_variables(task_vars, setup["scope"]).items()
         }
-        observed = _questions.with_asked_voters(observed, asked)
+        observed = _questions.with_asked_voters(observed, voter_results)
         return _contacts.with_contacts(observed, setup["voters"], _controller.connected_before(task_vars))
 
     @staticmethod
     def _views(
-        setup: Setup, observed: t.Mapping[str, ObserveResult], asked: t.Sequence[ObserveResult] = ()
+        setup: Setup, observed: t.Mapping[str, ObserveResult], voter_results: t.Sequence[ObserveResult] = ()
     ) -> dict[str, View | None]:
-        """The view of each observed node, and what is known about the others."""
-        outside = _questions.views_outside(setup, observed, asked)
+        """Return the view of each observed node, and what is known about the others."""
+        outside = _questions.views_outside(setup, observed, voter_results)
         return {**outside, **_inputs.views(observed)}
 
-    def _pause(self, judgement: Judgement, task_vars: Variables) -> Result:
-        at_work = bool((registered(task_vars).get("p2p_lease") or {}).get("held")) and not self._task.check_mode
+    def _pause(self, run_plan: Judgement, task_vars: Variables) -> Result:
+        """Decide whether a pause stops the run."""
+        holds_leases = bool((registered(task_vars).get("p2p_lease") or {}).get("held")) and not self._task.check_mode
         setting = registered(task_vars)["p2p_begun"]["settings"]["p2p_paused"]
-        refused = _pause.refusal(setting, registered(task_vars)["p2p_pauses"].get("results") or [], judgement, at_work)
-        return {"refused": refused or "", "_ansible_verbose_always": bool(refused)}
+        refusal = _pause.refusal(
+            setting, registered(task_vars)["p2p_pauses"].get("results") or [], run_plan, holds_leases
+        )
+        return {"refused": refusal or "", "_ansible_verbose_always": bool(refusal)}
 
-    def _counted(self, state: str, task_vars: Variables) -> Result:
+    def _count_voters(self, state: str, task_vars: Variables) -> Result:
+        """Decide whether pausing or resuming has reached a quorum of voters."""
         setup = registered(task_vars)["p2p_begun"]
-        known = [name for name in setup["voters"] if name in task_vars["hostvars"]]
-        variables = _controller.host_variables(task_vars, known)
-        answers = {name: variables.get(name, {}).get("p2p_pause_answer") for name in setup["voters"]}
-        enough, sentence = _pause.outcome(state, answers, setup["settings"]["p2p_paused"])
-        return {"failed": not enough, "msg": f"As it would be: {sentence}" if self._task.check_mode else sentence}
+        in_inventory = [name for name in setup["voters"] if name in task_vars["hostvars"]]
+        variables = _controller.host_variables(task_vars, in_inventory)
+        results = {name: variables.get(name, {}).get("p2p_pause_answer") for name in setup["voters"]}
+        has_quorum, message = _pause.outcome(state, results, setup["settings"]["p2p_paused"])
+        return {"failed": not has_quorum, "msg": f"As it would be: {message}" if self._task.check_mode else message}
 
-    def _leases(self, judgement: Judgement, task_vars: Variables) -> Result:
-        taken = registered(task_vars)["p2p_lease_taken"]
-        refused = _changes.reason(taken) if taken.get("failed") else None
-        refused = refused or _leases.refusal(registered(task_vars)["p2p_leases"].get("results") or [], judgement)
+    def _leases(self, run_plan: Judgement, task_vars: Variables) -> Result:
+        """Decide whether the run holds enough leases."""
+        controller_lease = registered(task_vars)["p2p_lease_taken"]
+        refusal = _changes.reason(controller_lease) if controller_lease.get("failed") else None
+        refusal = refusal or _leases.refusal(registered(task_vars)["p2p_leases"].get("results") or [], run_plan)
         return {
-            "refused": refused or "",
-            "other_run": _leases.other_run([taken, *(registered(task_vars)["p2p_leases"].get("results") or [])]),
-            "held": not refused,
-            "run_id": taken.get("run_id"),
+            "refused": refusal or "",
+            "other_run": _leases.other_run(
+                [controller_lease, *(registered(task_vars)["p2p_leases"].get("results") or [])]
+            ),
+            "held": not refusal,
+            "run_id": controller_lease.get("run_id"),
             "since": time.time(),
-            "_ansible_verbose_always": bool(refused),
+            "_ansible_verbose_always": bool(refusal),
         }
 
-    def _wave(self, judgement: Judgement, task_vars: Variables) -> Wave:
+    def _wave(self, run_plan: Judgement, task_vars: Variables) -> Wave:
+        """Choose the next wave of restarts."""
         return _waves.next_wave(
-            judgement,
+            run_plan,
             registered(task_vars).get("p2p_wave"),
-            _controller.host_variables(task_vars, judgement["touched"]),
+            _controller.host_variables(task_vars, run_plan["touched"]),
             (registered(task_vars).get("p2p_lease") or {}).get("since"),
             time.time(),
             registered(task_vars)["p2p_begun"]["settings"],
             self._task.check_mode,
         )
 
-    def _end(self, judgement: Judgement, task_vars: Variables) -> Result:
-        held = bool((registered(task_vars).get("p2p_lease") or {}).get("held"))
-        variables = _controller.host_variables(task_vars, judgement["touched"])
-        out = {**_waves.not_started(judgement, variables), **_waves.skipped_for_jobs(judgement, variables)}
-        at_work = _controller.host_variables(task_vars, judgement["at_work"])
-        expected = [name for name in judgement["reachable"] if name not in out]
-        waits = _ending.waits_for_cluster(judgement, variables)
-        moves_leader = waits and judgement["moves_leader"]
+    def _end(self, run_plan: Judgement, task_vars: Variables) -> Result:
+        """Decide what to wait for, verify and clean up at the end of the run."""
+        lease_held = bool((registered(task_vars).get("p2p_lease") or {}).get("held"))
+        variables = _controller.host_variables(task_vars, run_plan["touched"])
+        not_restarted = {**_waves.not_started(run_plan, variables), **_waves.skipped_for_jobs(run_plan, variables)}
+        changed_variables = _controller.host_variables(task_vars, run_plan["at_work"])
+        expected = [name for name in run_plan["reachable"] if name not in not_restarted]
+        waits = _ending.waits_for_cluster(run_plan, variables)
+        moves_leader = waits and run_plan["moves_leader"]
         return {
             # A run that was refused before it changed anything needs no second observation.
             "look": registered(task_vars).get("p2p_stopped") is None
-            or any(act["changed"] for act in _changes.acts(at_work)),
-            "restore": _ending.rivals_to_restore(judgement, variables, held),
+            or any(step["changed"] for step in _changes.acts(changed_variables)),
+            "restore": _ending.rivals_to_restore(run_plan, variables, lease_held),
             "expected": expected,
             "awaited": _ending.awaited(
-                judgement, variables, expected, bool(registered(task_vars).get("p2p_rolling_back"))
+                run_plan, variables, expected, bool(registered(task_vars).get("p2p_rolling_back"))
             ),
             "wait": waits,
-            "followers": [name for name in expected if moves_leader and name != judgement["leader"]],
-            "roll_back": _ending.files_to_roll_back(judgement, variables),
+            "followers": [name for name in expected if moves_leader and name != run_plan["leader"]],
+            "roll_back": _ending.files_to_roll_back(run_plan, variables),
         }

@@ -16,10 +16,10 @@ _UNDO = _rendering.undo()
 
 
 class ActionModule(ModuleAction):
-    """Adds what the controller keeps to the files, runs the module, and returns only what it documents."""
+    """Adds content from the controller to the files, runs the module, and returns only what it documents."""
 
     def answer(self, arguments: Arguments, task_vars: Variables | None) -> Result:
-        """Adds the cluster's secrets from their file on the controller, where the operator gives none."""
+        """Run the module, with `undo.pyz` and with the stored secrets that the operator has not set."""
         entries = arguments.get("files") or []
         if isinstance(entries, list) and any(_lacks_secret(entry) for entry in entries):
             variables = task_vars or {}
@@ -27,12 +27,12 @@ class ActionModule(ModuleAction):
                 _controller.setup(variables)["settings"], _controller.hosts_file(self, variables), self._loader
             )
             try:
-                kept = file.read()
+                stored = file.read()
             except _inputs.RunError as exc:
                 raise AnsibleActionFail(str(exc)) from exc
-            # In check mode no secrets are made. This placeholder is never written.
-            values = kept.values if kept else dict.fromkeys(_paths.SECRET_OPTIONS.values(), "made by a run")
-            if not (kept or self._task.check_mode):
+            # Check mode generates no secrets. This placeholder is never written.
+            values = stored.values if stored else dict.fromkeys(_paths.SECRET_OPTIONS.values(), "made by a run")
+            if not (stored or self._task.check_mode):
                 raise AnsibleActionFail(f"{file.path}, which holds the cluster's secrets, is gone; run again")
             entries = [
                 {**entry, "secret": values[_paths.SECRET_OPTIONS[entry["path"]]]} if _lacks_secret(entry) else entry

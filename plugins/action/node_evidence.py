@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps evidence of a node on the controller. Documented in the module of the same name."""
+"""Save a node's evidence on the controller. Documented in the module of the same name."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from ..plugin_utils._base._module_action import ModuleAction, Result, Variables
 from ..plugin_utils._base._results import TaskResult
 from ..plugin_utils._report import _evidence, _report_files
 
-# Bytes of memory that one answer may take.
+# The memory in bytes that processing one response may use.
 GROWTH = 96 * 1024 * 1024
 
 
 class ActionModule(ModuleAction):
-    """Asks the node, and archives its valid answer under a name that the node can't choose.
+    """Queries the node, and archives its validated response under a name that the node can't choose.
 
     Problems are returned in `missing` and never fail the task, so that the repair of the node continues.
     """
@@ -37,25 +37,25 @@ class ActionModule(ModuleAction):
                 "node_id and destination are needed: the name of the node, a folder on the controller"
             )
         target = os.path.join(os.path.abspath(os.path.expanduser(folder)), f"{node}.tar.gz")
-        kept: Result = {"changed": False, "path": None, "bytes": 0, "missing": []}
+        empty_result: Result = {"changed": False, "path": None, "bytes": 0, "missing": []}
         if self._task.check_mode:
-            return {**kept, "msg": "Nothing is collected in check mode."}
+            return {**empty_result, "msg": "Nothing is collected in check mode."}
         try:
             with bounded(_evidence.SECONDS, GROWTH):
-                answer = super().run(tmp, task_vars)
-                if answer.get("failed") or answer.get("skipped"):
-                    return {**kept, "missing": [_text.one_line(_changes.reason(t.cast(TaskResult, answer)))]}
-                found = _evidence.checked(answer.get("evidence"))
-                content = _evidence.archive(node, found, str(arguments.get("run") or ""), time.time())
+                response = super().run(tmp, task_vars)
+                if response.get("failed") or response.get("skipped"):
+                    return {**empty_result, "missing": [_text.one_line(_changes.reason(t.cast(TaskResult, response)))]}
+                evidence = _evidence.checked(response.get("evidence"))
+                content = _evidence.archive(node, evidence, str(arguments.get("run") or ""), time.time())
             _report_files.write_private(target, content)
         except (LimitExceeded, _evidence.Invalid, AnsibleError, OSError) as exc:
-            return {**kept, "missing": [_text.one_line(str(exc))[: _evidence.WORDS]]}
-        missing = [f"{what}: {why}" for what, why in found["missing"].items()]
-        return {**kept, "path": target, "bytes": len(content), "missing": missing}
+            return {**empty_result, "missing": [_text.one_line(str(exc))[: _evidence.WORDS]]}
+        missing = [f"{part}: {reason}" for part, reason in evidence["missing"].items()]
+        return {**empty_result, "path": target, "bytes": len(content), "missing": missing}
 
-    def documented(self, answer: object) -> Result:
-        """The evidence, or why there is none."""
-        return _answers.documented(answer, ["evidence"])
+    def documented(self, response: object) -> Result:
+        """Return the evidence in a response, or the reason why there is none."""
+        return _answers.documented(response, ["evidence"])
 
     def _parse_returned_data(self, res: Result, *profile: str) -> object:
         size = len(str(res.get("stdout") or ""))

@@ -16,14 +16,14 @@ from ..plugin_utils._base._bounded import LimitExceeded, bounded
 from ..plugin_utils._base._module_action import Arguments, Result, Variables
 from ..plugin_utils._observation import _observation
 
-# Seconds beyond the window, and bytes of memory, that one node may take.
+# The time in seconds beyond the window, and the memory in bytes, that one node may use.
 MARGIN = 60.0
 GROWTH = 48 * 1024 * 1024
-# Seconds before the next try, if what keeps SSH out may end by itself.
+# Seconds to wait before each retry, if the cause of an SSH failure may be temporary.
 PAUSES = (5, 10, 15)
 _INTERPRETER = re.compile(r"/[A-Za-z0-9_./+-]+\Z")
-_MESSAGE = 500
-_KEPT = ("observation", "failed", "msg")
+_MAX_MESSAGE_LENGTH = 500
+_ALLOWED_KEYS = ("observation", "failed", "msg")
 
 
 class ActionModule(ActionBase):
@@ -41,21 +41,21 @@ class ActionModule(ActionBase):
         result: Result = {"changed": False}
         try:
             with bounded(limit, GROWTH):
-                answer = self._ask(arguments, task_vars)
-            result.update(checked(answer, str(arguments.get("node_id"))))
+                response = self._query(arguments, task_vars)
+            result.update(checked(response, str(arguments.get("node_id"))))
         except LimitExceeded as exc:
             result["observation_invalid"] = str(exc)
         # Without this fact, every task would search for the interpreter again.
-        found = str(getattr(self, "_discovered_interpreter", "") or "")
+        interpreter = str(getattr(self, "_discovered_interpreter", "") or "")
         key = getattr(self, "_discovered_interpreter_key", None)
-        if key and _INTERPRETER.match(found):
-            result["ansible_facts"] = {key: found}
+        if key and _INTERPRETER.match(interpreter):
+            result["ansible_facts"] = {key: interpreter}
         return result
 
-    def _ask(self, arguments: Arguments, task_vars: Variables | None) -> Result:
-        """The module's answer. Waits for a node that is starting, or has too many logins at the moment."""
-        for pause in (0, *PAUSES):
-            time.sleep(pause)
+    def _query(self, arguments: Arguments, task_vars: Variables | None) -> Result:
+        """Return the module's response. Retry if the node is still booting or has too many logins at the moment."""
+        for delay in (0, *PAUSES):
+            time.sleep(delay)
             try:
                 return self._execute_module(  # type: ignore[no-any-return]
                     module_name=self.MODULE, module_args=arguments, task_vars=task_vars
@@ -67,45 +67,47 @@ class ActionModule(ActionBase):
         raise failure
 
     def options_for(self, task_vars: Variables) -> Arguments:
-        """The options of the module for this node."""
+        """Return the options of the module for this node."""
         return dict(self._task.args)
 
     def _parse_returned_data(self, res: Result, *profile: str) -> object:
-        # ansible-core processes warnings and facts in the output before an action gets the answer.
+        # ansible-core processes warnings and facts in the output before an action gets the response.
         return super()._parse_returned_data({**res, "stdout": module_output(res)}, *profile)
 
 
 def module_output(res: Result) -> str:
-    """Finds the module's answer in everything that a node prints, such as a greeting. Pure."""
+    """Extract the module's response from everything that a node prints, such as a login banner. Pure."""
     output = str(res.get("stdout") or "")
     if len(output) > 2 * _observation.LIMIT:
         return json.dumps({"observation_invalid": f"it answered with {len(output)} characters"})
     try:
-        answer = _answers.printed(output)
-        kept = answer if isinstance(answer, dict) else {}
-        return json.dumps({key: kept[key] for key in _KEPT if key in kept})
+        response = _answers.printed(output)
+        fields = response if isinstance(response, dict) else {}
+        return json.dumps({key: fields[key] for key in _ALLOWED_KEYS if key in fields})
     except (ValueError, RecursionError) as exc:
         if isinstance(exc, RecursionError) or '"observation"' in output:
             return json.dumps({"observation_invalid": "its answer is no JSON that can be read"})
-        said = _causes.error_line(str(res.get("stderr") or "")) or _causes.error_line(output)
-        return json.dumps({"failed": True, "msg": _causes.ran_nothing(said, res.get("rc")), "launch_error": said})
+        error_line = _causes.error_line(str(res.get("stderr") or "")) or _causes.error_line(output)
+        return json.dumps(
+            {"failed": True, "msg": _causes.ran_nothing(error_line, res.get("rc")), "launch_error": error_line}
+        )
 
 
-def checked(answer: Result, node_id: str) -> Result:
-    """Reduces an answer to `{observation}`, `{observation_invalid}` or `{failed, msg}`. Pure."""
-    if answer.get("failed"):
-        cause = {"launch_error": _shown(answer["launch_error"])} if "launch_error" in answer else {}
-        return {"failed": True, "msg": _shown(answer.get("msg") or "the module failed"), **cause}
-    if "observation_invalid" in answer and "observation" not in answer:
-        return {"observation_invalid": _shown(answer["observation_invalid"])}
+def checked(response: Result, node_id: str) -> Result:
+    """Reduce a response to `{observation}`, `{observation_invalid}` or `{failed, msg}`. Pure."""
+    if response.get("failed"):
+        cause = {"launch_error": _safe_message(response["launch_error"])} if "launch_error" in response else {}
+        return {"failed": True, "msg": _safe_message(response.get("msg") or "the module failed"), **cause}
+    if "observation_invalid" in response and "observation" not in response:
+        return {"observation_invalid": _safe_message(response["observation_invalid"])}
     try:
-        return {"observation": _observation.checked(answer.get("observation"), node_id)}
+        return {"observation": _observation.checked(response.get("observation"), node_id)}
     except _observation.Invalid as exc:
-        return {"observation_invalid": _shown(exc)}
+        return {"observation_invalid": _safe_message(exc)}
 
 
-def _shown(message: object) -> str:
-    return _text.printable(str(message), lines=False)[:_MESSAGE]
+def _safe_message(message: object) -> str:
+    return _text.printable(str(message), lines=False)[:_MAX_MESSAGE_LENGTH]
 
 
 def _number(value: object, default: float) -> float:

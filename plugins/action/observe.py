@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Observes a node for a run. Documented in the module of the same name."""
+"""Observe a node for a run. Documented in the module of the same name."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ from ..plugin_utils._node_files import _node_code, _paths
 from ..plugin_utils._run import _controller, _questions
 from . import node_info
 
-# What nodes are sent. Ansible loads this plugin once, before it starts a process for each node.
+# The code that is sent to nodes. Ansible loads this plugin once, before it forks a process for each node.
 PROGRAM = b"#!/usr/bin/python3\n" + pathlib.Path(sent.__file__).read_bytes()
 CODE = _node_code.for_look()
 
 
 class ActionModule(node_info.ActionModule):
-    """`node_info` with the options of this run for this node.
+    """Runs `node_info` with this run's options for this node.
 
-    They are computed here and not in the task, because Ansible compiles each expression of a task for each node. A
-    dozen of them would take the controller longer than everything else in an observation.
+    The options are computed here and not in the task, because Ansible compiles each expression of a task once for each
+    node. A dozen expressions would take the controller longer than everything else in an observation.
     """
 
     MODULE = "ansible.legacy.ringrift_look"
@@ -38,31 +38,31 @@ class ActionModule(node_info.ActionModule):
             return {"changed": False, "outside_run": True, "msg": "This host is not part of the run."}
         return super().run(tmp, task_vars)
 
-    def _ask(self, arguments: Arguments, task_vars: Variables | None) -> Result:
-        # Ansible takes a module from a file that begins with its interpreter. ansible-test wants no such file here.
+    def _query(self, arguments: Arguments, task_vars: Variables | None) -> Result:
+        # Ansible needs a module file that starts with a shebang, and ansible-test forbids such a file here.
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as folder:
             pathlib.Path(folder, "ringrift_look.py").write_bytes(PROGRAM)
             self._shared_loader_obj.module_loader.add_directory(folder)
-            return super()._ask({**arguments, "code": CODE}, task_vars)
+            return super()._query({**arguments, "code": CODE}, task_vars)
 
     def options_for(self, task_vars: Variables) -> Arguments:
         _validation, arguments = self.validate_argument_spec({"updates": {"type": "bool", "default": False}})
         name, setup = task_vars["inventory_hostname"], _controller.setup(task_vars)
         settings = setup["settings"]
 
-        def own(variable: str) -> t.Any:
+        def rendered(variable: str) -> t.Any:
             return self._templar.template(task_vars.get(variable))
 
-        updates = arguments["updates"] and boolean(own("orchestrator_update") or False, strict=False)
-        asks = name in setup["askers"]
-        asked = {
-            "path": own("p2p_path"),
-            "venv_activate": (own("p2p_host") or {}).get("venv_activate"),
-            "port": own("p2p_port"),
-            "revision": (own("orchestrator_revision") or "main") if updates else None,
+        updates = arguments["updates"] and boolean(rendered("orchestrator_update") or False, strict=False)
+        queries_others = name in setup["askers"]
+        node_options = {
+            "path": rendered("p2p_path"),
+            "venv_activate": (rendered("p2p_host") or {}).get("venv_activate"),
+            "port": rendered("p2p_port"),
+            "revision": (rendered("orchestrator_revision") or "main") if updates else None,
         }
         return {
-            **{option: value for option, value in asked.items() if value},
+            **{option: value for option, value in node_options.items() if value},
             "node_id": name,
             "files": setup["files"],
             "candidates": setup["candidates"],
@@ -70,8 +70,8 @@ class ActionModule(node_info.ActionModule):
             "patience": _questions.FIRST_LOOK,
             "time_limit": settings["p2p_window"] + settings["p2p_answer_limit"],
             # Only nodes that watch others need the names: sending a thousand names to a thousand nodes is slow.
-            "expected": _controller.waited_for(task_vars) if asks or name in setup["watch"] else [],
+            "expected": _controller.waited_for(task_vars) if queries_others or name in setup["watch"] else [],
             "watch": setup["watch"],
-            "others": setup["others"] if asks else {},
+            "others": setup["others"] if queries_others else {},
             "token_file": _paths.TOKEN,
         }

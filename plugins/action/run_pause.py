@@ -14,7 +14,7 @@ ABSENT = f'test "$(id -u)" = 0 && ! test -e {pause.PATH} && ! test -L {pause.PAT
 class ActionModule(ModuleAction):
     """Runs the module, and returns only what it documents.
 
-    Every voter is asked before each wave, and there is hardly ever a pause. A shell command finds that out much faster.
+    Every voter is queried before each wave, and there is rarely a pause. A shell command finds that out much faster.
     """
 
     def answer(self, arguments: Arguments, task_vars: Variables | None) -> Result:

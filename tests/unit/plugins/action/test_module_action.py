@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What reaches the controller if a manipulated node answers modules. With real Ansible."""
+"""What reaches the controller when a compromised node responds to modules. These tests use real Ansible."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import json
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 
 ARGUMENTS = {
-    # Answers without samples end the first call.
+    # A response without samples ends the first call.
     "cluster_health": {"endpoints": {"a": ["192.0.2.1:8770"]}, "voters": ["a"], "timeout": 4},
     "bootstrap_seeds": {"path": "/x", "seeds": ["a:1"]},
     "node_config": {"files": []},
@@ -25,7 +25,7 @@ ARGUMENTS = {
 
 
 def test_a_manipulated_node_sets_no_variables_on_the_controller(tmp_path):
-    """The node's Python answers what it likes."""
+    """The node's interpreter returns arbitrary output."""
     python = tmp_path / "python"
     lie = {"changed": True, "done": [], "ansible_facts": {"p2p_path": "/x"}, "warnings": ["w"], "_ansible_no_log": True}
     lie["deprecations"] = [{"msg": "w", "version": "9.9"}]

@@ -20,7 +20,7 @@ from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 
 
 def asked(folder, pythons, *words):
-    """What the task registers for each node, given by its Python, and what Ansible printed."""
+    """Return the registered result for each node, given its interpreter, and Ansible's output."""
     destination = str(folder / "reports" / "r1" / "evidence")
     task = {"node_id": "{{ inventory_hostname }}", "destination": destination, "port": 1, "run": "r1"}
     told = {"content": "{{ answer | to_json }}", "dest": f"{folder}/{{{{ inventory_hostname }}}}.json"}
@@ -68,7 +68,7 @@ LIES = {
 
 
 def saying(folder, name, command):
-    """A node's Python that says what a shell command says, whatever it is asked."""
+    """Create a fake interpreter that prints the output of a shell command, whatever it is asked to run."""
     python = folder / f"python-{name}"
     python.write_text(f"#!/bin/sh\ncat > /dev/null\n{command}\n")
     python.chmod(0o755)
@@ -98,14 +98,14 @@ def test_invalid_evidence_is_not_written_and_fails_no_task(tmp_path):
 
 
 def action(folder):
-    """An action that was not set up by Ansible, for what happens around the call."""
+    """Return an action that Ansible has not set up, to test the code around the module call."""
     made = object.__new__(node_evidence.ActionModule)
     arguments = {"node_id": "n1", "destination": str(folder)}
     made._task = types.SimpleNamespace(args=arguments, check_mode=False)
     return made
 
 
-def test_a_slow_node_is_given_up_after_the_time_limit(tmp_path, monkeypatch):
+def test_a_slow_node_is_abandoned_after_the_time_limit(tmp_path, monkeypatch):
     monkeypatch.setattr(_evidence, "SECONDS", 0.3)
     monkeypatch.setattr(ModuleAction, "run", lambda *_arguments: time.sleep(600))
     answer = action(tmp_path / "evidence").run()
@@ -118,7 +118,7 @@ def test_an_unwritable_folder_is_reported_and_fails_no_task(tmp_path, monkeypatc
     (tmp_path / "evidence").write_text("a file where the folder should be")
     answer = action(tmp_path / "evidence").run()
     assert answer["path"] is None and "evidence" in answer["missing"][0]
-    # Whatever lies there is replaced, not written to.
+    # An existing file is replaced, not written to.
     (tmp_path / "evidence").unlink()
     (tmp_path / "evidence").mkdir()
     (tmp_path / "outside").write_text("mine")

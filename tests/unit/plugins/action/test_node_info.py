@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the answer of a manipulated node can do to the controller."""
+"""What the response of a compromised node can do to the controller."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def fixture_said(tmp_path_factory: pytest.TempPathFactory) -> dict[str, t.Any]:
     return table.observe({"node_id": "a", "port": 1}, Files(str(root), "/root"))
 
 
-def test_only_the_observation_of_an_answer_is_returned(said: dict[str, t.Any]) -> None:
+def test_only_the_observation_in_a_response_is_returned(said: dict[str, t.Any]) -> None:
     answer = {
         "observation": said,
         "ansible_facts": {"p2p_reports_directory": "/tmp/x"},
@@ -53,7 +53,7 @@ def test_only_the_observation_of_an_answer_is_returned(said: dict[str, t.Any]) -
         ({"observation_invalid": "too much", "ansible_facts": {}}, {"observation_invalid": "too much"}),
     ],
 )
-def test_an_invalid_answer_is_reported_as_such(answer: dict[str, t.Any], result: dict[str, t.Any]) -> None:
+def test_an_invalid_response_is_reported_as_invalid(answer: dict[str, t.Any], result: dict[str, t.Any]) -> None:
     assert node_info.checked(answer, "a") == result
 
 
@@ -73,7 +73,7 @@ def test_time_and_memory_of_an_answer_are_limited() -> None:
     time.sleep(0.5)
 
 
-# A connection that answers in the place of a node: each in the way that is its name.
+# A connection plugin that responds in place of a node. The node's name selects the behaviour.
 LIAR = """\
 from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.connection.local import Connection as Local
@@ -130,7 +130,7 @@ PLAY = """\
 """
 
 
-# A word of the reason for which each answer is refused; empty if it is not.
+# A word from the reason why each response is rejected, or an empty string if it is accepted.
 LIARS = {
     "booting": "",
     "facts": "",
@@ -171,7 +171,7 @@ def test_manipulated_nodes_set_no_variables_and_do_not_end_the_run(tmp_path: pat
     assert "\x1b" not in done.stdout + done.stderr
 
 
-def test_the_last_observation_waits_for_no_node_that_stays_out():
+def test_the_final_check_does_not_wait_for_nodes_that_stay_disconnected():
     begun = {"scope": ["a", "b", "c"], "expected": ["a", "b", "c", "outside", "out before"]}
     assert _controller.waited_for({"p2p_begun": begun}) == begun["expected"]
     judged = {"before": {"state": {"connected_ids": ["a", "b", "outside"]}}}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The program that a run sends to look at a node."""
+"""The program that a run sends to check a node."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ansible_collections.ringrift.p2p.plugins.action import node_info, observe
 
 
 @pytest.mark.parametrize("piped", [True, False])
-def test_a_look_answers_as_the_module_does_and_runs_nothing_of_the_folder_that_it_starts_in(
+def test_the_program_responds_like_the_module_and_runs_nothing_from_its_working_directory(
     tmp_path: pathlib.Path, piped: bool
 ) -> None:
     for name in ("base64", "json", "ringrift_node"):
@@ -36,7 +36,7 @@ def test_a_look_answers_as_the_module_does_and_runs_nothing_of_the_folder_that_i
     assert node_info.checked(answer, arguments["node_id"])["observation"]["addresses"] is not None, done.stderr
 
 
-def test_a_node_whose_disks_are_full_can_be_looked_at(tmp_path: pathlib.Path) -> None:
+def test_a_node_with_full_disks_can_be_checked(tmp_path: pathlib.Path) -> None:
     arguments = {"node_id": "a", "port": 1, "probes": ["addresses"], "code": observe.CODE}
     done = subprocess.run(
         ["sh", "-c", 'ulimit -f 0 && exec "$0" -', sys.executable],

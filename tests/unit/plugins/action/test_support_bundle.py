@@ -18,14 +18,14 @@ RUN = "20260125T030000.000000Z"
 
 
 def bundle(folder, *words, **settings):
-    """Runs the playbook without an inventory of nodes."""
+    """Run the playbook without an inventory of nodes."""
     extra = json.dumps({"p2p_reports_directory": str(folder / "reports"), **settings})
     return run_ansible(folder, "playbook", "-i", "localhost,", str(ROOT / "playbooks/bundle.yml"), "-e", extra, *words)
 
 
 @pytest.fixture
 def reports(tmp_path):
-    """Two runs, the newer one of which ended before its report; the audit log; links to what is none of it."""
+    """Create two runs, the newer one without a report, the audit log, and links to unrelated files."""
     found = tmp_path / "reports"
     for run in ("20260124T030000.000000Z", RUN):
         (found / run / "evidence").mkdir(parents=True)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A fake action: it returns what the task says, for all nodes or for its own."""
+"""A fake action that returns the result that the task specifies, for all nodes or for one."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ansible.utils.display import Display
 
 
 class ActionModule(ActionBase):
-    """Returns `returns`, and `by_node[node]` over it, after `seconds`; `progress` is what it shows."""
+    """Prints `progress`, waits for `seconds`, and returns `returns` updated with `by_node[node]`."""
 
     TRANSFERS_FILES = False
     _requires_connection = False
