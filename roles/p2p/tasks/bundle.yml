@@ -7,6 +7,6 @@
     hosts_file: "{{ p2p_hosts_file | default(omit, true) }}"
   register: p2p_bundle_made
 
-- name: Show its contents
+- name: Show the contents of the archive
   ansible.builtin.debug:
     msg: "{{ p2p_bundle_made.lines }}"

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Runs after an unexpected failure. Without it, no host would be left to write the report.
-- name: Note why the run stops
+- name: Record why the run stops
   ansible.builtin.set_fact:
     p2p_stopped: "{{ ansible_failed_result }}"
   run_once: true

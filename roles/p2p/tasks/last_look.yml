@@ -9,7 +9,7 @@
   ignore_errors: true  # such a node becomes a finding, and the run continues with the others
   register: p2p_observed_again
 
-- name: Clarify who leads and who is connected
+- name: Confirm the leader and the connected nodes
   ansible.builtin.import_tasks: settle.yml
 
 - name: Diagnose the cluster again

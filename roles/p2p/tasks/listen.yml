@@ -2,8 +2,8 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# One node asks the voters and a few others, all at the same time. They stop as soon as one of them has heard each of the missing nodes.
-- name: Listen for nodes that nobody has heard yet
+# One node queries the voters and a few other nodes in parallel. The wait ends once each missing node's heartbeat has reached one of them.
+- name: Wait for heartbeats from the missing nodes
   ringrift.p2p.node_info:
     node_id: "{{ p2p_unheard.watch.asked }}"
     port: "{{ hostvars[p2p_unheard.watch.asked].p2p_port | default(omit, true) }}"
@@ -17,5 +17,5 @@
   delegate_to: "{{ p2p_unheard.watch.asked }}"
   become: true
   ignore_unreachable: true
-  ignore_errors: true  # then the first look counts
+  ignore_errors: true  # the result of the first check is used then
   register: p2p_watched

@@ -2,14 +2,14 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Voters outside `--limit` are not changed, but they still vote. The nodes within the limit have asked them over HTTP. Only voters that none of these
-# nodes could reach are asked directly.
-- name: Ask the voters outside the limit
+# Voters outside `--limit` are not changed, but they still vote. The nodes within the limit have queried them over HTTP. Only voters that none of these
+# nodes could reach are queried over SSH.
+- name: Query the voters outside the limit
   ringrift.p2p.node_info:
     node_id: "{{ item }}"
     port: "{{ hostvars[item].p2p_port | default(omit, true) }}"
     path: "{{ hostvars[item].p2p_path | default(omit, true) }}"
-    # One answer would not show whether they hear each other.
+    # One response would not show whether they receive each other's heartbeats.
     window: "{{ p2p_begun.settings.p2p_window }}"
     patience: 10
     expected: "{{ p2p_begun.voters + p2p_begun.scope }}"
@@ -27,14 +27,14 @@
   run_once: true
   when: p2p_unheard.start_early
 
-# Otherwise early_start.yml listens.
-- name: Listen, unless workers start meanwhile
+# If workers start early, early_start.yml does the waiting.
+- name: Wait for heartbeats, unless workers start early
   when: (p2p_judged | default({})).early | default([]) | length == 0
   block:
-    - name: Listen
+    - name: Wait for heartbeats
       ansible.builtin.import_tasks: listen.yml
       run_once: true
       when: p2p_unheard.watch | length > 0
 
-    - name: Find out who leads
+    - name: Identify the leader
       ansible.builtin.import_tasks: watch_leaders.yml

@@ -15,7 +15,7 @@
       run_once: true
       when: p2p_wave.lease_due
   rescue:
-    - name: Note why the run stops
+    - name: Record why the run stops
       ansible.builtin.set_fact:
         p2p_stopped: "{{ ansible_failed_result }}"
       run_once: true

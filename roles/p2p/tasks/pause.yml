@@ -22,7 +22,7 @@
     since: "{{ p2p_begun.run.started }}"
   become: true
   ignore_unreachable: true
-  ignore_errors: true  # the next task counts the voters, and names this one
+  ignore_errors: true  # the next task counts the voters, and reports this one
   register: p2p_pause_answer
   when: inventory_hostname in p2p_begun.voters
 

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Runs may have been paused since the observation or since the last wave. A run with leases only asks the voters that gave it one: a pause is also on a
-# majority of the voters, and waiting for dead voters would delay each wave.
-- name: Ask the voters for a pause
+# Runs may have been paused since the observation or since the last wave. A run with leases only queries the voters that granted one: a pause is also on a
+# quorum of the voters, and waiting for dead voters would delay each wave.
+- name: Query the voters for a pause
   ringrift.p2p.run_pause:
   loop: >-
     {{ p2p_leases.results | rejectattr('unreachable', 'defined') | map(attribute='item') | list
@@ -13,7 +13,7 @@
   become: true
   run_once: true
   ignore_unreachable: true
-  ignore_errors: true  # the next task counts the answers
+  ignore_errors: true  # the next task counts the responses
   register: p2p_pauses
 
 - name: Stop if runs are paused
@@ -23,7 +23,7 @@
   register: p2p_pause_seen
 
 # This must not be a failure: a failure of a `run_once` task would end the run for all hosts, before they are observed again.
-- name: Note why the run stops
+- name: Record why the run stops
   ansible.builtin.set_fact:
     p2p_stopped:
       msg: "{{ p2p_pause_seen.refused }}"

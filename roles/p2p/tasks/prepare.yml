@@ -41,13 +41,13 @@
       run_once: true
       when: __p2p_judged.hosts_back is defined
 
-    - name: Note why the run stops
+    - name: Record why the run stops
       ansible.builtin.set_fact:
         p2p_stopped: "{{ p2p_hosts_edited }}"
       run_once: true
       when: p2p_hosts_edited is failed
   rescue:
-    - name: Note why the run stops
+    - name: Record why the run stops
       ansible.builtin.set_fact:
         p2p_stopped: "{{ ansible_failed_result }}"
       run_once: true

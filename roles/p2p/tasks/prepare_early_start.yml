@@ -2,20 +2,20 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Choose the workers that start while the run listens
+- name: Choose the workers that start during the heartbeat wait
   ringrift.p2p.judge:
     early: true
   run_once: true
-  ignore_errors: true  # then none start, and the judgement after the listening has the reason
+  ignore_errors: true  # then none start, and the evaluation after the wait reports the reason
   register: p2p_judged
 
-- name: Prepare their start
+- name: Prepare the early start
   when: p2p_judged.act
   block:
     - name: Check for a pause, and acquire the leases
       ansible.builtin.import_tasks: prepare.yml
 
-    - name: Make them the first wave
+    - name: Make these workers the first wave
       ansible.builtin.include_tasks: next_wave.yml
       run_once: true
       when: p2p_stopped is not defined

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Failures are only noted in the report. Each node has 20 seconds to send up to 5 MB, so only a few nodes are asked at once.
+# Failures are only recorded in the report. Each node has 20 seconds to send up to 5 MB, so only a few nodes are queried at once.
 - name: Save logs and state before the repair
   ringrift.p2p.node_evidence:
     node_id: "{{ inventory_hostname }}"

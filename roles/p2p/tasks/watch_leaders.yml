@@ -2,14 +2,14 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Several leaders may only be a change of leader. Watch until an election would be over.
-- name: Decide how to watch who leads
+# Several leaders may just mean that an election is in progress. Monitor the cluster until it would be over.
+- name: Decide how to identify the leader
   ringrift.p2p.decide:
     what: leaders
   run_once: true
   register: p2p_leadership_check
 
-- name: Watch who leads
+- name: Monitor the cluster until it has one leader
   ringrift.p2p.cluster_health:
     endpoints: "{{ p2p_leadership_check.endpoints }}"
     voters: "{{ p2p_begun.voters }}"
@@ -22,6 +22,6 @@
   become: true
   run_once: true
   ignore_unreachable: true
-  ignore_errors: true  # then the first observation counts
+  ignore_errors: true  # the result of the first check is used then
   register: p2p_leaders_again
   when: p2p_leadership_check.in_doubt
