@@ -150,6 +150,24 @@ def test_a_dead_mac_is_the_first_line_and_the_failover_is_next(cluster, seconds,
     assert command == f"{STABILIZE} -e p2p_leader" and proposed in VOTERS
 
 
+@pytest.mark.parametrize("named", [MAC, None])
+def test_a_leader_that_is_reported_as_down_is_not_also_counted_as_unknown(cluster, named):
+    report = report_of(cluster.mac_died().follow(named).judge())
+    assert report["after"]["unknown"] == [MAC]
+    assert _headline.lines(report) == _headline.cluster_lines(report["after"]) == [f"The leader {MAC} is down."]
+
+
+@pytest.mark.parametrize(("unknown", "muted"), [([NEW], False), ([MAC, NEW], False), ([MAC], True)])
+def test_unknown_nodes_are_counted_unless_the_headline_covers_all_of_them(cluster, unknown, muted):
+    after = {**report_of(cluster.mac_died().judge())["after"], "unknown": unknown}
+    after["connected"] = after["expected"] - len(unknown)
+    if muted:
+        after["findings"] = [{**item, "muted": {"until": "2099-01-01", "reason": "x"}} for item in after["findings"]]
+    lines = _headline.cluster_lines(after)
+    assert (f"The leader {MAC} is down." in lines) is not muted
+    assert lines[-1] == f"The state of {len(unknown)} of {after['expected']} nodes is unknown."
+
+
 def test_the_proposed_leader_is_a_voter_without_jobs_that_runs_may_change(cluster):
     for name in VOTERS[2:]:
         cluster[name]["jobs"] = {"training": 1}
