@@ -27,6 +27,28 @@ from ._shapes import Facts, Premises
 SECRETS = (_paths.TOKEN, _paths.PASSWORD, _paths.SECRETS)
 # How many digits of a digest are shown.
 SHOWN = 12
+_INVALID_RESPONSE = "its answer is no observation"
+# The keys and values of preconditions are stored in `plan.json`, so they keep their spelling. Messages use these
+# labels in place of the keys.
+_LABELS = {
+    "addresses in the overlay": "Tailscale addresses",
+    "agreed on the leader": "agreement on the leader",
+    "answering": "responding",
+    "competing managers": "watchdogs",
+    "hosts file it reads": "active hosts file",
+    "left as they are": "skipped nodes",
+    "name it answers under": "reported name",
+    "not told": "failed probes",
+    "overlay": "Tailscale state",
+    "overlay's daemon runs": "Tailscale daemon running",
+    "reached": "reachable",
+    "revision that its remote has": "remote revision",
+    "service of the system": "init system",
+    "starts": "startup methods",
+    "updates itself": "automatic updates",
+    "voters it counts": "voter list",
+    "wanted generation": "desired generation",
+}
 
 
 def digest(data: object) -> str:
@@ -51,7 +73,7 @@ def facts(result: ObserveResult, connected: bool) -> Facts:
     """Return the preconditions of one node. `result` is the result of checking it."""
     observation = result.get("observation")
     if not observation:
-        return {"reached": "its answer is no observation" if result.get("observation_invalid") else "no"}
+        return {"reached": _INVALID_RESPONSE if result.get("observation_invalid") else "no"}
     running, software, hosts_file = observation["running"], observation["orchestrator"], observation["hosts_file"]
     return {
         "reached": "yes",
@@ -187,9 +209,15 @@ def premises(run_plan: Judgement, observed: t.Mapping[str, ObserveResult], setup
     return preconditions
 
 
+def _label(key: str) -> str:
+    return _LABELS.get(key, key)
+
+
 def _format_value(value: object) -> str:
     if isinstance(value, bool):
         return "yes" if value else "no"
+    if value == _INVALID_RESPONSE:
+        return "yes (with an invalid response)"
     if value is None or value == []:
         return "none"
     return ", ".join(map(str, value)) if isinstance(value, list) else str(value)
@@ -208,7 +236,7 @@ def _difference(label: str, before: object, after: object) -> str:
 def _differences(prefix: str, before: Facts, after: Facts) -> list[str]:
     # Another release may have other keys. The change of the collection is reported as a separate difference.
     return [
-        _difference(f"{prefix} {name}", before[name], after[name])
+        _difference(f"{prefix} {_label(name)}", before[name], after[name])
         for name in before
         if name in after and before[name] != after[name]
     ]
@@ -236,13 +264,13 @@ def differences(saved: Premises, current: Premises) -> list[str]:
         # A node that is new in the plan is reported as a change of the scope.
         before = saved["nodes"].get(name, after)
         if before["reached"] != after["reached"]:
-            changes.append(_difference(f"{name} reached", before["reached"], after["reached"]))
+            changes.append(_difference(f"{name} {_label('reached')}", before["reached"], after["reached"]))
         else:
             changes += _differences(name, before, after)
     if changes:
         return changes
     old, new = saved["work"], current["work"]
-    changes = [f"{label} would not be the same" for label in old if label != "nodes" and old[label] != new.get(label)]
+    changes = [f"{_label(key)} would not be the same" for key in old if key != "nodes" and old[key] != new.get(key)]
     return changes + [
         f"{name} would get different changes"
         for name in sorted({*old["nodes"], *new["nodes"]})

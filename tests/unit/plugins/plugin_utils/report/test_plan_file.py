@@ -180,7 +180,7 @@ OF_A_NODE = {
     "a file's owner": (files(START, owner="alice"), "0644 alice:root)"),
     "a file's mode": (files(START, mode="0777"), "0777 root:root)"),
     "a file is gone": (files(START, exists=False, sha256=None), " files: no longer /etc/ringrift/start ("),
-    "the hosts file there": (put("hosts_file", sha256="1" * 64), " hosts file it reads was "),
+    "the hosts file there": (put("hosts_file", sha256="1" * 64), " active hosts file was "),
     "enabled": (put("service", enabled=False), " service enabled was yes, is no"),
     "active": (put("service", active=False), " service active was yes, is no"),
     "unit": (
@@ -188,11 +188,11 @@ OF_A_NODE = {
         " unit was /etc/systemd/system/ringrift-p2p.service, is /run/x",
     ),
     "drop-in": (put("service", drop_ins=["/etc/x.conf"]), " drop-ins: new: /etc/x.conf"),
-    "start mechanism": (keep(start_mechanisms=[mechanism()]), " starts: new: cron /etc/cron.d/p2p ("),
-    "competing manager": (keep(rivals=[rival()]), " competing managers: new: process keeper (/opt/keeper)"),
+    "start mechanism": (keep(start_mechanisms=[mechanism()]), " startup methods: new: cron /etc/cron.d/p2p ("),
+    "competing manager": (keep(rivals=[rival()]), " watchdogs: new: process keeper (/opt/keeper)"),
     "paused manager": (
         keep(rivals=[rival(held=True, active=False)]),
-        " competing managers: new: process keeper (/opt/keeper, paused)",
+        " watchdogs: new: process keeper (/opt/keeper, paused)",
     ),
     "jobs": (put("jobs", training=1), " jobs: new: training"),
     "stale lock": (keep(locks=[LOCK]), " stale locks: new: /tmp/p2p.lock"),
@@ -214,20 +214,20 @@ OF_A_NODE = {
     "path": (put("orchestrator", path="/srv/elsewhere"), " path was "),
     "self-updating": (
         put("orchestrator", self_updating=[{"location": "/etc/cron.d/pull", "line": 1, "command": "git pull"}]),
-        " updates itself: new: /etc/cron.d/pull",
+        " automatic updates: new: /etc/cron.d/pull",
     ),
     "seeds": (put("seeds", effective=["203.0.113.9:8770"]), " seeds: new: 203.0.113.9:8770"),
     "seeds in the source": (put("seeds", literals=[LITERAL]), " seeds in its source: new: /srv/p2p.py BOOTSTRAP_SEEDS"),
     "coordinator": (keep(coordinator_environment=[ENABLED]), " coordinator set in: new: /root/.env: true"),
-    "overlay": (put("overlay", state="Running", addresses=["100.64.0.9"]), " overlay was none, is Running"),
-    "daemon": (put("overlay", daemon=True), " overlay's daemon runs was no, is yes"),
+    "overlay": (put("overlay", state="Running", addresses=["100.64.0.9"]), " Tailscale state was none, is Running"),
+    "daemon": (put("overlay", daemon=True), " Tailscale daemon running was no, is yes"),
     "lsof": (put("tools", lsof=True), " lsof was no, is yes"),
     "mapped port": (put("mapped_port", port=40000), " mapped port was none, is 40000"),
-    "system": (keep(init="supervisord"), " service of the system was systemd, is supervisord"),
+    "system": (keep(init="supervisord"), " init system was systemd, is supervisord"),
     "Python": (put("python", version="3.12.1"), " Python was 3.11.2, is 3.12.1"),
-    "not told": (keep(errors={"locks": "too slow"}), " not told: new: locks"),
+    "failed probes": (keep(errors={"locks": "too slow"}), " failed probes: new: locks"),
     "no vote": (put("view", voting=False), " voting was yes, is no"),
-    "counted voters": (put("view", voter_node_ids=["hetzner-0"]), " voters it counts: new: hetzner-0"),
+    "counted voters": (put("view", voter_node_ids=["hetzner-0"]), " voter list: new: hetzner-0"),
 }
 
 
@@ -316,14 +316,14 @@ OF_THE_CLUSTER = {
         lambda look: look.settings.update(p2p_busy="restart"),
         "setting p2p_busy was wait, is restart",
     ),
-    "unreachable": (gone, f"{WELL} reached was yes, is no"),
-    "invalid answer": (invalid, f"{WELL} reached was yes, is its answer is no observation"),
+    "unreachable": (gone, f"{WELL} reachable was yes, is no"),
+    "invalid answer": (invalid, f"{WELL} reachable was yes, is yes (with an invalid response)"),
     "cut off": (cut_off, f"{WELL} connected was yes, is no"),
-    "silent": (silent, f"{WELL} answering was yes, is no"),
+    "silent": (silent, f"{WELL} responding was yes, is no"),
     "voter down": (voter_down, f"cluster voters alive: no longer {VOTER}"),
     "leader": (another_leader, f"cluster leader was {LEADER}, is {VOTER}"),
-    "no agreed leader": (two_leaders, "cluster agreed on the leader was yes, is no"),
-    "settings of a node": (other_settings_of_a_node, f"{WORKER} wanted generation was "),
+    "no agreed leader": (two_leaders, "cluster agreement on the leader was yes, is no"),
+    "settings of a node": (other_settings_of_a_node, f"{WORKER} desired generation was "),
 }
 
 
@@ -332,6 +332,11 @@ def test_a_change_outside_of_nodes_is_reported(look, again, kind):
     change, said = OF_THE_CLUSTER[kind]
     change(again)
     assert any(said in sentence for sentence in moved(look, again)), moved(look, again)
+
+
+def test_labels_do_not_change_the_stored_keys(look):
+    stored = look.plan()["premises"]
+    assert set(_premises._LABELS) <= {*stored["nodes"][WELL], *stored["cluster"], *stored["work"]}
 
 
 def test_all_changes_are_reported_together(look, again):
