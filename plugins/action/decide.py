@@ -130,7 +130,10 @@ class ActionModule(_controller.RunAction):
         variables = _controller.host_variables(task_vars, in_inventory)
         results = {name: variables.get(name, {}).get("p2p_pause_answer") for name in setup["voters"]}
         has_quorum, message = _pause.outcome(state, results, setup["settings"]["p2p_paused"])
-        return {"failed": not has_quorum, "msg": f"As it would be: {message}" if self._task.check_mode else message}
+        return {
+            "failed": not has_quorum,
+            "msg": f"Check mode, predicted result: {message}" if self._task.check_mode else message,
+        }
 
     def _leases(self, run_plan: Judgement, task_vars: Variables) -> Result:
         """Decide whether the run holds enough leases."""

@@ -161,7 +161,9 @@ class _Check:
     def early_start(self) -> tuple[Judgement, list[str]]:
         """Return the run plan for the workers that start during the heartbeat wait."""
         run_plan = _early_start.only_early(self._evaluate(early=True))
-        return run_plan, [f"to do    start {_text.names(run_plan['early'])}, and listen for the others meanwhile"]
+        return run_plan, [
+            f"to do    start {_text.names(run_plan['early'])} while waiting for heartbeats from the others"
+        ]
 
     def recovery(self) -> tuple[Judgement, list[str]]:
         """Return the run plan of a recovery, with a new voter list for a cluster that has lost quorum."""

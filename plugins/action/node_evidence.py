@@ -34,7 +34,7 @@ class ActionModule(ModuleAction):
         folder = str(arguments.get("destination") or "")
         if not node or node[:1] == "." or "/" in node or not folder:
             raise AnsibleActionFail(
-                "node_id and destination are needed: the name of the node, a folder on the controller"
+                "node_id (the name of the node) and destination (a folder on the controller) are required"
             )
         target = os.path.join(os.path.abspath(os.path.expanduser(folder)), f"{node}.tar.gz")
         empty_result: Result = {"changed": False, "path": None, "bytes": 0, "missing": []}
@@ -60,5 +60,8 @@ class ActionModule(ModuleAction):
     def _parse_returned_data(self, res: Result, *profile: str) -> object:
         size = len(str(res.get("stdout") or ""))
         if size > _evidence.ANSWER_LIMIT:
-            res = {**res, "stdout": json.dumps({"failed": True, "msg": f"it answered with {size} characters"})}
+            res = {
+                **res,
+                "stdout": json.dumps({"failed": True, "msg": f"its response is too large: {size} characters"}),
+            }
         return super()._parse_returned_data(res, *profile)

@@ -79,14 +79,14 @@ def module_output(res: Result) -> str:
     """Extract the module's response from everything that a node prints, such as a login banner. Pure."""
     output = str(res.get("stdout") or "")
     if len(output) > 2 * _observation.LIMIT:
-        return json.dumps({"observation_invalid": f"it answered with {len(output)} characters"})
+        return json.dumps({"observation_invalid": f"its response is too large: {len(output)} characters"})
     try:
         response = _answers.printed(output)
         fields = response if isinstance(response, dict) else {}
         return json.dumps({key: fields[key] for key in _ALLOWED_KEYS if key in fields})
     except (ValueError, RecursionError) as exc:
         if isinstance(exc, RecursionError) or '"observation"' in output:
-            return json.dumps({"observation_invalid": "its answer is no JSON that can be read"})
+            return json.dumps({"observation_invalid": "its response is not valid JSON"})
         error_line = _causes.error_line(str(res.get("stderr") or "")) or _causes.error_line(output)
         return json.dumps(
             {"failed": True, "msg": _causes.ran_nothing(error_line, res.get("rc")), "launch_error": error_line}

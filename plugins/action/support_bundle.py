@@ -38,8 +38,8 @@ class ActionModule(_controller.ControllerAction):
         folder = os.path.join(directory, run or "")
         if not run or not _RUN_ID.match(run) or not os.path.isdir(folder):
             raise AnsibleActionFail(
-                f"there is no run {run or ''} in {directory}. Name another one there (p2p_run), the right folder "
-                "(p2p_reports_directory), or make one: `ansible-playbook ringrift.p2p.diagnose`"
+                f"there is no run {run or ''} in {directory}. Choose another run with p2p_run, another folder with "
+                "p2p_reports_directory, or create a report: `ansible-playbook ringrift.p2p.diagnose`"
             )
         omitted: list[str] = []
         hosts_file = None
@@ -49,7 +49,7 @@ class ActionModule(_controller.ControllerAction):
             except OSError as exc:
                 omitted.append(f"{_support_bundle.HOSTS_FILE}: {exc}")
         else:
-            omitted.append(f"{_support_bundle.HOSTS_FILE}: the inventory names none")
+            omitted.append(f"{_support_bundle.HOSTS_FILE}: the inventory does not refer to a hosts file")
         files = {**_read_files(folder, omitted), "versions.json": _versions()}
         files.update(_read_files(directory, omitted, ["audit.jsonl"], _support_bundle.AUDIT_LIMIT))
         evidence = _read_files(os.path.join(folder, _evidence.FOLDER), omitted)
@@ -86,7 +86,7 @@ def _read_files(
                 continue
             size = min(status.st_size, tail_bytes or status.st_size)
             if size > remaining_bytes:
-                omitted.append(f"{name}: {size} bytes, more than what is left of {_support_bundle.LIMIT}")
+                omitted.append(f"{name}: {size} bytes, which exceeds the bundle's limit of {_support_bundle.LIMIT}")
                 continue
             remaining_bytes -= size
             with open(path, "rb") as stream:

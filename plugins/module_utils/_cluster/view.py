@@ -481,12 +481,12 @@ def shortfall(state: State, min_connected: int) -> list[str]:
     problems = []
     if state["connected"] < min_connected:
         problems.append(
-            f"{state['connected']} of {state['expected']} nodes are connected, {min_connected} are asked for; "
-            f"missing: {', '.join(state['missing'])}"
+            f"{state['connected']} of {state['expected']} nodes are connected, {min_connected} are required; missing: "
+            f"{', '.join(state['missing'])}"
         )
     quorum = state["quorum"]
     if not quorum["ok"]:
-        problems.append(f"{quorum['alive']} of {quorum['voters']} voters are alive, a majority is {quorum['majority']}")
+        problems.append(f"{quorum['alive']} of {quorum['voters']} voters are alive, quorum needs {quorum['majority']}")
     if not state["leader_agreed"]:
         problems.append(f"there is no agreed leader: {leaders_in_words(state)}")
     return problems
@@ -573,7 +573,7 @@ class Watch:
             name: view["voter_node_ids"] for name, view in self.views().items() if self.listed and view["answers"]
         }
         mismatches = [
-            f"{name} counts {', '.join(names)}"
+            f"{name} lists {', '.join(names)}"
             for name, names in voter_lists.items()
             if names and name in self.voters and not same_voters(names, self.listed, self.voters)
         ]

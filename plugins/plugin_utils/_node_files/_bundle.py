@@ -261,7 +261,7 @@ def build(bundle_plan: Plan, cache: str) -> Bundle:
             write(path.with_name(path.name + ".sha256"), (sha256 + "\n").encode("ascii"))
             return Bundle(str(path), sha256, bundle_plan.release, True)
     except OSError as exc:
-        raise BundleError(f"the bundle can't be written to {folder}: {exc}; give another cache folder") from exc
+        raise BundleError(f"the bundle can't be written to {folder}: {exc}; choose another cache folder") from exc
 
 
 @contextlib.contextmanager
@@ -360,5 +360,6 @@ def _run_pip(arguments: list[str], tools: Path) -> None:
         reason = " | ".join(line[:300] for line in error_lines) or f"exit status {process.returncode}"
         raise BundleError(
             f"pip could not fetch the orchestrator's dependencies on the controller ({sys.executable}): {reason}. The "
-            "controller needs pip and a package index, once; or copy the cache folder from one that had them"
+            "first build needs pip and a package index. You can also copy the cache folder from a controller that "
+            "has built the bundle"
         )

@@ -57,13 +57,13 @@ def read(text: str) -> Secrets:
     formats.number(data, FORMAT)
     values = {name: data[name] for name in NAMES if isinstance(data.get(name), str) and data[name].strip()}
     if len(values) < len(NAMES):
-        raise ValueError(f"it has to hold {' and '.join(NAMES)}, each a text")
+        raise ValueError(f"it must contain {' and '.join(NAMES)}, both as strings")
     for name, value in values.items():
         if _names.FROM_EDITORS.search(value):
-            raise ValueError(f"{name} has a curly quote or a character that can't be seen: type it again")
+            raise ValueError(f"{name} contains a curly quote or an invisible character: type it again")
     rotation = data.get("rotation")
     if rotation not in (None, BOTH, NEW):
-        raise ValueError(f"its rotation has to be {BOTH} or {NEW}, or to be left out")
+        raise ValueError(f"the value of `rotation` must be {BOTH} or {NEW}, or be omitted")
     return Secrets({name: "\n".join(signing.tokens(value)) for name, value in values.items()}, rotation)
 
 
@@ -102,9 +102,9 @@ def rotation_faults(nodes: t.Mapping[str, NodeSettings]) -> list[str]:
     others = [name for name, settings in nodes.items() if settings["source"] != "embedded"]
     if others:
         return [
-            f"{others[0]} does not run the embedded orchestrator: other software knows one token at a time, so that "
-            "nodes with the new one and nodes with the old one would refuse each other. Nothing was changed; "
-            "docs/orchestrator.md says what can be done"
+            f"{others[0]} does not run the embedded orchestrator. Other software accepts only one token at a time, so "
+            "nodes with the new token and nodes with the old one would reject each other. Nothing was changed; "
+            "docs/orchestrator.md lists the alternatives"
         ]
     preset = [
         name
@@ -113,10 +113,10 @@ def rotation_faults(nodes: t.Mapping[str, NodeSettings]) -> list[str]:
     ]
     if preset:
         return [
-            f"the secrets of {preset[0]} are given by variables, which a rotation can't change. Put cluster_token and "
-            "election_password into the file of the secrets (p2p_secrets_file) and take the variables out; or give "
-            "each with the new one on its first line and the old one on its second, run "
-            "`ansible-playbook ringrift.p2p.stabilize`, then give the new one alone, and run it again"
+            f"the secrets of {preset[0]} are set in variables, which a rotation can't change. Move cluster_token and "
+            "election_password to the secrets file (p2p_secrets_file) and remove the variables. Or set each variable "
+            "to the new secret on its first line and the old one on its second, run "
+            "`ansible-playbook ringrift.p2p.stabilize`, then remove the old secret and run it again"
         ]
     return []
 

@@ -28,8 +28,8 @@ class Missing(t.NamedTuple):
 
 LOAD = f"nft -f {firewall.RULES}"
 TAKEN_OUT = Missing(
-    "its rules were taken out while the orchestrator runs, or their trial ended before a run had found that they shut "
-    f"nobody out: {LOAD}",
+    "its rules were removed while the orchestrator was running, or their trial period expired before a run confirmed "
+    f"that they block no member: {LOAD}",
     LOAD,
 )
 
@@ -63,13 +63,13 @@ def missing(settings: NodeSettings, observation: Observation, generation: str) -
     if not members:
         return None
     if settings["service_manager"] != "systemd":
-        return Missing("a container without systemd gets none from inside: close the ports at its provider")
+        return Missing("a container without systemd can't run its own firewall: close the ports at its provider")
     if not has_nft(observation):
         return Missing("there is no nft on the node: install the package nftables")
     if members.unknown:
         return Missing(
-            f"it would shut out {', '.join(members.unknown)}: the hosts file has no address that they dial from; "
-            "give theirs in orchestrator_firewall_sources"
+            f"it would block {', '.join(members.unknown)}: the hosts file has no public address for them; add their "
+            "source addresses to orchestrator_firewall_sources"
         )
     return None if observation["firewall"] or observation["running"]["generation"] != generation else TAKEN_OUT
 

@@ -39,13 +39,13 @@ def read(content: bytes, path: str) -> Plan:
         signed_part = {key: value for key, value in plan.items() if key != "digest"} if isinstance(plan, dict) else {}
         computed = _premises.digest(signed_part)
     except (ValueError, RecursionError):
-        raise PlanFileError(f"p2p_plan: {path} is not JSON; give the plan.json of a report, or {MAKE_NEW}") from None
+        raise PlanFileError(f"p2p_plan: {path} is not JSON; use the plan.json of a report, or {MAKE_NEW}") from None
     if not isinstance(plan, dict) or "premises" not in plan or "schema" not in plan:
-        raise PlanFileError(f"p2p_plan: {path} is not a plan; give the plan.json of a report, or {MAKE_NEW}")
+        raise PlanFileError(f"p2p_plan: {path} is not a plan; use the plan.json of a report, or {MAKE_NEW}")
     if plan["schema"] != PLAN_SCHEMA:
         raise PlanFileError(
-            f"p2p_plan: {path} is a plan of version {_text.one_line(plan['schema'])}, and this collection follows "
-            f"those of version {PLAN_SCHEMA}; {MAKE_NEW}"
+            f"p2p_plan: {path} is a plan of version {_text.one_line(plan['schema'])}, and this collection needs "
+            f"version {PLAN_SCHEMA}; {MAKE_NEW}"
         )
     if plan.get("digest") != computed:
         raise PlanFileError(f"p2p_plan: {path} was changed after it was written; {MAKE_NEW}")

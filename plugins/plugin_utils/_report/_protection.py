@@ -19,5 +19,9 @@ def lines(snapshot: Picture) -> list[str]:
     """Return the count, and the protected nodes whose jobs a restart would still kill. Empty if nothing is known."""
     protected, total = count(snapshot)
     pending = [name for name, node in snapshot["nodes"].items() if node.get("protected") and not node.get("keeps_jobs")]
-    jobs = [f"jobs are only protected from the next start of {_text.names(pending, 4)}"] if pending else []
+    jobs = (
+        [f"jobs on {_text.names(pending, 4)} are only protected after the next start of the orchestrator"]
+        if pending
+        else []
+    )
     return [f"protected {protected} of {total} nodes", *jobs] if total else []

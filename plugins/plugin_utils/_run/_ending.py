@@ -177,8 +177,8 @@ def _problems_of_node(run_plan: Judgement, name: str, node_vars: Registered, not
         rollback_command = f"`ansible-playbook ringrift.p2p.rollback -l {name}`"
         messages.append(f"{name}: an earlier run has changed how it starts. To start it as before: {rollback_command}")
     cleanups = {
-        "what was written and not started could not be taken back": node_vars.get("p2p_withdrawn"),
-        "what was paused could not be put back": node_vars.get("p2p_rivals_put_back"),
+        "its unused new files could not be rolled back": node_vars.get("p2p_withdrawn"),
+        "its paused watchdogs could not be resumed": node_vars.get("p2p_rivals_put_back"),
     }
     for description, result in cleanups.items():
         if result and (result.get("failed") or result.get("unreachable")):

@@ -50,7 +50,7 @@ def _new_leader_problems(
         return [f"it is not in {cluster['source']}, and no node receives its heartbeats. Check the name."]
     if presence is Presence.SILENT:
         return ["it does not respond, and no node receives its heartbeats. Start its orchestrator, then run again."]
-    advice = "Name it as `preferred_leader` in its own hosts file and restart it, then run again."
+    advice = "Set it as `preferred_leader` in its own hosts file and restart it, then run again."
     if _unmanaged_leader.is_mac(leader, cluster):
         commands = _unmanaged_leader.commands_on_mac(leader, leader, cluster, observations)
         advice = f"Run this on it, then run again: {commands}"

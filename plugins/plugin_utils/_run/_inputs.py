@@ -131,7 +131,7 @@ def resolve_names(settings: Settings, text: bytes, source: str) -> Settings:
                 errors += [] if matching else [f"{setting}: no host of {source} matches {name}"]
                 resolved[setting] += matching
             elif match.close:
-                errors.append(f"{setting}: {name} is no host of {source}; {' or '.join(match.close)} is probably meant")
+                errors.append(f"{setting}: {name} is not a host in {source}. Did you mean {' or '.join(match.close)}?")
             else:
                 resolved[setting].append(match.name or name)
     leader = (settings["p2p_leader"] or "").strip()

@@ -167,7 +167,7 @@ def without_judgement(
 def why_unobserved(result: ObserveResult) -> Failure:
     """Return why a node was not observed."""
     if not result:
-        return Failure("it could not be reached any more while the run was at work")
+        return Failure("it became unreachable during the run")
     return _changes.connection_failure(result)
 
 
@@ -318,7 +318,7 @@ class _Evaluation:
         }
         reasons.update((name, f"runs skip {name} ({finding['code']})") for name, finding in self.report_only.items())
         reasons.update((name, f"{name} is in maintenance") for name in self.in_maintenance)
-        reasons.update((name, f"--limit leaves out {name}") for name in self.members if name not in self.in_scope)
+        reasons.update((name, f"--limit excludes {name}") for name in self.members if name not in self.in_scope)
         return reasons
 
     def _make_plan(self) -> ClusterPlan:

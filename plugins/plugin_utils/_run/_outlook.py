@@ -40,5 +40,5 @@ def unsolved(diagnosis: Diagnosis, needed: t.Sequence[str], restarted: t.Contain
     ]
     skipped = [name for name in needed if name not in restarted]
     if skipped and not sentences:
-        sentences.append(f"One leader needs a restart of {_text.names(skipped, 6)}, which this run leaves out")
+        sentences.append(f"A single leader requires a restart of {_text.names(skipped, 6)}, which this run skips")
     return list(dict.fromkeys(sentences))

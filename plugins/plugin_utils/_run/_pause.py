@@ -80,11 +80,11 @@ def refusal(setting: object, results: t.Sequence[PauseResult], run_plan: Judgeme
     reasons = pause_reasons(setting, pauses)
     consequence = "Nothing more is touched" if holds_leases else "Nothing was touched"
     if reasons:
-        advice = "To let runs act again: `ansible-playbook ringrift.p2p.resume`"
+        advice = "To resume them: `ansible-playbook ringrift.p2p.resume`"
         return f"runs are paused by {'; by '.join(reasons)}. {consequence}. {advice}"
     if holds_leases and not _leases.enough(pauses, run_plan):
         voters, former = run_plan["voters"], run_plan["former_voters"]
-        needed = "a majority of the former list and of the new is" if former else f"{len(voters) // 2 + 1} are"
+        needed = "a quorum of both the former list and the new one is" if former else f"{len(voters) // 2 + 1} are"
         return (
             f"whether runs are paused can't be seen: {len(pauses)} of {len({*voters, *former})} voters could be asked, "
             f"{needed} needed. {consequence}."
@@ -112,14 +112,14 @@ def outcome(state: str, results: t.Mapping[str, PauseResult | None], setting: ob
             f"Runs are paused by {reasons}." if has_quorum else f"The pause is on {count} only, {needed} are needed."
         )
     else:
-        message = (
-            f"No pause is left on {count}." if has_quorum else f"Only {count} could be asked, {needed} are needed."
-        )
+        message = f"No pause is left on {count}." if has_quorum else f"Only {count} responded, {needed} are needed."
         if pause_reasons(setting, {}):
             message += " p2p_paused is still set on the controller."
     if failures:
         message += f" Not reached: {_text.names(failures)}."
     if failures and not (has_quorum and state == "paused"):
-        consequence = "Runs that see it are refused all the same" if state == "paused" else "A pause may be left there"
-        message += f" {consequence}; run the same again once they can be reached."
+        consequence = (
+            "Runs that see the pause are still refused" if state == "paused" else "They may still have a pause"
+        )
+        message += f" {consequence}; run this again once they can be reached."
     return has_quorum, message

@@ -29,7 +29,7 @@ from . import _inputs, _judgement
 
 # An election needs this many voters.
 MINIMUM_VOTERS = 3
-REFUSED = "No new list of voters is made, and nothing was touched:"
+REFUSED = "The recovery was refused, and nothing was changed:"
 # The key in the hosts file that marks a lost voter.
 _LOST_KEY = "p2p_voter_lost"
 
@@ -74,13 +74,13 @@ def recover(
     if errors:
         raise _inputs.RunError("\n".join([REFUSED, *errors]))
 
-    errors = [f"p2p_gone: {name} is no host of {source}" for name in settings["p2p_gone"] if name not in hosts]
+    errors = [f"p2p_gone: {name} is not a host in {source}" for name in settings["p2p_gone"] if name not in hosts]
     outside = [name for name in former if name in hosts and hosts[name]["belongs"] and name not in scope]
     if outside:
-        errors.append(f"{', '.join(outside)} can't be asked: run it without --limit")
+        errors.append(f"{', '.join(outside)} must be checked too: run again without --limit")
     if all(2 * len(set(names) & set(survivors)) > len(set(names)) for names in voter_lists):
         errors.append(
-            f"{', '.join(survivors)} are a majority of the voters, so nothing has to be forced: "
+            f"{', '.join(survivors)} still form a quorum, so no recovery is needed. Run this instead: "
             f"`{_catalogue.STABILIZE} -e p2p_gone={','.join(lost)}`"
         )
     # These are new machines with the names of lost voters. They are up, but have none of the lost voters' state.
@@ -90,12 +90,15 @@ def recover(
     unconfirmed = [name for name in lost if name not in {*settings["p2p_gone"], *long_unreachable, *marked, *outside}]
     errors += _unconfirmed_losses(unconfirmed, survivors, settings)
     if cluster["preferred_leader"] in lost:
-        errors.append(f"preferred_leader in {source} is {cluster['preferred_leader']}: name another, or nobody leads")
+        errors.append(
+            f"preferred_leader in {source} is the lost voter {cluster['preferred_leader']}: choose another node, or "
+            "the cluster will have no leader"
+        )
     added = _new_voters(survivors, lost, cluster, observations, views)
     if len(survivors) + len(added) < MINIMUM_VOTERS:
         errors.append(
-            f"an election needs {MINIMUM_VOTERS} voters, and too few other members are fit to be one. Add a machine to "
-            f"{source} that is no container and that the others can dial, and start its orchestrator"
+            f"an election needs {MINIMUM_VOTERS} voters, and too few other members are suitable. Add a machine to "
+            f"{source} that is not a container and that the others can reach, and start its orchestrator"
         )
     if errors:
         raise _inputs.RunError("\n".join([REFUSED, *errors]))
@@ -136,16 +139,17 @@ def _validate_survivors(
 ) -> list[str]:
     """Return the validation errors of `p2p_survivors`, each with the names that would be valid."""
     reachable = [name for name in former if name in observations]
-    valid_names = f"voters that answer: {', '.join(reachable) or 'none'}"
+    valid_names = f"reachable voters: {', '.join(reachable) or 'none'}"
     if not survivors:
         lost = [name for name in former if name not in reachable]
-        return [f"name the voters that are left: `{_voters.removal_command(lost, reachable or ['LEFT'], former)}`"]
+        command = _voters.removal_command(lost, reachable or ["LEFT"], former)
+        return [f"list the surviving voters in p2p_survivors: `{command}`"]
     errors = []
     for name in survivors:
         if name not in former:
             close = difflib.get_close_matches(name, reachable or former, 1)
             suggestion = f"; did you mean {close[0]}?" if close else ""
-            errors.append(f"p2p_survivors: {name} is no voter{suggestion} ({valid_names})")
+            errors.append(f"p2p_survivors: {name} is not a voter{suggestion} ({valid_names})")
         elif name not in observations:
             reason = _judgement.why_unobserved(observed.get(name) or {}).message
             errors.append(f"p2p_survivors: {name} can't be reached ({reason}); {valid_names}")
@@ -156,9 +160,9 @@ def _signs_of_life(lost: t.Sequence[str], observations: t.Mapping[str, Observati
     """Return an error with the evidence for each supposedly lost voter that is alive."""
     errors = []
     for name in lost:
-        evidence = ["its machine answers over SSH"] if name in observations else []
+        evidence = ["its machine is reachable over SSH"] if name in observations else []
         evidence += [
-            f"its heartbeat moves for {observer}" for observer, view in views.items() if has_heard(view, name)
+            f"{observer} receives its heartbeats" for observer, view in views.items() if has_heard(view, name)
         ][:1]
         addresses = [
             address
@@ -166,9 +170,9 @@ def _signs_of_life(lost: t.Sequence[str], observations: t.Mapping[str, Observati
             for address, candidate in observation["candidates"].items()
             if candidate["health"] and candidate["node_id"] == name
         ]
-        evidence += [f"it answers at {address}" for address in addresses[:1]]
+        evidence += [f"it responds at {address}" for address in addresses[:1]]
         if evidence:
-            errors.append(f"{name} is not lost: {', '.join(evidence)}. Name it in p2p_survivors, or repair it first")
+            errors.append(f"{name} is not lost: {', '.join(evidence)}. Add it to p2p_survivors, or repair it first")
     return errors
 
 
@@ -179,8 +183,8 @@ def _unconfirmed_losses(unconfirmed: t.Sequence[str], survivors: t.Sequence[str]
     hours = settings["p2p_lost_after"] / 3600
     gone = [*settings["p2p_gone"], *unconfirmed]
     return [
-        f"no report shows that {', '.join(unconfirmed)} can't be reached for {hours:g} hours (p2p_lost_after). Only "
-        f"where these machines are gone for good, and you know it: "
+        f"no report shows that {', '.join(unconfirmed)} stayed unreachable for {hours:g} hours (p2p_lost_after). Only "
+        "if you are sure that these machines are permanently gone, run: "
         f"`{_catalogue.RECOVER} -e p2p_survivors={','.join(survivors)} -e p2p_gone={','.join(gone)}`"
     ]
 
@@ -242,22 +246,24 @@ def _summary(survivors: t.Sequence[str], added: t.Sequence[str], lost: t.Sequenc
     for name in survivors:
         view = views[name]
         if not (view and view["answers"]):
-            lines.append(f"survivor  {name}: does not run; what it knows is on its disk")
+            lines.append(f"survivor  {name}: not running; its election state is on its disk")
             continue
         lines.append(
             f"survivor  {name}: term {view['term'] if view['term'] is not None else 'not reported'}, last entry "
-            f"{view['last_entry'] or 'not reported'}, leader {view['leader_id'] or 'none'}, counts the voters "
+            f"{view['last_entry'] or 'not reported'}, leader {view['leader_id'] or 'none'}, voters "
             f"{', '.join(view['voter_node_ids'] or ['not reported'])}"
         )
     lines.append(
         f"voters    {', '.join([*survivors, *added])} from now on" + (f"; new: {', '.join(added)}" if added else "")
     )
-    lines.append(f"lost      {', '.join(lost)}: marked as ended, counted no more")
-    lines.append("may be lost: whatever only those had agreed on after the survivors' last entry")
+    lines.append(f"lost      {', '.join(lost)}: marked as terminated, and no longer counted")
+    lines.append("may be lost: anything that only the lost voters committed after the survivors' last entry")
     if len(survivors) == 1:
-        lines.append(f"may be wrong: {survivors[0]} is the only source, and nobody can confirm or complete it")
+        lines.append(
+            f"may be wrong: {survivors[0]} is the only source, and no other voter can confirm or complete its state"
+        )
     lines.append(
-        "take care: lost machines that come back still vote by the old list and could elect a second leader; reinstall "
-        "them before they start"
+        "warning: lost machines that come back still use the old voter list and could elect a second leader; "
+        "reinstall them before they start"
     )
     return lines

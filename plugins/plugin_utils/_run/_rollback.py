@@ -57,7 +57,7 @@ def what_to_undo(
         if not (
             reported_run or requested_run == ALL or any(node_preview.get("runs") for node_preview in previews.values())
         ):
-            raise RunError(f"p2p_run: no report and no node knows a run {requested_run} that has changed something")
+            raise RunError(f"p2p_run: no report and no node has a record of changes by the run {requested_run}")
         # Even on a node without managed files, disabled watchdogs may have to be restored.
         undone = [
             name
@@ -94,8 +94,8 @@ def _explain_wider_rollback(oldest: str, newest: str, past_runs: t.Sequence[Acte
     if not _is_run_id(oldest):
         oldest = next((run["id"] for run in past_runs if run["id"] <= oldest and not run["rollback"]), oldest)
     return (
-        f"the run {newest} can't be undone alone, because what was there before it has never run or is no longer "
-        f"kept. To undo all runs since {oldest}: `ansible-playbook ringrift.p2p.rollback -e p2p_run={oldest}`"
+        f"the run {newest} can't be undone alone, because the generation before it has never run or is no longer "
+        f"stored. To undo all runs since {oldest}: `ansible-playbook ringrift.p2p.rollback -e p2p_run={oldest}`"
     )
 
 
@@ -143,14 +143,17 @@ def _hosts_file_before(
 def with_undo(run_plan: Judgement, rollback: Undo) -> tuple[Judgement, list[str]]:
     """Add the rollback's skipped nodes and hosts file to the run plan. Also return the plan as lines of text."""
     nodes = [name for name in run_plan["touched"] if rollback.previews[name].get("previous")]
-    lines = [f"back     run {rollback.run}, {len(nodes)} nodes"] if rollback.run else []
+    lines = [f"undo     run {rollback.run}, {len(nodes)} nodes"] if rollback.run else []
     if rollback.hosts_file and rollback.edited_since:
-        lines.append(f"stays    the hosts file, which has changed since; before the run: {rollback.hosts_file}")
+        lines.append(
+            "skipped  the hosts file, which has been edited since; its backup from before the run: "
+            f"{rollback.hosts_file}"
+        )
     elif rollback.hosts_file:
-        lines.append(f"back     the hosts file: {rollback.hosts_file}")
+        lines.append(f"restore  the hosts file: {rollback.hosts_file}")
         run_plan = {**run_plan, "hosts_back": rollback.hosts_file, "act": True}
-    lines += [f"back     {name}: {_describe_preview(rollback.previews[name])}" for name in nodes]
-    lines += [f"stays    {name}: {line}" for name, reasons in rollback.refused.items() for line in reasons]
+    lines += [f"restore  {name}: {_describe_preview(rollback.previews[name])}" for name in nodes]
+    lines += [f"skipped  {name}: {line}" for name, reasons in rollback.refused.items() for line in reasons]
     lines += [f"runs jobs: {name}: {jobs}" for name, jobs in run_plan["jobs"].items()]
     return {**run_plan, "refused": {**run_plan["refused"], **rollback.refused}}, lines
 

@@ -61,7 +61,7 @@ class SecretsFile:
             files.write(self.path, content, 0o600)
         except (OSError, AnsibleError) as exc:
             raise _inputs.RunError(
-                f"the secrets can't be written to {self.path}: {exc}; p2p_secrets_file names another place"
+                f"the secrets can't be written to {self.path}: {exc}; set p2p_secrets_file to another path"
             ) from exc
 
 
@@ -82,8 +82,9 @@ def judge_with_secrets(
     secrets = stored
     if rotation and first and stored is None:
         raise _inputs.RunError(
-            f"there are no secrets to change in {file.path}, and a rotation changes those alone. Where "
-            "variables give yours, put them there (cluster_token and election_password), and take the variables out"
+            f"there are no secrets to rotate in {file.path}, and a rotation only changes the secrets in that file. If "
+            "yours are set in variables, move them there (cluster_token and election_password), and remove the "
+            "variables"
         )
     if secrets is None:
         if _cluster_secrets.may_generate(setup["scope"], setup["expected"], _inputs.observations(observed)):
@@ -96,9 +97,9 @@ def judge_with_secrets(
     if rotation == _cluster_secrets.NEW and first and secrets.rotation == _cluster_secrets.BOTH:
         if run_plan["behind"]:
             raise _inputs.RunError(
-                f"these nodes do not run with the new secrets yet: {', '.join(run_plan['behind'])}. Until all "
-                "do, the old ones stay accepted, and nothing is lost. Bring them back, or take them out of the "
-                "hosts file, then go on from here: `ansible-playbook ringrift.p2p.rotate`"
+                f"these nodes do not run with the new secrets yet: {', '.join(run_plan['behind'])}. Until all do, the "
+                "old secrets are still accepted, and nothing is lost. Bring these nodes back or remove them from the "
+                "hosts file, then continue with `ansible-playbook ringrift.p2p.rotate`"
             )
         secrets = _cluster_secrets.finish_rotation(secrets)
         run_plan = evaluate(secrets.values)

@@ -268,7 +268,7 @@ def test_an_error_of_pip_is_reported_with_its_reason(source, tmp_path, monkeypat
 
 def test_an_unwritable_cache_is_reported(source, tmp_path):
     (tmp_path / "file").write_text("")
-    with pytest.raises(_bundle.BundleError, match="give another cache folder"):
+    with pytest.raises(_bundle.BundleError, match="choose another cache folder"):
         _bundle.build(plan(source), str(tmp_path / "file" / "cache"))
 
 

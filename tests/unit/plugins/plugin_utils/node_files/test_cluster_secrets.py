@@ -228,12 +228,12 @@ def test_in_a_rotation_all_nodes_accept_both_secrets_first(tmp_path):
     ("variables", "message"),
     [
         ({"orchestrator_source": "present"}, "one token at a time"),
-        ({"orchestrator_cluster_token": "x"}, "by variables"),
+        ({"orchestrator_cluster_token": "x"}, "in variables"),
     ],
 )
 def test_a_rotation_is_refused_if_it_has_no_effect_or_causes_an_outage(tmp_path, variables, message):
     cluster = Cluster(tmp_path)
-    with pytest.raises(_inputs.RunError, match="no secrets to change"):
+    with pytest.raises(_inputs.RunError, match="no secrets to rotate"):
         cluster("both")
     cluster()
     kept = cluster.path.read_text()
@@ -245,10 +245,10 @@ def test_a_rotation_is_refused_if_it_has_no_effect_or_causes_an_outage(tmp_path,
 @pytest.mark.parametrize(
     ("text", "reason"),
     [
-        ("cluster_token: \u201cs3cret\u201d\nelection_password: s3cret\n", "cluster_token has"),
-        ("cluster_token: s3cret\nelection_password: s3cret\u200b\n", "election_password has"),
+        ("cluster_token: \u201cs3cret\u201d\nelection_password: s3cret\n", "cluster_token contains"),
+        ("cluster_token: s3cret\nelection_password: s3cret\u200b\n", "election_password contains"),
         ("cluster_token: s3cret\nelection_password:\ts3cret\n", "line 2"),
-        ("cluster-token: s3cret\nelection_password: s3cret\n", "has to hold"),
+        ("cluster-token: s3cret\nelection_password: s3cret\n", "must contain"),
     ],
 )
 def test_a_file_that_an_editor_has_changed_is_refused_without_showing_its_secrets(text, reason):

@@ -64,7 +64,7 @@ def test_overlapping_networks_are_merged():
 
 def test_there_is_no_firewall_if_a_members_address_is_unknown():
     hidden = made({**HOSTS, **HIDDEN})
-    assert "would shut out behind" in hidden.missing_firewall().reason and firewall.RULES not in written(hidden)
+    assert "would block behind" in hidden.missing_firewall().reason and firewall.RULES not in written(hidden)
     known = made({**HOSTS, **HIDDEN}, ["198.51.100.0/24"])
     assert known.missing_firewall() is None and "198.51.100.0/24" in written(known)[firewall.MEMBERS]
 
@@ -102,7 +102,7 @@ def test_a_missing_firewall_has_a_reason(seen, why):
 
 def test_removed_firewall_rules_are_reported():
     running = {"pid": 7, "generation": made().generation["generation"]}
-    assert "were taken out" in made(running=running).missing_firewall().reason
+    assert "were removed" in made(running=running).missing_firewall().reason
     assert made(running=running, firewall=True).missing_firewall() is None
 
 

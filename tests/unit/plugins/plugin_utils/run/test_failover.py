@@ -271,7 +271,7 @@ def test_the_same_command_again_changes_nothing(cluster):
         (lambda cluster: None, NEW, {}, "mac-studio still leads.*launchctl unload"),
         (Cluster.mac_died, NEW, {"maintenance": {NEW: "a new disk"}}, "is in maintenance"),
         (lambda cluster: cluster.mac_died().observed.update({NEW: test_uncertain_states.NO_SSH}), NEW, {}, "over SSH"),
-        (lambda cluster: cluster.mac_died().observed.pop(NEW), NEW, {}, "--limit leaves out"),
+        (lambda cluster: cluster.mac_died().observed.pop(NEW), NEW, {}, "--limit excludes"),
         (Cluster.mac_died, "somebody", {}, "not in hosts.yaml"),
         (Cluster.mac_died, MAC, {}, "does not respond"),
         (Cluster.mac_died, NEW, {"recovering": True}, "cannot be combined"),

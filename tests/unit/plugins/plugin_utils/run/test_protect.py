@@ -110,7 +110,7 @@ def test_reports_count_protected_nodes_and_diagnose_recommends_protect(observed)
     report = report_of(judge(observed), diagnose_only=True)
     lines = _console.report_lines(report)
     for text in ("\n".join(lines), _page.as_html(report), _page.as_markdown(report)):
-        assert "protected 1 of 8 nodes" in text and f"from the next start of {own.WORKER}" in text
+        assert "protected 1 of 8 nodes" in text and f"jobs on {own.WORKER} are only protected" in text
     assert lines[-1].endswith(" protected=1/8")
     assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.protect"
 

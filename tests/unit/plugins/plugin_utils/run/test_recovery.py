@@ -81,11 +81,11 @@ def test_a_recovery_is_refused_if_a_lost_voter_may_be_alive(observed):
     assert recover(observed, unseen=["nebius-2"], p2p_gone=["lambda-3", "hetzner-4"])
     # What was observed overrides `p2p_gone`.
     observed["vultr-5"]["observation"]["view"]["peers"]["lambda-3"] = {"moved": True}
-    assert "lambda-3 is not lost: its heartbeat moves for vultr-5" in refused(observed, p2p_gone=GONE)
+    assert "lambda-3 is not lost: vultr-5 receives its heartbeats" in refused(observed, p2p_gone=GONE)
     del observed["vultr-5"]["observation"]["view"]["peers"]["lambda-3"]
     answer = {"health": True, "node_id": "hetzner-4"}
     observed["vultr-5"]["observation"]["candidates"] = {"192.0.0.5:8770": answer}
-    assert "hetzner-4 is not lost: it answers at 192.0.0.5:8770" in refused(observed, p2p_gone=GONE)
+    assert "hetzner-4 is not lost: it responds at 192.0.0.5:8770" in refused(observed, p2p_gone=GONE)
 
 
 def test_a_new_machine_with_the_name_of_a_lost_voter_does_not_stop_a_recovery(observed):
@@ -113,7 +113,7 @@ def test_wrong_names_of_survivors_are_reported_with_the_right_ones(observed):
 
 def test_a_recovery_is_refused_if_there_is_quorum():
     observed = healthy.cluster(TEXT)
-    assert "are a majority of the voters" in refused(observed, p2p_survivors=VOTERS[:3])
+    assert "still form a quorum" in refused(observed, p2p_survivors=VOTERS[:3])
 
 
 def test_an_interrupted_recovery_can_be_repeated(observed):
