@@ -13,6 +13,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
 
@@ -28,11 +29,12 @@ sys.path.insert(0, str(ROOT / "molecule" / "lab"))
 import image
 
 WORK = ROOT / ".work" / "power-cuts"
+OUTPUT = WORK / "playbook.log"
 NAME, PATH = "hetzner-cpu1", "/root/ringrift/ai-service"
 COMMAND = f"/usr/bin/python3 scripts/p2p_orchestrator.py --node-id {NAME}"
 UNIT = f"""[Service]
 WorkingDirectory={PATH}
-Environment=PYTHONPATH={PATH} RINGRIFT_IS_COORDINATOR=true RINGRIFT_FIELDLIKE_SCALE=0.1
+Environment=PYTHONPATH={PATH} RINGRIFT_IS_COORDINATOR=true RINGRIFT_FIELDLIKE_SCALE=0.5
 ExecStart={COMMAND}
 Restart=always
 [Install]
@@ -77,7 +79,8 @@ def node():
 def start_playbook(name, **variables):
     settings = {
         "ansible_ssh_private_key_file": str(WORK / "machine" / "key"),
-        "ansible_ssh_args": "-o ControlMaster=auto -o ControlPersist=5s -o ServerAliveInterval=15",
+        # A login is expensive under emulation. A power cut leaves a dead connection, so each run gets a new one.
+        "ansible_ssh_args": "-o ControlMaster=auto -o ControlPersist=120s -o ServerAliveInterval=60",
         "ansible_ssh_common_args": "-o UserKnownHostsFile=/dev/null -o StrictHostKeyChecking=no",
         "ansible_python_interpreter": "/usr/bin/python3",
         "ansible_become": False,
@@ -91,23 +94,22 @@ def start_playbook(name, **variables):
         **variables,
     }
     command = [ROOT / ".venv/bin/ansible-playbook", f"playbooks/{name}.yml", "-i", WORK / "inventory" / "p2p.yml"]
-    environment = {**os.environ, "ANSIBLE_TIMEOUT": "180"}
-    output = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
-    return subprocess.Popen(
-        [*command, "-e", json.dumps(settings)], cwd=ROOT, env=environment, start_new_session=True, **output
-    )
+    environment = {**os.environ, "ANSIBLE_TIMEOUT": "180", "ANSIBLE_SSH_CONTROL_PATH_DIR": tempfile.mkdtemp()}
+    with open(OUTPUT, "w") as log:
+        streams = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
+        return subprocess.Popen(
+            [*command, "-e", json.dumps(settings)], cwd=ROOT, env=environment, start_new_session=True, **streams
+        )
 
 
 def playbook(name, **variables):
-    process = start_playbook(name, **variables)
-    output = process.communicate()[0]
-    assert process.returncode == 0, output
+    assert start_playbook(name, **variables).wait() == 0, OUTPUT.read_text()
 
 
 def cut_power_when(node, condition, delay=0.0):
     """Cut the power once a shell condition holds on the node."""
     watcher = subprocess.Popen(
-        node.ssh_command(f"until {condition}; do sleep 0.05; done; echo now"), stdout=subprocess.PIPE
+        node.ssh_command(f"until {condition}; do sleep 0.2; done; echo now"), stdout=subprocess.PIPE
     )
     assert watcher.stdout.readline() == b"now\n"
     time.sleep(delay)

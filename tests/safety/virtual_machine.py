@@ -22,9 +22,11 @@ MASKED_UNITS = (
     "apt-daily.timer apt-daily-upgrade.timer fstrim.timer dpkg-db-backup.timer getty.target modprobe@.service"
 )
 SETTINGS = {
-    "etc/ssh/sshd_config.d/test.conf": "KexAlgorithms curve25519-sha256\n",
+    "etc/ssh/sshd_config.d/test.conf": "KexAlgorithms curve25519-sha256\nUsePAM no\n",
     "etc/systemd/network/test.network": f"[Match]\nType=ether\n[Network]\nAddress={ADDRESS}/24\n",
     "etc/modules-load.d/test.conf": "virtio_net\n",
+    # Every daemon-reload would run this generator, which fails here.
+    "etc/systemd/system-generators/systemd-ssh-generator": "",
     "etc/hosts": "127.0.0.1 localhost node\n",
     "etc/hostname": "node\n",
     "etc/resolv.conf": "",
@@ -111,4 +113,4 @@ class VirtualMachine:
         deadline = time.monotonic() + BOOT_TIMEOUT
         while subprocess.run(self.ssh_command(script), capture_output=True, check=False).returncode:
             assert time.monotonic() < deadline, f"timed out: {script}; see {self.folder / 'console.log'}"
-            time.sleep(2)
+            time.sleep(5)
