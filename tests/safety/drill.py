@@ -153,6 +153,8 @@ class Drill:
         for node in self.accidents:
             if node.systemd:
                 node.run(f"printf '{PUBLISHED_POLICY}' >>{unit}; systemctl daemon-reload")
+        # Only a start under that policy counts towards its limit.
+        containers.everywhere(start_by_hand, [node for node in self.accidents if node.systemd])
         install_needrestart(node for node, accident in self.accidents.items() if accident.cause is upgrade_library)
 
     def play_all(self, state: str) -> None:

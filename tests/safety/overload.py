@@ -57,10 +57,12 @@ def start_keeper(folder: Path) -> None:
 
 def measure(folder: Path) -> tuple[list[list[str]], bool]:
     """Return the rows of the result, and whether the goals are met. The end of the namespace stops all processes."""
-    for _loop in range(LOAD):
-        subprocess.Popen(["sh", "-c", "while :; do :; done"])
-    while os.getloadavg()[0] < LOAD - 1:
-        time.sleep(5)
+    # The load is a moving average, so it rises faster with more loops.
+    loops = [subprocess.Popen(["sh", "-c", "while :; do :; done"]) for _loop in range(3 * LOAD)]
+    while os.getloadavg()[0] < LOAD:
+        time.sleep(1)
+    for loop in loops[LOAD:]:
+        loop.kill()
     start_keeper(folder)
     loads, end = [], time.monotonic() + SECONDS
     while time.monotonic() < end:
