@@ -160,6 +160,8 @@ class Drill:
     def play_all(self, state: str) -> None:
         """Play each accident on its two nodes."""
         self.wait_for_all()
+        # The keeper does not count time in which the machine is overloaded, as it is after a run on all nodes.
+        seconds_until(lambda: os.getloadavg()[0] < 2 * (os.cpu_count() or 1), HANG_LIMIT)
         self.outcomes[state] = self.everywhere(lambda node: play(self.accidents[node], node))
         for node, outcome in self.outcomes[state].items():
             print(f"{state}; {self.accidents[node].name}; {LAYOUTS[node.method]}: {outcome}", flush=True)
