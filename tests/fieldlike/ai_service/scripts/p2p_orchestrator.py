@@ -401,7 +401,8 @@ class Node:
     def await_turn(self):
         """What every answer of the main port waits for."""
         while self.hung.is_set() or time.monotonic() < self.blocked_until:
-            time.sleep(0.05)
+            # Requests pile up during a hang. If all of them polled, they would raise the machine's load.
+            time.sleep(3600 if self.hung.is_set() else 0.05)
 
     def receive(self, path, body):
         """The answer to a heartbeat."""
