@@ -28,6 +28,8 @@ KEEPER = bench.ROOT / "roles" / "orchestrator" / "files" / "keeper.py"
 SECONDS, LOAD, RESPONSE_SECONDS = 3600, 50, 30
 # The default of `orchestrator_hang_seconds`, and how long the replacement may take on an overloaded machine.
 HANG_SECONDS, REPLACEMENT_LIMIT = 180, 600
+# With their low priority, the loops leave the keeper enough processor time to make a wrong decision.
+BUSY_LOOP = ["nice", "-n", "19", "sh", "-c", "while :; do :; done"]
 MOCK = f"""
 import os, socket, time
 print(os.getpid(), file=open("starts", "a"), flush=True)
@@ -58,7 +60,7 @@ def start_keeper(folder: Path) -> None:
 def measure(folder: Path) -> tuple[list[list[str]], bool]:
     """Return the rows of the result, and whether the goals are met. The end of the namespace stops all processes."""
     # The load is a moving average, so it rises faster with more loops.
-    loops = [subprocess.Popen(["sh", "-c", "while :; do :; done"]) for _loop in range(3 * LOAD)]
+    loops = [subprocess.Popen(BUSY_LOOP) for _loop in range(3 * LOAD)]
     while os.getloadavg()[0] < LOAD:
         time.sleep(1)
     for loop in loops[LOAD:]:
@@ -92,9 +94,9 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as folder:
         rows, passed = measure(Path(folder))
     method = (
-        f"{LOAD} busy loops run beside the keeper, which has its default settings. Its orchestrator is a mock that "
-        f"takes {RESPONSE_SECONDS} s for each response. After an hour the mock is frozen, to show that the keeper "
-        "still acts."
+        f"{LOAD} busy loops of low priority run beside the keeper, which has its default settings. Its orchestrator "
+        f"is a mock that takes {RESPONSE_SECONDS} s for each response. After an hour the mock is frozen, to show that "
+        "the keeper still acts."
     )
     measurement: measured.Measurement = {
         "title": "The keeper on an overloaded machine",
