@@ -180,7 +180,7 @@ class _Check:
         """Return the run plan of a rollback."""
         settings, requested_run = self.setup["settings"], self.setup["settings"]["p2p_run"] or ""
         if settings["p2p_plan"]:
-            raise AnsibleActionFail("a rollback follows no plan: run it without p2p_plan")
+            raise AnsibleActionFail("a rollback cannot follow a saved plan: run it without p2p_plan")
         past_runs = _report_files.acted_runs(
             _report_files.directory_of(settings), self.setup["run"]["id"], requested_run
         )
@@ -261,7 +261,7 @@ class _Check:
         differences = _premises.differences(saved_plan["premises"], plan["premises"]) if saved_plan else []
         if saved_plan and differences:
             return _judgement.with_outdated_plan(run_plan, saved_plan, differences), []
-        lines = [f"follows  the plan {saved_plan['id']}: nothing that it depends on has changed"] if saved_plan else []
+        lines = [f"follows  the plan {saved_plan['id']}: its preconditions still hold"] if saved_plan else []
         lines += [
             *_plan_words.lines(plan),
             *(

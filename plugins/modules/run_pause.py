@@ -108,7 +108,7 @@ def main() -> None:
             done = [f"paused the runs: {after['why']}"]
         elif state == "resumed" and before:
             after = None
-            done = [f"ended the pause of {before['who']}: {before['why']}"]
+            done = [f"removed the pause set by {before['who']}: {before['why']}"]
         if done and not module.check_mode:
             if after:
                 pauses.write(path, after)

@@ -59,7 +59,7 @@ YIELDING = ("nice", "-n", "10")
 SETTINGS = {"p2p_window": 4, "p2p_stable_for": 4, "p2p_timeout": 180, "p2p_join_timeout": 60, "p2p_join_grace": 0}
 EVENTS = os.path.join(WORK, "events.jsonl")
 # What the run of a second operator says.
-REFUSED = re.compile("held by run|Nothing was touched")
+REFUSED = re.compile("held by run|Nothing was changed")
 
 
 class ChaosError(Exception):

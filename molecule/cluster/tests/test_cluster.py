@@ -99,7 +99,7 @@ def test_what_the_repair_destroyed_is_kept_without_the_clusters_token():
     with open(first, encoding="utf-8") as stream:
         kept = json.load(stream)["evidence"]
     # All nodes at once on one machine: a few may be too slow, and then the report says so.
-    slow = [name for name, item in kept.items() if "no whole answer within" in str(item["missing"])]
+    slow = [name for name, item in kept.items() if "no complete response within" in str(item["missing"])]
     assert len(kept) >= 9 and [name for name, item in kept.items() if not item["file"]] == slow != list(kept)
     for name, item in ((name, item) for name, item in kept.items() if item["file"]):
         _holds_evidence_without_the_token(os.path.dirname(first), name, item)

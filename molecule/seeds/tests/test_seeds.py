@@ -78,9 +78,9 @@ def test_dead_seed_is_reported_with_who_tried_it(address, asked):
     witnesses = {
         item["evidence"][0].split(":")[0]: item["evidence"][0].rpartition("tried by ")[2].split(", ") for item in told
     }
-    assert witnesses == {"class overlay": asked, "class outside": [OUTSIDE]}
+    assert witnesses == {"nodes on Tailscale": asked, "nodes without Tailscale": [OUTSIDE]}
     assert all(
-        ("pinned: " if address == DEAD_PIN else f"{DRIFTED} of the file: ") in item["evidence"][0] for item in told
+        ("pinned: " if address == DEAD_PIN else f"{DRIFTED} in the hosts file: ") in item["evidence"][0] for item in told
     )
 
 
@@ -144,11 +144,11 @@ def test_file_with_overlay_addresses_alone_is_refused_and_the_error_names_what_i
     missing = "a public address is missing; set p2p_public_host (and p2p_public_port) for at least 2 of "
     assert not report["reached"]
     assert report["problems"][0].startswith(
-        "no seeds were written: 0 of at least 2 seeds remain for the 1 nodes outside the overlay: " + missing
+        "no seeds were written: 0 of the required 2 seeds remain for 1 node without Tailscale: " + missing
     )
     assert sorted(report["problems"][0].partition(missing)[2].split(", ")) == OVERLAY
     refused = [item for item in report["before"]["findings"] if item["code"] == "SEEDS_REFUSED"]
-    assert [item["evidence"][0].partition(":")[0] for item in refused] == ["class outside"]
+    assert [item["evidence"][0].partition(":")[0] for item in refused] == ["nodes without Tailscale"]
     assert missing in run.stdout
     # Refused is refused: neither the nodes nor the file were touched.
     assert report["changes"] == {}

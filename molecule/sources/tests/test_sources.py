@@ -160,7 +160,7 @@ def test_what_speaks_against_a_revision_is_told_before_any_restart():
         "can't run with /usr/bin/python3: its requirements are not met: "
         "not-installed-there is missing (requirements.txt:2: not-installed-there>=1.2).",
         f"has local changes (ai-service/{SCRIPT})",
-        f"{RELEASED} is left as it is: tracked files below {PATHS[RELEASED]}/current are changed on the node",
+        f"{RELEASED} is skipped: tracked files below {PATHS[RELEASED]}/current are changed on the node",
     ):
         assert part in said, done.stdout[-6000:]
     assert {name: _state(name) for name in asked} == before

@@ -36,7 +36,7 @@ def test_with_a_limit_that_would_leave_two_lists_in_force_nothing_is_written(clu
     inventory.edit_voters(cluster.voters[:3])
     code, output = cluster.run("stabilize", "-l", cluster.voters[0])
     inventory.edit_voters(cluster.voters)
-    assert code != 0 and "two lists would stay in force" in re.sub(r"\s+", " ", output)
+    assert code != 0 and "both lists would stay active" in re.sub(r"\s+", " ", output)
 
 
 def test_five_become_three_and_five_again_with_another_leader(cluster):

@@ -46,7 +46,7 @@ def _why_incomplete(name: str, view: t.Mapping[str, t.Any], window: float) -> st
     # The time between the first and the last response can be slightly shorter than that between the requests.
     if view["samples"] < MINIMUM_SAMPLES or view["window"] < 0.9 * window:
         return (
-            f"{name} was asked {view['samples']} times over {view['window']:.1f} s; "
+            f"{name} was queried {view['samples']} times over {view['window']:.1f} s; "
             f"at least {MINIMUM_SAMPLES} over {window:g} s are needed"
         )
     return None
@@ -55,11 +55,11 @@ def _why_incomplete(name: str, view: t.Mapping[str, t.Any], window: float) -> st
 def _why_not_alive(name: str, view: t.Mapping[str, t.Any] | None) -> str:
     """Explain why a voter does not count as alive."""
     if not view or not view["answers"]:
-        reason = "did not answer"
+        reason = "did not respond"
     elif abstains(view):
-        reason = "answers, but takes no part in the election"
+        reason = "responds, but takes no part in the election"
     else:
-        reason = "answers, but no other voter's record of its heartbeat moved"
+        reason = "responds, but no other voter has received a new heartbeat from it"
     detail = view and (view["error"] or view["election_fault"])
     return f"{name} {reason}{f' ({detail})' if detail else ''}"
 
@@ -213,9 +213,9 @@ def joined(
     problems = []
     if not own_view or not own_view["answers"]:
         detail = f" ({own_view['error']})" if own_view and own_view["error"] else ""
-        problems.append(f"{node} does not answer{detail}")
+        problems.append(f"{node} does not respond{detail}")
     if others and not seen_by:
-        problems.append(f"no other voter's record of the heartbeat of {node} moved")
+        problems.append(f"no other voter has received a new heartbeat from {node}")
     if node in established and own_view and own_view["answers"]:
         reported_voters = {name: (views[name] or {}).get("voter_node_ids") for name in seen_by}
         not_listing = [name for name, names in reported_voters.items() if names is not None and node not in names]

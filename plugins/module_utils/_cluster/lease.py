@@ -278,7 +278,7 @@ def exclusive(path: str, wait: float) -> t.Iterator[None]:
             except BlockingIOError as error:
                 if time.monotonic() >= deadline:
                     raise BlockingIOError(
-                        error.errno, f"an act of another run on this node has not ended within {wait:g} s"
+                        error.errno, f"another run is still working on this node after {wait:g} s"
                     ) from error
                 time.sleep(0.1)
         yield

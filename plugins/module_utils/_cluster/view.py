@@ -321,7 +321,7 @@ def view_from_samples(observer: str, samples: t.Sequence[Answer | Sample]) -> Vi
     name = _first(sample["node_id"] for sample in newest_first)
     other_name = name if responds and name != observer else None
     if other_name:
-        responds, error = False, f"answers under the name {other_name}"
+        responds, error = False, f"responds under the name {other_name}"
     return {
         "observer": observer,
         "answers": responds,
@@ -473,7 +473,7 @@ def leaders_in_words(state: State) -> str:
     responding = {name: node for name, node in state["nodes"].items() if node["answers"]}
     reported = sorted({node["leader_id"] or "nobody" for node in responding.values()})
     claiming = sorted(name for name, node in responding.items() if node["role"] == "leader")
-    return f"named {', '.join(reported) or 'by no one'}, calling themselves leader: {', '.join(claiming) or 'none'}"
+    return f"reported leaders: {', '.join(reported) or 'none'}; nodes that claim to lead: {', '.join(claiming) or 'none'}"
 
 
 def shortfall(state: State, min_connected: int) -> list[str]:
@@ -497,7 +497,7 @@ def reached(state: WatchedState, stable_for: float) -> ReachedState:
     is_stable = state["healthy"] and state["stable_for"] >= stable_for
     reason = state["reason"]
     if state["healthy"] and not is_stable:
-        reason = f"healthy for {state['stable_for']:.1f} s only, {stable_for:g} s are asked for"
+        reason = f"healthy for only {state['stable_for']:.1f} s, {stable_for:g} s are required"
     return {**state, "reached": is_stable, "reason": reason}
 
 

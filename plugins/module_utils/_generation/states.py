@@ -117,7 +117,7 @@ def diff(path: str, before: State, after: State, content: t.Callable[[str], byte
         # In supervisord's configuration, `name=value` lines are settings rather than variables.
         return secrets.text(text) if path.endswith("/supervisord.conf") else secrets.assignments(text)
 
-    texts = [render(before, "as it is"), render(after, "as wanted")]
+    texts = [render(before, "current"), render(after, "desired")]
     if texts[0] == texts[1] and before.get("sha256") != after.get("sha256"):
         texts[1] += "(only hidden values differ)\n"
     headers = [_header(path, state) for state in (before, after)]

@@ -150,11 +150,11 @@ class Store:
             current_record = history.current(old_history)
             previous = current_record["generation"] if current_record else None
             if forward:
-                summary = f"went forward again to {transition.generation}"
+                summary = f"reapplied generation {transition.generation}"
                 return self._result(before, after, transition.generation, previous, summary)
             target = transition.generation or "the original files"
             # A generation that differs only in its code revision has the same name.
-            summary = "went back" + (
+            summary = "rolled back" + (
                 f" from generation {previous} to {target}" if target != previous else " one generation"
             )
             result = self._result(before, after, transition.generation, previous, summary)

@@ -129,7 +129,7 @@ def check_interpreter(
         unmet, uncheckable = read_answer(lines, result.status, result.output, result.errors)
     except (OSError, ValueError) as exc:
         raise ReleaseError(
-            f"{path} can't be checked with {executable}: {exc}; name another interpreter with orchestrator_python"
+            f"{path} can't be checked with {executable}: {exc}; choose another interpreter with orchestrator_python"
         ) from exc
     if unmet:
         options = pytorch.pip_options(platform.machine(), machine.has_nvidia(files))
@@ -140,6 +140,6 @@ def check_interpreter(
         raise ReleaseError(
             f"{path}{f' at revision {revision}' if revision else ''} can't run with {executable}: its requirements are "
             f"not met: {', '.join(unmet)}. The current code stays in use. Run {' and '.join(commands)}, "
-            "or name fewer files in orchestrator_requirements_files, then repeat the run"
+            "or list fewer files in orchestrator_requirements_files, then repeat the run"
         )
     return {"checked": checked, "unread": unread + uncheckable}

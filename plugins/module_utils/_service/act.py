@@ -227,7 +227,7 @@ def last_log_lines(log: t.Sequence[str]) -> str:
 def summary(result: Result, stop: bool, start: bool, waited_for_jobs: bool) -> str:
     """Describe what the operation did, or would do in check mode."""
     verb = "restarted" if stop and start else "started" if start else "stopped"
-    steps = (("stopped", "stopped_after"), ("answered", "started_after"), ("joined", "joined_after"))
+    steps = (("stopped", "stopped_after"), ("responded", "started_after"), ("joined", "joined_after"))
     seconds = t.cast(t.Mapping[str, t.Optional[float]], result)
     times = ", ".join(f"{word} after {seconds[key]:.0f} s" for word, key in steps if seconds[key] is not None)
     text = f"{verb} the orchestrator"
@@ -236,7 +236,7 @@ def summary(result: Result, stop: bool, start: bool, waited_for_jobs: bool) -> s
     if result["killed"]:
         text += ", killed because it did not stop"
     if result["jobs"] and waited_for_jobs:
-        text += f", after the end of {describe_jobs(result['jobs'])}"
+        text += f", after waiting for {describe_jobs(result['jobs'])}"
     elif result["jobs"]:
         text += f", {describe_ended_jobs(result)}"
     return text
@@ -250,5 +250,5 @@ def describe_ended_jobs(result: Result) -> str:
     if not ended:
         # RingRift's orchestrator loses track of a training that outlives it.
         warning = "; the cluster may assign this training again" if result["jobs"].get("training") else ""
-        return f"without ending {jobs}{warning}"
-    return f"which ended {jobs if ended >= total else f'{ended} of {total} jobs'}"
+        return f"without killing {jobs}{warning}"
+    return f"which killed {jobs if ended >= total else f'{ended} of {total} jobs'}"

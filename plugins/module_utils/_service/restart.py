@@ -101,7 +101,7 @@ class Restart:
             if ended:
                 self.result["ended_beside"].append(ended)
                 line = (
-                    f"ended an orchestrator that {ended['started_by']} had started beside the service's"
+                    f"stopped a stray orchestrator that {ended['started_by']} had started"
                     if ended["ended"]
                     else f"could not stop a stray orchestrator (pid {ended['pid']}): {ended['error']}"
                 )
@@ -165,7 +165,7 @@ class Restart:
             )
             guarded = parameters["guard"] == "always" or reset or stops_voter
             if guarded:
-                self.voters.ask_guard()
+                self.voters.check_guard()
             if self.check_mode:
                 self.predict(stop, start, reset)
             elif affects_processes:
@@ -191,7 +191,7 @@ class Restart:
         self.check_startup()
         if guarded and stop and self.voters.leads():
             self.voters.hand_over(self.token())
-            self.voters.ask_guard()
+            self.voters.check_guard()
         if not self.still_idle(guarded, began + parameters["busy_wait"]) or (stop and self.has_recovered()):
             return
         result["waited"] = round(self.clock.now() - began, 3)
@@ -321,8 +321,8 @@ class Restart:
         reason = f"{describe_jobs(jobs)} still {'runs' if sum(jobs.values()) == 1 else 'run'}"
         reason += f" after {seconds:g} s" if seconds and parameters["busy"] == "wait" else ""
         result["changed"], result["left"] = False, True
-        result["left_reason"] = f"{reason}; the orchestrator was not touched. Run again later."
-        result["done"].append(f"left the orchestrator as it is: {reason}")
+        result["left_reason"] = f"{reason}; the orchestrator was not changed. Run again later."
+        result["done"].append(f"skipped the node: {reason}")
         return False
 
     def still_idle(self, guarded: bool, deadline: float) -> bool:
@@ -334,7 +334,7 @@ class Restart:
             if not self.wait_for_jobs(round(deadline - self.clock.now(), 1)):
                 return False
             if guarded:
-                self.voters.ask_guard()
+                self.voters.check_guard()
         return self.wait_for_jobs(0)
 
     def running_jobs(self) -> dict[str, int]:
@@ -372,7 +372,7 @@ class Restart:
             at_risk = describe_jobs(jobs) or "what it has started"
             raise Failure(
                 "jobs",
-                f"{self.name} is not stopped: its unit would end {at_risk} with it{detail} "
+                f"{self.name} is not stopped: its unit would kill {at_risk} with it{detail} "
                 "Give the unit KillMode=process, as the role orchestrator does.",
             )
 
@@ -513,7 +513,7 @@ class Restart:
         if body is None:
             return error or "no response"
         if body.get("node_id") not in (None, self.name):
-            return f"it answers under the name {body.get('node_id')}"
+            return f"it responds under the name {body.get('node_id')}"
         return None if pid else "it responds, but the service has no process"
 
     def rejoin(self) -> None:

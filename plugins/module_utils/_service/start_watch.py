@@ -38,12 +38,12 @@ class StartWatch:
             self._first_exit_at = now
         detail = f"{state.text}, {state.exit_status}" if state.exit_status else state.text
         if self._inactive_checks >= MAX_INACTIVE_CHECKS:
-            return f"the process has ended ({detail})"
+            return f"the process has exited ({detail})"
         if self._first_exit_at is None or now - self._first_exit_at <= LOOP_SECONDS:
             return None
         restarts = LOOP_RESTARTS if state.restarts is None else state.restarts - self._restarts_before
         if exits > LOOP_RESTARTS or (state.restarting and restarts >= LOOP_RESTARTS):
             # The state of a keeper or of supervisord says nothing about the orchestrator below it.
             detail = "its process exits after each start" if state.restarts is None else detail
-            return f"the start is refused again and again ({detail})"
+            return f"it is in a crash loop ({detail})"
         return None

@@ -85,7 +85,7 @@ class Turn:
         with contextlib.suppress(*NODE_ERRORS):
             problem["log"] = self._local.manager.log()
             lines = last_log_lines(problem["log"])
-            problem["msg"] += f" Its last words: {lines}" if lines else ""
+            problem["msg"] += f" Last log lines: {lines}" if lines else ""
 
     # --- after a success ---
 

@@ -85,7 +85,7 @@ class Voters:
         """Return the age in seconds of the oldest response on which the guard's verdict rests."""
         return float(self.clock.now() - self._oldest_response_at)
 
-    def ask_guard(self, new_watch: bool = True) -> None:
+    def check_guard(self, new_watch: bool = True) -> None:
         """Watch the voters until the guard allows a stop. Raises Failure after a timeout.
 
         The responses must be recent. `new_watch` drops earlier ones, which is needed after a change of leaders.
@@ -159,7 +159,7 @@ class Voters:
     def refresh_guard(self) -> float:
         """Query the voters again if their responses are too old, and return the age. Raises Failure."""
         while (response_age := self.response_age()) > self.parameters["guard_age"]:
-            self.ask_guard(new_watch=False)
+            self.check_guard(new_watch=False)
         return round(response_age, 3)
 
     # --- leadership ---
@@ -185,7 +185,7 @@ class Voters:
             state = judge(watch.views(), parameters["voters"], parameters["voters"])
             if state["leader_agreed"] and state["leader"] != self.node:
                 handover["leader"] = self.result["leader"] = state["leader"]
-                self.result["done"].append(f"handed the leadership over to {state['leader']}")
+                self.result["done"].append(f"transferred the leadership to {state['leader']}")
                 return
             self.clock.sleep(parameters["interval"])
 

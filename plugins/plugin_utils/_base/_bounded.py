@@ -36,7 +36,7 @@ def bounded(seconds: float, max_growth: int) -> t.Iterator[None]:
 
     def check_limits(_signal: int, _frame: object) -> None:
         if time.monotonic() > deadline:
-            raise LimitExceeded(f"it gave no whole answer within {seconds:g} s")
+            raise LimitExceeded(f"it sent no complete response within {seconds:g} s")
         if _resident_bytes() - initial_bytes > max_growth:
             raise LimitExceeded(f"its response needs more than {max_growth // 1048576} MiB of memory")
 

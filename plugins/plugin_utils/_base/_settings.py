@@ -441,9 +441,9 @@ def of_hosts(
             continue
         missing = any(intended not in {**set_in_play, **variables.get(place, {})} for place in places)
         if missing and any(_has_effect(scope[name], intended, options[intended]) for scope in scopes):
-            errors[f"{name} is no setting; {intended} is meant"] = places
+            errors[f"Unknown setting {name}. Did you mean {intended}?"] = places
         else:
-            warnings[f"{name} is no setting, so it is ignored; {intended} may be meant"] = places
+            warnings[f"Ignoring unknown setting {name}. Did you mean {intended}?"] = places
     for host, scope in variables.items():
         for name in _unquoted_numbers({**run_options, **node_options}, scope):
             text = f"YAML reads {name} as a number, which turns 0123 into 83 and 1:30 into 90; put it in quotes"

@@ -36,5 +36,5 @@ def reason(name: str, value: object) -> str | None:
     if value is None or isinstance(value, bool):
         return NO_REASON if value else None
     if not isinstance(value, str):
-        raise ValueError(f"{name} is {value!r}: true, or a text that says why, is needed")
+        raise ValueError(f"{name} is {value!r}; expected true, false, or a text with the reason")
     return value.strip() or None

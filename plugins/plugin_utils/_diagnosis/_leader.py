@@ -128,7 +128,7 @@ def disagreement(
     findings += [_findings.make("LEADER_ASTRAY", name, [reason]) for name, reason in sorted(dissenters.items())]
     if state["leader_agreed"]:
         return findings
-    evidence = [f"leaders named: {', '.join(map(str, state['leaders_seen'])) or 'none'}"]
+    evidence = [f"leaders that the nodes report: {', '.join(map(str, state['leaders_seen'])) or 'none'}"]
     if forced:
         evidence.append(f"nodes with the forced-leader flag: {_text.names(forced, 12)}")
     if without_raft:

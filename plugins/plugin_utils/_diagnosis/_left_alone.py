@@ -111,7 +111,7 @@ def _end_maintenance(
 
     The finding does not fail the run if all missing voters are in maintenance.
     """
-    remedy = f"End the maintenance of a voter: {', '.join(sorted(voters_in_maintenance))}. Then run again."
+    remedy = f"Take a voter out of maintenance: {', '.join(sorted(voters_in_maintenance))}. Then run again."
     manual = _findings.without_repair(finding)
     return {
         **manual,

@@ -16,6 +16,8 @@ from .._findings._findings import Finding
 from .._plan._seeds import SEEDS_TRIED
 from .._plan._shapes import ClusterPlan
 
+_CLASS_LABELS = {"overlay": "nodes on Tailscale", "outside": "nodes without Tailscale"}
+
 
 def find(node: str, observation: Observation, planned: NodePlan | None) -> list[Finding]:
     """Check that the node can join with its current seeds. `planned` is its part of the plan, if that exists yet."""
@@ -48,12 +50,12 @@ def in_plan(plan: ClusterPlan) -> list[Finding]:
     findings = []
     for node_class, seeds in sorted(plan["seeds"].items()):
         if seeds["refused"]:
-            findings.append(_findings.make("SEEDS_REFUSED", None, [f"class {node_class}: {seeds['refused']}"]))
+            findings.append(_findings.make("SEEDS_REFUSED", None, [f"{_CLASS_LABELS[node_class]}: {seeds['refused']}"]))
         for seed in seeds["left_out"]:
             tried = f"; tried by {', '.join(seed['tried_by'])}" if seed["tried_by"] else ""
             # Pinned seeds that are unfit for another reason, such as NAT, are not reported.
             if seed["cause"] in ("unreached", "not_member"):
-                evidence = [f"class {node_class}: {seed['address']}: {seed['reason']}{tried}"]
+                evidence = [f"{_CLASS_LABELS[node_class]}: {seed['address']}: {seed['reason']}{tried}"]
                 first = _findings.health_command(seed["address"])
                 findings.append(_findings.make("SEED_DEAD", None, evidence, first=first))
     return findings

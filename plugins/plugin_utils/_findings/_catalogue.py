@@ -710,7 +710,7 @@ CATALOGUE: dict[str, Code] = {
     ),
     "UNPROTECTED": Code(
         "info",
-        "The node would not recover from every accident by itself",
+        "The node would not recover from every failure by itself",
         "`protect` gives it the keeper without restarting anything.",
         "`protect` reports why it skipped the node. Its next restart by a run protects it, too.",
         first=PROTECT,

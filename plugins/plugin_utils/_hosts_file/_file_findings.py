@@ -189,7 +189,7 @@ def _status_contradictions(host: Host) -> t.Iterator[_Contradiction]:
             yield _Contradiction("status", summary, remedy)
         return
     if host["entry"].get("p2p_enabled") is False:
-        remedy = "Remove p2p_enabled: false to let the node in, or set a status that says why it is out."
+        remedy = "Remove p2p_enabled: false to include the node, or set a status that explains why it is excluded."
         yield _Contradiction("p2p_enabled", "The node is ready, but p2p_enabled is false", remedy)
     gone = _GONE_WORDS.search(note) if isinstance(note, str) else None
     if gone:
@@ -260,7 +260,7 @@ def _gpu_contradictions(host: Host, gpu_role: _gpu_roles.GpuRole) -> t.Iterator[
             "role" if host["role"] == "coordinator" else "training_enabled",
             f"A GPU node ({host['gpu'] or 'unknown model'}) is kept from training: {reason}",
             evidence=(
-                f"wanted: role: {role}, training_enabled: true",
+                f"it should have role: {role}, training_enabled: true",
                 "it is not a coordinator by preferred_leader, coordinator_nodes or elo_sync.coordinator",
             ),
             code="GPU_COORDINATOR",

@@ -99,7 +99,7 @@ def machine_name(machine: str) -> str:
         return MACHINES[str(machine).lower()]
     except KeyError:
         supported = ", ".join(sorted(set(MACHINES.values())))
-        raise BundleError(f"machine {machine!r} has no locked dependencies; known are {supported}") from None
+        raise BundleError(f"machine {machine!r} has no locked dependencies; supported machines are {supported}") from None
 
 
 def select_requirements(text: str, python_version: str, machine: str, only: t.Container[str] | None = None) -> str:
@@ -172,7 +172,7 @@ def plan(
                 files[path.relative_to(source).as_posix()] = path.read_bytes()
     except OSError as exc:
         raise BundleError(
-            f"{exc.filename} can't be read: {exc.strerror}; the collection is not whole, install it again"
+            f"{exc.filename} can't be read: {exc.strerror}; the collection is incomplete, so install it again"
         ) from exc
     requirements = select_requirements(lock, python_version, machine, None if kind == "embedded" else ("supervisor",))
     description = {
@@ -234,7 +234,7 @@ def obstacle(bundle_plan: Plan, cache: str) -> str | None:
     if importlib.util.find_spec("pip") or any(Path(os.path.expanduser(cache)).glob(f"*-{bundle_plan.release}*.tar.gz")):
         return None
     return (
-        f"what runs there is put together on the controller, and its Python ({sys.executable}) has no pip: run "
+        f"the node's bundle is built on the controller, whose Python ({sys.executable}) has no pip: run "
         f"`{sys.executable} -m ensurepip`, or install ansible-core in an environment that has pip"
     )
 

@@ -212,8 +212,8 @@ def would_cut_off(
             with_other_token.append(name)
     return {
         name: [
-            "the cluster runs with another token than the one given, and a node that gets this one would be cut off: "
-            "give the one in use as orchestrator_cluster_token (each node has it in /etc/ringrift/cluster-token), and "
+            "the cluster runs with a different token than the configured one, which would cut this node off: set "
+            "orchestrator_cluster_token to the active token (each node has it in /etc/ringrift/cluster-token), and "
             "change it with `ansible-playbook ringrift.p2p.rotate`"
         ]
         for name in with_other_token

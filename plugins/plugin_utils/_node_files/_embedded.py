@@ -107,16 +107,16 @@ class EmbeddedNode(_wanted.Node):
             )
         if not settings["election_password"]:
             reasons.append(
-                "the embedded orchestrator needs a password among its voters: give orchestrator_election_password, "
-                "or the file of the run that made it (p2p_secrets_file); for a new cluster, a run without --limit "
-                "makes one"
+                "the embedded orchestrator needs an election password: set orchestrator_election_password, or set "
+                "p2p_secrets_file to the file with the generated one. For a new cluster, a run without --limit "
+                "generates one"
             )
         insecure = {"--insecure-public", "--host"} & {str(word).partition("=")[0] for word in settings["extra_args"]}
         insecure |= {"RINGRIFT_P2P_INSECURE_PUBLIC"} & set(settings["environment"])
         if not settings["cluster_token"] and not insecure:
             reasons.append(
-                "the embedded orchestrator does not listen to others without a token: give orchestrator_cluster_token, "
-                "or --insecure-public in orchestrator_extra_args"
+                "the embedded orchestrator does not accept connections from other nodes without a token: set "
+                "orchestrator_cluster_token, or add --insecure-public to orchestrator_extra_args"
             )
         build_problem = _bundle.obstacle(self.bundled, settings["cache_dir"]) if self.releases_to_install() else None
         return [*reasons, build_problem] if build_problem else reasons

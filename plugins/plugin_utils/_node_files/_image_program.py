@@ -83,9 +83,9 @@ class ImageNode(_wanted.Node):
         probed = "service" not in (self.observation["errors"])
         if self.uses_program and probed and not self.observation["service"]["control"]:
             reasons.append(
-                "its orchestrator is a program of a supervisord that can't be told to restart it: give that the "
-                "sections unix_http_server, rpcinterface:supervisor and supervisorctl, no group to the program, and "
-                "start it as root"
+                "its orchestrator runs under a supervisord that can't be controlled: add the sections "
+                "unix_http_server, rpcinterface:supervisor and supervisorctl to its configuration, remove the "
+                "program from any group, and start supervisord as root"
             )
         return reasons
 

@@ -62,18 +62,21 @@ def release(source: str, settings: Settings, cache: str) -> Packed:
 
 def _validate(source: str, settings: Settings) -> t.Iterator[str]:
     if source == "git" and not settings.get("repository"):
-        yield "orchestrator_source is git, but orchestrator_repository names no repository"
+        yield "orchestrator_source is git, but orchestrator_repository is not set"
     revision = str(settings.get("revision") or "")
     if source == "git" and (not revision or revision.startswith("-")):
         yield f"orchestrator_revision {revision!r} is not a branch, a tag or a commit"
     if source == "local" and not settings.get("path"):
-        yield "orchestrator_source is local, but orchestrator_local_path names no folder or archive on the controller"
+        yield (
+            "orchestrator_source is local, but orchestrator_local_path is not set to a folder or archive on the "
+            "controller"
+        )
 
 
 def _from_path(path: Path, shared: list[str], folder: Path) -> Packed:
     if not path.exists():
         raise SourceError(
-            f"{path} does not exist on the controller; give orchestrator_local_path a folder or a tar archive"
+            f"{path} does not exist on the controller; set orchestrator_local_path to a folder or a tar archive"
         )
     opened: t.ContextManager[Source] = (
         contextlib.nullcontext(_source_tree.in_folder(path))
@@ -133,7 +136,7 @@ def _from_git(settings: Settings, shared: list[str], folder: Path) -> Packed:
         names = [revision, f"refs/heads/{revision}", *names]
     commit = next(filter(None, (_resolve_commit(mirror, name) for name in names)), None)
     if not commit:
-        raise SourceError(f"{url} has no branch, tag or commit {revision!r}; give one as orchestrator_revision")
+        raise SourceError(f"{url} has no branch, tag or commit {revision!r}; set orchestrator_revision to an existing one")
     record_path = _cache_record_path(folder, "git", [commit, shared])
     cached = _cached_release(record_path)
     if cached:
@@ -151,8 +154,8 @@ def _verify_tag(mirror: Path, tag: str, url: str) -> None:
         _git(mirror, ["verify-tag", "--", f"refs/tags/{tag}"])
     except SourceError as exc:
         raise SourceError(
-            f"{url}: {tag!r} is not a tag whose signature this controller trusts ({exc}); sign it, make its key "
-            "known to git (gpg, or gpg.ssh.allowedSignersFile), or do without orchestrator_verify_tag"
+            f"{url}: {tag!r} is not a tag whose signature this controller trusts ({exc}); sign it, add its key to git "
+            "(gpg, or gpg.ssh.allowedSignersFile), or turn off orchestrator_verify_tag"
         ) from exc
 
 
@@ -180,7 +183,7 @@ def _git(mirror: Path | None, arguments: t.Sequence[str], key_file: str = "", ou
             check=False,
         )
     except FileNotFoundError as exc:
-        raise SourceError("there is no git on the controller; install it, or use orchestrator_source: local") from exc
+        raise SourceError("git is not installed on the controller; install it, or use orchestrator_source: local") from exc
     except subprocess.TimeoutExpired as exc:
         raise SourceError(
             f"git took longer than {_GIT_TIMEOUT:g} s; is the repository reachable from the controller?"

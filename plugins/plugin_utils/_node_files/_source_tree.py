@@ -118,7 +118,7 @@ def prefix_of(source: Source) -> str:
     for prefix in (*PREFIXES, *(single_folder + prefix for prefix in PREFIXES)):
         if prefix + SCRIPT in source.files:
             return prefix
-    raise SourceError(f"{source.location}: it holds no {SCRIPT}, neither at its top nor under ai-service/")
+    raise SourceError(f"{source.location} contains no {SCRIPT}, neither at its root nor under ai-service/")
 
 
 def describe(files: t.Mapping[str, tuple[str, bool]], revision: str | None, shared: t.Sequence[str]) -> tuple[str, str]:
@@ -165,8 +165,8 @@ def pack(source: Source, revision: str | None, shared: list[str], folder: Path) 
     }
     if sum(file.size for file in files.values()) > LARGEST_RELEASE:
         raise SourceError(
-            f"{source.location} holds more than {LARGEST_RELEASE // 1024 // 1024} MiB; a release is source, not data: "
-            "give a smaller one"
+            f"{source.location} is larger than {LARGEST_RELEASE // 1024 // 1024} MiB; remove data files from it, "
+            "because a release should only contain source code"
         )
     digests = {}
     for name, file in files.items():

@@ -40,7 +40,7 @@ def code_update(
     revision, reference = (desired["revision"], desired["reference"]) if desired else (None, None)
     refusal = observation["offered"]["error"] if observation["offered"] else None
     if software["release"] and software["folder"] != software["path"]:
-        advice = "`ansible-playbook ringrift.p2p.rollback` goes back"
+        advice = "`ansible-playbook ringrift.p2p.rollback` returns to the checkout"
         refusal = f"it runs the release {software['release']}, not its checkout; {advice}"
     due = revision != software["revision"]
     # If no node could resolve the revision, nothing shows that this one is up to date.

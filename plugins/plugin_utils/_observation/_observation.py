@@ -45,7 +45,7 @@ class _Validator:
 
     def check_record(self, value: object, keys: t.Mapping[str, t.Any], path: str) -> dict[str, object]:
         """Validate a TypedDict with these keys and types, and return only those keys. Raises InvalidObservation."""
-        mapping = self._require_type(value, dict, path, "a record")
+        mapping = self._require_type(value, dict, path, "a mapping")
         missing = [key for key in keys if key not in mapping]
         if missing:
             raise Invalid(f"{path}: {missing[0]} is missing")
@@ -84,7 +84,7 @@ class _Validator:
         if kind is bool:
             return self._require_type(value, bool, path, "true or false")
         if isinstance(value, bool):
-            raise Invalid(f"{path}: a number is needed")
+            raise Invalid(f"{path}: expected a number")
         number = self._require_type(value, int if kind is int else (int, float), path, "a number")
         if not math.isfinite(number) or abs(number) > _MAX_NUMBER:
             raise Invalid(f"{path}: the number is out of range")
@@ -92,7 +92,7 @@ class _Validator:
 
     def _require_type(self, value: object, kind: t.Any, path: str, description: str) -> t.Any:
         if not isinstance(value, kind):
-            raise Invalid(f"{path}: {description} is needed")
+            raise Invalid(f"{path}: expected {description}")
         if isinstance(value, (dict, list)):
             self.count_size(len(value), path)
         return value

@@ -11,6 +11,7 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._node.address import is_overlay
+from .._base import _text
 from .._base._host import Host
 from .._base._node_plan import NodeClass
 from . import _reach
@@ -86,7 +87,7 @@ class SeedPlan:
                 for address in _reach.addresses(host)
                 if (node_class == _reach.OVERLAY or not is_overlay(address))
                 and address not in pinned
-                and self._is_usable(address, host["name"], f"{host['name']} of the file")
+                and self._is_usable(address, host["name"], f"{host['name']} in the hosts file")
             ]
             self._public += [seed for seed in usable if not seed.overlay]
             # Tailscale addresses follow the public seeds, because they work where the public network does not.
@@ -173,7 +174,7 @@ class SeedPlan:
         remaining = len({seed.node or seed.address for seed in self.seeds})
         if not nodes or remaining >= minimum:
             return None
-        where = "in the overlay" if self._node_class == _reach.OVERLAY else "outside the overlay"
+        where = "on Tailscale" if self._node_class == _reach.OVERLAY else "without Tailscale"
         without_public = sorted(host["name"] for host in ranked if not _reach.public_address(host))
         if self.left_out:
             details = "; ".join(f"{excluded['address']} ({excluded['reason']})" for excluded in self.left_out)
@@ -189,7 +190,8 @@ class SeedPlan:
                 ": no other host can be a seed. A seed must be a member that accepts connections, and be neither "
                 f"ephemeral nor at {excluded_providers}"
             )
-        return f"{remaining} of at least {minimum} seeds remain for the {len(nodes)} nodes {where}{details}"
+        affected = f"{_text.count(len(nodes), 'node')} {where}"
+        return f"only {remaining} of the required {minimum} seeds remain for {affected}{details}"
 
     def result(self) -> Seeds:
         """Return the seed plan as plain data."""

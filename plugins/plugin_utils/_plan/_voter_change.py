@@ -85,7 +85,7 @@ def refusals(
         return []
     if excluded:
         return [
-            f"{description}, but the limit excludes {', '.join(excluded)}: two lists would stay in force. "
+            f"{description}, but the limit excludes {', '.join(excluded)}, so both lists would stay active. "
             "Run without --limit, or restore the previous list in p2p_voters"
         ]
     reasons = []

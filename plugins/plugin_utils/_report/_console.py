@@ -139,7 +139,7 @@ class Progress:
             outcome = "not restarted"
         elif result.get("failed_at"):
             # The report has the orchestrator's last log lines.
-            reason = _text.one_line(result.get("msg")).partition(" Its last words")[0]
+            reason = _text.one_line(result.get("msg")).partition(" Last log lines")[0]
             fallback = result.get("fallback")
             if fallback and fallback.get("succeeded"):
                 reason = f"{reason.rstrip('.')}; the previous orchestrator is running again"

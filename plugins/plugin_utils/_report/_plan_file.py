@@ -148,7 +148,7 @@ def _steps(name: str, run_plan: Judgement, observation: Observation | None, wave
         steps += [f"remove {_text.names(work['remove'], 4)}"] if work["remove"] else []
         steps += work["dropped"]
         locks = [item["path"] for item in observation["locks"] if item["verdict"] == "stale"]
-        steps += [f"free {_text.names(locks, 4)}"] if work["stale_locks"] and locks else []
+        steps += [f"clear the stale locks {_text.names(locks, 4)}"] if work["stale_locks"] and locks else []
     if work["protect"]:
         steps.append("let the keeper watch the running orchestrator, without a restart")
     if name in wave_of:

@@ -28,27 +28,27 @@ class ReportedFinding(BasicFinding):
 
     first_seen: str
     count: t.Annotated[int, "in how many runs it was seen"]
-    new: t.Annotated[bool, "it was not there when last looked at"]
+    new: t.Annotated[bool, "it was absent in the previous check"]
     muted: t.NotRequired[Mute]
-    mute_ended: t.NotRequired[t.Annotated[str, "why a mute no longer holds"]]
+    mute_ended: t.NotRequired[t.Annotated[str, "why a mute no longer applies"]]
 
 
 class Votes(t.TypedDict):
     voters: int
     alive: int
     majority: int
-    ok: t.Annotated[bool, "quorum is confirmed; `status` tells a lost quorum from an unknown one"]
+    ok: t.Annotated[bool, "quorum is confirmed; `status` distinguishes a lost quorum from an unknown one"]
     status: t.NotRequired[Status]
 
 
 class NodeSummary(t.TypedDict):
-    connected: t.Annotated[bool, "confirmed; `status` tells a disconnected node from an unknown one"]
+    connected: t.Annotated[bool, "confirmed; `status` distinguishes a disconnected node from an unknown one"]
     status: t.NotRequired[Status]
     findings: t.Annotated[list[str], "codes"]
     acts_as_leader: t.NotRequired[bool]
     failed_probes: t.NotRequired[t.Annotated[list[str], "probes without a result; missing: the node was not checked"]]
     protected: t.NotRequired[t.Annotated[bool, "it recovers from a crash and a hang by itself; missing: unknown"]]
-    keeps_jobs: t.NotRequired[t.Annotated[bool, "a restart by a run ends no training"]]
+    keeps_jobs: t.NotRequired[t.Annotated[bool, "training jobs survive a restart by a run"]]
     gpus: t.NotRequired[t.Annotated[GpuCount, "missing: it has none, or nothing is known"]]
 
 
@@ -58,11 +58,11 @@ class Picture(t.TypedDict):
     expected: int
     connected: int
     unknown: t.NotRequired[t.Annotated[list[str], "the expected nodes whose status is unknown"]]
-    evaluated: t.NotRequired[t.Annotated[bool, "false: an error kept the run from looking for findings"]]
+    evaluated: t.NotRequired[t.Annotated[bool, "false: an error prevented the evaluation"]]
     leader: str | None
     leader_agreed: bool
     quorum: Votes
-    tolerance: t.Annotated[int, "how many more voters may fail"]
+    tolerance: t.Annotated[int, "how many more voters the cluster can lose"]
     nodes: dict[str, NodeSummary]
     findings: list[ReportedFinding]
 
@@ -71,18 +71,18 @@ class Run(RunInfo):
     rollback: bool
     diagnose_only: bool
     plan: t.NotRequired[t.Annotated[str, "path of plan.json"]]
-    plan_moved: t.NotRequired[t.Annotated[bool, "the plan that it should follow no longer applied"]]
+    plan_moved: t.NotRequired[t.Annotated[bool, "the preconditions of its saved plan had changed"]]
     protects: t.NotRequired[bool]
     recovers: t.NotRequired[bool]
     refused: t.NotRequired[t.Annotated[bool, "the run can work on none of the nodes that need it; `problems` says why"]]
-    other_run: t.NotRequired[t.Annotated[str, "the run that was at work, so that this one did nothing"]]
+    other_run: t.NotRequired[t.Annotated[str, "the other run that held the leases and blocked this one"]]
     # Options for the command that the operator should run next.
     survivors: t.NotRequired[str]
     gone: t.NotRequired[str]
     leader: t.NotRequired[str]
     given: t.NotRequired[str]
     hosts_file: t.NotRequired[t.Annotated[dict[str, str] | None, "its backup and its digest, for a rollback"]]
-    lasting: t.NotRequired[t.Annotated[list[str], "the nodes on which it left something that a rollback takes back"]]
+    lasting: t.NotRequired[t.Annotated[list[str], "the nodes with changes that a rollback would undo"]]
 
 
 class Restart(t.TypedDict):
@@ -100,9 +100,9 @@ class Restart(t.TypedDict):
 
 
 class KeptEvidence(t.TypedDict):
-    file: t.Annotated[str | None, "below the report's folder; null: nothing could be kept"]
+    file: t.Annotated[str | None, "relative to the report's folder; null: nothing could be saved"]
     bytes: int
-    missing: t.Annotated[list[str], "what could not be had, and why"]
+    missing: t.Annotated[list[str], "what could not be collected, and why"]
 
 
 class MappedNode(t.TypedDict):
@@ -117,7 +117,7 @@ class MappedNode(t.TypedDict):
 class Map(t.TypedDict):
     nodes: dict[str, MappedNode]
     reach: t.Annotated[
-        dict[str, dict[str, float | None]], "observer: node: milliseconds to its answer; null: tried, no answer"
+        dict[str, dict[str, float | None]], "observer: node: response time in milliseconds; null: no response"
     ]
 
 
@@ -146,7 +146,7 @@ class Record(t.TypedDict):
     last_seen: str
     count: int
     present: bool
-    since: t.NotRequired[t.Annotated[str, "when it came back last"]]
+    since: t.NotRequired[t.Annotated[str, "when it last reappeared"]]
     muted: t.NotRequired[MutedAt]
 
 
@@ -168,16 +168,16 @@ class Report(t.TypedDict):
     run: Run
     before: Picture
     after: Picture
-    verified: t.Annotated[bool, "the cluster was looked at again; else `after` is what was found"]
-    observed: t.Annotated[list[str], "the nodes that the run looked at"]
+    verified: t.Annotated[bool, "the cluster was checked again; otherwise `after` equals `before`"]
+    observed: t.Annotated[list[str], "the nodes that the run checked"]
     work: Work
     changes: t.Annotated[dict[str, list[str]], "node or `controller`: what was done, or would be in check mode"]
     restarts: list[Restart]
     evidence: t.Annotated[dict[str, KeptEvidence], "node: what its repair would have destroyed"]
     cluster: Map
-    reached: t.Annotated[bool, "the aim of the run"]
-    stopped: t.Annotated[list[str], "what ended the run early"]
-    problems: t.Annotated[list[str], "why the aim was not reached"]
+    reached: t.Annotated[bool, "the run reached its goal"]
+    stopped: t.Annotated[list[str], "what stopped the run early"]
+    problems: t.Annotated[list[str], "why the goal was not reached"]
     history: History
 
 
@@ -193,7 +193,7 @@ class PlannedNode(t.TypedDict):
     does: list[str]
     why: list[Reason]
     wave: int | None
-    jobs: t.Annotated[str | None, "what it runs, where it would be restarted"]
+    jobs: t.Annotated[str | None, "its jobs, if it would be restarted"]
 
 
 class PlannedWave(t.TypedDict):
@@ -202,8 +202,8 @@ class PlannedWave(t.TypedDict):
     nodes: list[str]
     act: t.Literal["start", "restart"]
     voters: t.Annotated[list[str], "those of the nodes that are voters"]
-    alive: t.Annotated[int, "voters that are alive while the wave's own are away"]
-    tolerance: t.Annotated[int, "how many more may fail meanwhile"]
+    alive: t.Annotated[int, "voters that are alive while the wave's nodes are down"]
+    tolerance: t.Annotated[int, "how many more voters the cluster can lose during the wave"]
     seconds: Amount
 
 
@@ -241,17 +241,17 @@ class Plan(t.TypedDict):
     schema: t.Annotated[int, {"const": PLAN_SCHEMA}]
     id: t.Annotated[str, "the run that made it"]
     made: str
-    digest: t.Annotated[str, "of all the rest, so that a plan that was changed is found out"]
-    scope: t.Annotated[list[str], "the nodes that it may touch"]
+    digest: t.Annotated[str, "of all other keys, to detect a modified plan"]
+    scope: t.Annotated[list[str], "the nodes that it may change"]
     nodes: t.Annotated[dict[str, PlannedNode], "what would be done to which node, and the findings that are the reason"]
     hosts_file: t.Annotated[list[str], "what would be corrected in it"]
-    left: t.Annotated[dict[str, list[str]], "nodes that are left as they are, and why"]
+    left: t.Annotated[dict[str, list[str]], "the skipped nodes, and why"]
     waves: list[PlannedWave]
     voters: PlannedVotes
     time: PlannedTime
-    busy: t.Annotated[t.Literal["wait", "leave", "restart"], "what becomes of a node that runs jobs"]
+    busy: t.Annotated[t.Literal["wait", "leave", "restart"], "what to do with a node that runs jobs"]
     premises: t.Annotated[
-        Premises, "what the plan depends on; if any of it has changed, a run with this plan does nothing"
+        Premises, "the preconditions; if any has changed, a run with this plan does nothing"
     ]
 
 

@@ -134,7 +134,7 @@ def judging_error(run_plan: Judgement) -> list[str]:
 
 def left_as_they_are(run_plan: Judgement) -> list[str]:
     """Return a sentence for each reason why the run skips a node."""
-    return [f"{name} is left as it is: {reason}" for name, reasons in run_plan["refused"].items() for reason in reasons]
+    return [f"{name} is skipped: {reason}" for name, reasons in run_plan["refused"].items() for reason in reasons]
 
 
 def problems(run_plan: Judgement, variables: t.Mapping[str, Registered]) -> list[str]:
@@ -158,7 +158,7 @@ def problems(run_plan: Judgement, variables: t.Mapping[str, Registered]) -> list
         messages += _problems_of_node(run_plan, name, node_vars, name in not_started)
     wait_result = run_vars.get("p2p_waited") or {}
     if wait_result.get("reached") is False:
-        messages.append(f"the cluster did not become whole in time: {wait_result.get('reason')}")
+        messages.append(f"the cluster did not become healthy in time: {wait_result.get('reason')}")
     return list(dict.fromkeys(messages))
 
 
@@ -172,7 +172,7 @@ def _problems_of_node(run_plan: Judgement, name: str, node_vars: Registered, not
     if (node_vars.get("p2p_restarted") or {}).get("left") and run_plan["nodes"][name]["back"]:
         messages.append(f"{name} was not restarted: {node_vars['p2p_restarted'].get('left_reason')}")
     if node_vars.get("p2p_not_taken_back") and not not_started:
-        messages.append(f"{name} could not be taken back either: {_changes.reason(node_vars['p2p_not_taken_back'])}")
+        messages.append(f"{name} could not be reverted either: {_changes.reason(node_vars['p2p_not_taken_back'])}")
     if _waves.rolls_back(node_vars) and not node_vars.get("p2p_restarted"):
         rollback_command = f"`ansible-playbook ringrift.p2p.rollback -l {name}`"
         messages.append(f"{name}: an earlier run has changed how it starts. To start it as before: {rollback_command}")

@@ -518,7 +518,7 @@ class _Evaluation:
             **_cluster_secrets.back_to_first_release(previews, self.observations),
         }
         failed = {
-            name: [f"what it would go back to can't be seen: {_changes.reason(preview)}"]
+            name: [f"its rollback could not be previewed: {_changes.reason(preview)}"]
             for name, preview in previews.items()
             if preview.get("failed") or preview.get("unreachable")
         }
@@ -553,8 +553,8 @@ class _Evaluation:
         if not self.has_quorum or reachable > len(self.voters) // 2:
             return {}
         reason = (
-            f"SSH reaches {reachable} of {len(self.voters)} voters, "
-            "and no voter is touched until it reaches a majority of them"
+            f"SSH reaches {reachable} of {len(self.voters)} voters, and voters are only changed if it reaches a "
+            "quorum of them"
         )
         return {name: [reason] for name in self.voters if name in names}
 

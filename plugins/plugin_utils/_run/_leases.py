@@ -44,7 +44,7 @@ def refusal(results: t.Sequence[ModuleResult], run_plan: Judgement) -> str | Non
     voters, former = run_plan["voters"], run_plan["former_voters"]
     needed = f"{len(voters) // 2 + 1} of {len(voters)} voters"
     if former:
-        needed += f", and of {len(former) // 2 + 1} of the {len(former)} before them,"
+        needed += f", and of {len(former) // 2 + 1} of the {len(former)} former voters,"
     failed_voters = [str(result.get("item")) for result in failures]
     remaining = [name for name in dict.fromkeys([*voters, *former]) if name not in failed_voters]
     removal_hint = (
@@ -54,8 +54,8 @@ def refusal(results: t.Sequence[ModuleResult], run_plan: Judgement) -> str | Non
     )
     details = f" ({failure_reasons})" if failure_reasons else ""
     return (
-        f"the leases of {needed} are needed, {len(held)} could be taken. "
-        f"Nothing was touched. Bring the voters back that can't be reached first{details}.{removal_hint}"
+        f"the leases of {needed} are needed, but only {len(held)} could be acquired. Nothing was changed. Bring the "
+        f"unreachable voters back first{details}.{removal_hint}"
     )
 
 

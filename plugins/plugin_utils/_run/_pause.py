@@ -78,7 +78,7 @@ def refusal(setting: object, results: t.Sequence[PauseResult], run_plan: Judgeme
     """
     pauses = _reported_pauses(results)
     reasons = pause_reasons(setting, pauses)
-    consequence = "Nothing more is touched" if holds_leases else "Nothing was touched"
+    consequence = "Nothing more is changed" if holds_leases else "Nothing was changed"
     if reasons:
         advice = "To resume them: `ansible-playbook ringrift.p2p.resume`"
         return f"runs are paused by {'; by '.join(reasons)}. {consequence}. {advice}"
@@ -86,7 +86,7 @@ def refusal(setting: object, results: t.Sequence[PauseResult], run_plan: Judgeme
         voters, former = run_plan["voters"], run_plan["former_voters"]
         needed = "a quorum of both the former list and the new one is" if former else f"{len(voters) // 2 + 1} are"
         return (
-            f"whether runs are paused can't be seen: {len(pauses)} of {len({*voters, *former})} voters could be asked, "
+            f"cannot verify that runs are not paused: {len(pauses)} of {len({*voters, *former})} voters responded, "
             f"{needed} needed. {consequence}."
         )
     return None

@@ -6,6 +6,6 @@
 __p2p_judged: >-
   {{ p2p_judged | mandatory(__p2p_not_observed) }}
 __p2p_not_observed: >-
-  This run has not observed the cluster, so nothing is touched. Run the playbook from its beginning, without --start-at-task;
-  --limit chooses nodes.
+  This run has not observed the cluster, so nothing is changed. Run the playbook from its beginning, without --start-at-task.
+  Use --limit to select nodes.
 __p2p_work: "{{ __p2p_judged.nodes[inventory_hostname] }}"

@@ -28,7 +28,7 @@ def test_forty_planted_secrets_are_told_nowhere(tmp_path):
     found = json.loads(done.stdout)
     told = found["told"]
     # It was written about, and looked at, as far as it goes without a change.
-    assert "/etc/ringrift/secrets.conf" in told["stabilize"] and "(sensitive, as wanted)" in told["stabilize"]
+    assert "/etc/ringrift/secrets.conf" in told["stabilize"] and "(sensitive, desired)" in told["stabilize"]
     assert "/etc/ringrift/node.conf" in told["stabilize"] and "here-1" in told["diagnose"]
     assert found["planted"] >= 40 and len(found["searched"]) >= 6
     assert found["hits"] == []

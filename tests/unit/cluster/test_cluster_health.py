@@ -108,7 +108,7 @@ def test_a_new_leader_starts_the_count_again(cluster, run_module, monkeypatch):
 def test_the_time_is_up_before_it_was_stable_long_enough(cluster, ask):
     three = cluster()
     answer = ask(lambda answer: answer["healthy"], endpoints=three.endpoints, stable_for=3600)
-    assert not answer["reached"] and answer["healthy"] and "3600 s are asked for" in answer["reason"]
+    assert not answer["reached"] and answer["healthy"] and "3600 s are required" in answer["reason"]
     assert answer["connected"] == 3
 
 

@@ -153,7 +153,7 @@ def test_a_voter_stays_up_when_another_is_down(node):
     before, orders = node.pid, node.orders()
     answer = node.refused(state="restarted")
     assert answer["failed"] and answer["failed_at"] == "guard" and not answer["changed"]
-    assert "of 3 voters are proven alive, a majority is 2" in answer["msg"] and "c did not answer" in answer["msg"]
+    assert "of 3 voters are proven alive, a majority is 2" in answer["msg"] and "c did not respond" in answer["msg"]
     assert node.pid == before and node.orders() == orders
     assert node.cluster.wait("a")["node_id"] == "a"
 
@@ -288,14 +288,14 @@ def test_a_refused_start_that_exits_0_is_noticed(node):
     node.cluster.set("refuse-a")
     answer = node(state="restarted")
     assert answer["failed"] and answer["failed_at"] == "start" and answer["changed"]
-    assert "the process has ended" in answer["msg"] and "claim refused: held by pid 4711" in answer["msg"]
+    assert "the process has exited" in answer["msg"] and "claim refused: held by pid 4711" in answer["msg"]
 
 
 def test_a_node_under_another_name_is_not_up(node):
     node.build()
     node.cluster.set("as-a", "c0ffee")
     answer = node(state="started", start_timeout=6)
-    assert answer["failed_at"] == "start" and "answers under the name c0ffee" in answer["msg"]
+    assert answer["failed_at"] == "start" and "responds under the name c0ffee" in answer["msg"]
 
 
 def test_an_orchestrator_started_by_hand_is_ended_and_replaced(node):
@@ -320,7 +320,7 @@ def test_a_node_that_is_not_seen_by_others_has_not_joined(node):
     node.build()
     node.cluster.set("leader", "b")
     answer = node(state="started", join_timeout=1, endpoints={"c": ["127.0.0.1:1"]})
-    assert answer["failed_at"] == "join" and "no other voter's record" in answer["msg"]
+    assert answer["failed_at"] == "join" and "no other voter has received" in answer["msg"]
 
 
 def test_stopped_stays_stopped(node):
@@ -362,14 +362,14 @@ def test_the_answers_are_fresh_when_the_stop_is_given(node):
     answer = node(state="restarted", guard_age=0.5, request_timeout=1)
     assert not answer.get("failed"), answer
     assert answer["guard"]["allowed"] and 0 < answer["guard_age"] <= 0.5
-    assert any("e did not answer" in line for line in answer["guard"]["answers"])
+    assert any("e did not respond" in line for line in answer["guard"]["answers"])
 
 
 def test_what_was_done_is_told_in_words(node):
     node.build(leader="a").up()
     handed, restarted = node(state="restarted")["done"]
-    assert handed == "handed the leadership over to b"
-    assert re.match(r"restarted the orchestrator \(stopped after \d+ s, answered after \d+ s", restarted), restarted
+    assert handed == "transferred the leadership to b"
+    assert re.match(r"restarted the orchestrator \(stopped after \d+ s, responded after \d+ s", restarted), restarted
     assert node(state="stopped", check_mode=True)["done"] == ["stopped the orchestrator"]
     assert node(state="started", enabled=True)["done"] == ["enabled the service at boot"]
 
@@ -388,7 +388,7 @@ class TestJobs:
         assert not answer.get("failed") and not answer["changed"] and answer["left"]
         assert answer["jobs"] == {"training": 2, "selfplay": 1}
         assert answer["left_reason"].startswith("2 training jobs and 1 selfplay job still run")
-        assert answer["done"] == ["left the orchestrator as it is: 2 training jobs and 1 selfplay job still run"]
+        assert answer["done"] == ["skipped the node: 2 training jobs and 1 selfplay job still run"]
         assert node.pid == before and node.orders() == orders
 
     def test_jobs_are_waited_for_as_long_as_told(self, node, monkeypatch):
@@ -406,29 +406,29 @@ class TestJobs:
 
     def test_a_job_that_begins_while_the_voters_are_watched_counts(self, node, monkeypatch):
         node.build().up()
-        ask_guard = Voters.ask_guard
+        check_guard = Voters.check_guard
 
         def watch(*arguments, **more):
             node.start_jobs("selfplay")
-            ask_guard(*arguments, **more)
+            check_guard(*arguments, **more)
 
-        monkeypatch.setattr(Voters, "ask_guard", watch)
+        monkeypatch.setattr(Voters, "check_guard", watch)
         answer = node(state="restarted", busy="leave")
         assert answer["guard"]["allowed"] and answer["left"] and answer["jobs"] == {"selfplay": 1}
 
     def test_such_a_job_is_waited_for_and_the_voters_are_asked_again(self, node, monkeypatch):
         monkeypatch.setattr(restart, "JOBS_INTERVAL", 0.2)
         node.build().up()
-        ask_guard, asked = Voters.ask_guard, []
+        check_guard, asked = Voters.check_guard, []
 
         def watch(*arguments, **more):
-            ask_guard(*arguments, **more)
+            check_guard(*arguments, **more)
             if not asked:
                 node.start_jobs("selfplay")
                 threading.Timer(0.5, node.end_jobs).start()
             asked.append(True)
 
-        monkeypatch.setattr(Voters, "ask_guard", watch)
+        monkeypatch.setattr(Voters, "check_guard", watch)
         answer = node(state="restarted", busy="wait", busy_wait=LIMIT)
         assert answer["changed"] and not answer["left"] and len(asked) == 2
 
@@ -436,7 +436,7 @@ class TestJobs:
         node.build().up()
         node.start_jobs("train")
         answer = node(state="restarted", busy="wait", busy_wait=600, check_mode=True)
-        assert answer["changed"] and answer["done"] == ["restarted the orchestrator, after the end of 1 training job"]
+        assert answer["changed"] and answer["done"] == ["restarted the orchestrator, after waiting for 1 training job"]
         assert node(state="restarted", busy="leave", check_mode=True)["left"]
 
     def test_a_node_that_does_not_stop_is_not_asked(self, node):
@@ -458,7 +458,7 @@ class TestJobs:
             answer = node(state="restarted", busy="restart", **times)
             assert not answer.get("failed"), answer
             assert answer["killed"] is hangs and procfs.start_ticks(job) is not None
-            assert hangs or "without ending 1 training job" in answer["done"][-1]
+            assert hangs or "without killing 1 training job" in answer["done"][-1]
         finally:
             os.kill(job, signal.SIGKILL)
 
@@ -485,7 +485,7 @@ class TestJobs:
         before = node.pid
         answer = node(state="restarted", busy="restart")
         assert answer["failed_at"] == "jobs" and not answer["changed"] and node.pid == before
-        assert "would end 1 training job with it" in answer["msg"] and "KillMode=process" in answer["msg"]
+        assert "would kill 1 training job with it" in answer["msg"] and "KillMode=process" in answer["msg"]
 
 
 class TestKeeper:
@@ -520,7 +520,7 @@ class TestKeeper:
             self.write(kept, generation)
             foreseen = kept(state="started", expected_generation=generation, check_mode=True)
             (done,) = foreseen["done"]
-            assert done.startswith("restarted the orchestrator, without ending 1 training job")
+            assert done.startswith("restarted the orchestrator, without killing 1 training job")
             answer = kept(state="started", expected_generation=generation)
             assert not answer.get("failed"), answer
             assert answer["changed"] and not answer["left"] and answer["guard"]["allowed"]
@@ -548,7 +548,7 @@ class TestKeeper:
     def test_a_refused_start_is_noticed_below_it(self, kept):
         kept.cluster.set("refuse-a")
         answer = kept(state="restarted")
-        assert answer["failed_at"] == "start" and "refused again and again" in answer["msg"]
+        assert answer["failed_at"] == "start" and "crash loop" in answer["msg"]
         kept.cluster.unset("refuse-a")
         assert kept(state="restarted")["after"]["pid"]
 
@@ -590,7 +590,7 @@ class TestHealer:
         assert not answer.get("failed"), answer
         assert started and [item["pid"] for item in answer["ended_beside"]] == [started[0].pid]
         assert started[0].wait(LIMIT) is not None and answer["after"]["pid"] == node.pid != started[0].pid
-        assert "had started beside the service's" in " ".join(answer["done"])
+        assert "stopped a stray orchestrator" in " ".join(answer["done"])
 
     def test_members_of_other_nodes_on_the_machine_are_left_alone(self, node):
         node.build().up()
@@ -663,10 +663,10 @@ def test_the_lease_is_kept_from_others_during_the_act(node, tmp_path, monkeypatc
         monkeypatch.setattr(Voters, name, tried)
 
     # From the guard to the node's return.
-    tried_by_another_run("ask_guard")
+    tried_by_another_run("check_guard")
     tried_by_another_run("wait_until_joined")
     assert node(state="restarted", lease="run-1", lease_path=path)["changed"]
-    assert refused == {"ask_guard", "wait_until_joined"}
+    assert refused == {"check_guard", "wait_until_joined"}
     with _lease.exclusive(path, 0):
         pass
 

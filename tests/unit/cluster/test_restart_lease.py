@@ -71,7 +71,7 @@ def test_what_is_no_lease_is_left_alone(run, tmp_path):
 
 def test_a_restart_under_way_is_waited_for_and_then_refuses(run, tmp_path):
     with _lease.exclusive(str(tmp_path / "restart.lease"), 1):
-        assert "has not ended within 0.2 s" in run("one", wait=0.2)["msg"]
+        assert "still working on this node after 0.2 s" in run("one", wait=0.2)["msg"]
 
 
 def test_all_faults_of_the_parameters_come_at_once(run_module):

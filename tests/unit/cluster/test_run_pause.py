@@ -45,7 +45,7 @@ def test_a_pause_is_written_once_and_removed_once(run, path):
     assert run()["pause"] == ANNA
     ended = run(state="resumed")
     assert ended["changed"] and ended["pause"] is None
-    assert ended["done"] == ["ended the pause of anna on ctl: changing disks"]
+    assert ended["done"] == ["removed the pause set by anna on ctl: changing disks"]
     # No empty folder is left behind.
     assert not path.parent.exists()
     assert not run(state="resumed")["changed"]

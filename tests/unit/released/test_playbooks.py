@@ -97,7 +97,7 @@ def test_runs_are_paused_as_the_manuals_say(cluster):
     for reason in ("p2p_pause_reason=moving the rack", "p2p_pause_reason='moving the rack'"):
         done = cluster.run("playbook", playbook, "-e", reason)
         assert done["status"] == 0 and "Runs are paused by alice" in done["output"], done["output"]
-    cluster.says("run_pause", {"changed": True, "pause": None, "done": ["ended the pause"]})
+    cluster.says("run_pause", {"changed": True, "pause": None, "done": ["removed the pause"]})
     assert cluster.run("playbook", str(cluster.folder / "playbooks" / "resume.yml"))["status"] == 0
 
 

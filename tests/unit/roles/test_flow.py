@@ -184,7 +184,7 @@ def test_a_paused_cluster_is_diagnosed_but_not_changed(tmp_path):
 
     nodes.says("run_pause", {"done": [], "pause": PAUSE}, 1)
     done = nodes.play("stabilize")
-    assert done["status"] != 0 and f"runs are paused by {SAID} (on vultr-1). Nothing was touched" in done["output"]
+    assert done["status"] != 0 and f"runs are paused by {SAID} (on vultr-1). Nothing was changed" in done["output"]
     assert {module for _host, module in nodes.remote()} == {"node_info", "run_pause"}
     report = json.loads((tmp_path / "reports" / "latest" / "report.json").read_text())
     assert report["changes"] == {} and any(SAID in line for line in report["stopped"])
@@ -236,7 +236,7 @@ def test_pause_and_resume_need_a_majority_of_the_voters(tmp_path):
     done = nodes.run("playbook", pause, "-e", "p2p_pause_reason='changing disks'")
     assert done["status"] != 0 and "The pause is on 2 of 5 voters only, 3 are needed" in done["output"]
 
-    answer(0, 1, 2, pause=None, done=["ended the pause"])
+    answer(0, 1, 2, pause=None, done=["removed the pause"])
     done = nodes.play("resume")
     assert done["status"] == 0 and "No pause is left on 3 of 5 voters" in done["output"], done["output"]
     answer(2, failed=True, msg="no space left")
@@ -360,10 +360,10 @@ def test_the_run_does_not_wait_for_nodes_that_it_does_not_restart(tmp_path):
     nodes.run("playbook", playbook, *settings, "-e", "orchestrator_restart=false")
     report = json.loads((tmp_path / "reports" / "latest" / "report.json").read_text())
     assert "cluster_health" in {module for _host, module in nodes.remote()}
-    assert not any("did not become whole" in problem for problem in report["problems"]), report["problems"]
+    assert not any("did not become healthy" in problem for problem in report["problems"]), report["problems"]
     nodes.run("playbook", playbook, *settings)
     report = json.loads((tmp_path / "reports" / "latest" / "report.json").read_text())
-    assert any("did not become whole" in problem for problem in report["problems"]), report["problems"]
+    assert any("did not become healthy" in problem for problem in report["problems"]), report["problems"]
 
 
 def test_a_worker_that_can_not_start_is_reported_and_the_run_succeeds(tmp_path):
@@ -429,7 +429,7 @@ def test_without_ssh_to_enough_voters_only_workers_are_repaired(tmp_path):
     report = json.loads((tmp_path / "reports" / "latest" / "report.json").read_text())
     assert healthy.address(6) in touched and healthy.address(0) not in touched, (nodes.remote(), report["problems"])
     assert asked == {healthy.address(number) for number in range(5)}
-    assert any("hetzner-0 is left as it is: SSH reaches 2 of 5" in line for line in report["problems"])
+    assert any("hetzner-0 is skipped: SSH reaches 2 of 5" in line for line in report["problems"])
 
     # This run stops because another run has the lease of one voter.
     nodes.says("restart_lease", {"decision": "refuse", "failed": True, "msg": "held by run theirs"}, 1)
@@ -474,17 +474,17 @@ def test_a_rollback_restores_the_nodes_and_the_hosts_file(tmp_path):
         report = {"run": {"id": run, "check_mode": False, "hosts_file": hosts_file}, "changes": changes}
         (tmp_path / "reports" / run / "report.json").write_text(json.dumps(report))
     nodes.says("restart_lease", {"held": True, "run_id": "r"})
-    back = {"changed": True, "previous": "n", "generation": "o", "done": ["went back from generation n to o"]}
+    back = {"changed": True, "previous": "n", "generation": "o", "done": ["rolled back from generation n to o"]}
     for number, run in ((5, first), (6, second)):
         nodes.says("node_config", {**back, "runs": [run, run]}, number)
     playbook = ("playbook", str(fake_nodes.ROOT / "playbooks" / "rollback.yml"), "-e", "p2p_timeout=1")
 
     done = nodes.run(*playbook, "--check", "--diff")
-    assert "nebius-6: went back from generation n to o" in done["output"], done["output"]
+    assert "nebius-6: rolled back from generation n to o" in done["output"], done["output"]
     assert "vultr-5: went" not in done["output"] and "-# by the run" in done["output"]
     assert file.read_text() != before
     done = nodes.run(*playbook, "--check", "-e", f"p2p_run={first}")
-    assert "vultr-5: went back" in done["output"] and "nebius-6: went" not in done["output"], done["output"]
+    assert "vultr-5: rolled back" in done["output"] and "nebius-6: rolled" not in done["output"], done["output"]
     nodes.run(*playbook)
     assert file.read_text() == before
 

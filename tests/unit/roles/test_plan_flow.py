@@ -103,7 +103,7 @@ def test_a_plan_changes_nothing_and_a_later_run_follows_it(cluster):
     assert [node for node, name in touched if name == "orchestrator_service"] == [WORKER, VOTER], output
     assert (
         "restart_lease" in {name for _node, name in touched}
-        and f"the plan {plan['id']}: nothing that it depends on has changed" in output
+        and f"the plan {plan['id']}: its preconditions still hold" in output
     )
     assert not (report / "plan.json").exists()
     # Modules get durations in seconds, however they were written.
@@ -157,7 +157,7 @@ def test_a_rollback_refuses_a_plan(cluster):
     _status, _output, _touched, report = cluster("plan")
     kept = str((report / "plan.json").resolve())
     status, output, touched, _report = cluster("rollback", p2p_plan=kept)
-    assert status != 0 and "a rollback follows no plan" in output
+    assert status != 0 and "a rollback cannot follow a saved plan" in output
     assert {name for _node, name in touched} <= {"node_config"}
 
 
@@ -183,7 +183,7 @@ def test_check_mode_reports_too_few_leases(cluster):
     cluster.answers["restart_lease"] = {"*": {"changed": False, "held": False, "run_id": "r1"}}
     _status, _output, touched, report = cluster("stabilize", "--check")
     stopped = json.loads((report / "report.json").read_text())["stopped"]
-    assert len(stopped) == 1 and "the leases of 2 of 3 voters are needed, 0 could be taken" in stopped[0]
+    assert len(stopped) == 1 and "the leases of 2 of 3 voters are needed, but only 0 could be acquired" in stopped[0]
     assert {name for _node, name in touched} == {"restart_lease", "run_pause"}
 
 

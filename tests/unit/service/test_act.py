@@ -427,7 +427,7 @@ class Replacing(World):
 
 def test_a_start_whose_processes_end_one_after_the_other_has_failed_long_before_its_time_is_over():
     world = Replacing(ending=18)
-    with pytest.raises(act.Failure, match="refused again and again"):
+    with pytest.raises(act.Failure, match="crash loop"):
         restart(world, start_timeout=180.0).start()
     assert 20 < world.time < 35
 

@@ -108,7 +108,7 @@ def test_an_error_after_the_request_to_start_is_a_failed_start(was_running):
 
 
 @pytest.mark.parametrize(
-    ("log", "ending"), [(["bad option"], "). Its last words: bad option"), ([], ")."), (BROKEN, ").")]
+    ("log", "ending"), [(["bad option"], "). Last log lines: bad option"), ([], ")."), (BROKEN, ").")]
 )
 def test_a_failed_start_reports_the_log_if_there_is_one(log, ending):
     node = RecordedNode()
@@ -301,7 +301,7 @@ def test_a_rollback_does_not_record_a_new_startup_and_keeps_earlier_lines():
 def test_check_mode_predicts_a_rollback(monkeypatch):
     node = RecordedNode(generations=["first"])
     monkeypatch.setattr(restart.Voters, "is_forced", lambda _voters: True)
-    monkeypatch.setattr(restart.Voters, "ask_guard", lambda _voters: None)
+    monkeypatch.setattr(restart.Voters, "check_guard", lambda _voters: None)
     result = node.turn(check_mode=True, reset_leader=True, **ROLLBACK)
     assert result["done"] == ["changed the files from first to None", restart.RESET, "restarted the orchestrator"]
     assert node.generation == "first"

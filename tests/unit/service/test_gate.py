@@ -46,7 +46,7 @@ class Cluster:
 
             monkeypatch.setattr(voters.Voters, name, method)
 
-        for name in ("ask_guard", "hand_over", "reset_leader", "wait_until_joined"):
+        for name in ("check_guard", "hand_over", "reset_leader", "wait_until_joined"):
             replace(name)
         replace("refresh_guard", 0.25)
         replace("leads", leads)
@@ -83,7 +83,7 @@ def test_a_restart_makes_its_changes_in_order_and_reports_them():
     part(result, before={"pid": 100, "state": "active", "generation": None}, changed=True, touched=True, left=False)
     part(result, after={"pid": 101, "state": "active", "generation": "first"}, killed=False, guard_age=None)
     part(result, waited=0, stopped_after=2, started_after=0, jobs={}, jobs_ended=0, failed_at=None)
-    assert result["done"] == ["restarted the orchestrator (stopped after 2 s, answered after 0 s)"]
+    assert result["done"] == ["restarted the orchestrator (stopped after 2 s, responded after 0 s)"]
 
 
 def test_a_stop_starts_nothing():
@@ -101,7 +101,7 @@ def test_a_start_stops_nothing_but_replaces_supervisors():
         *("Manager.prepare", "Manager.find_successor", "Manager.start"),
     ]
     assert node.arguments("Watchdogs.replace_supervisors")[0][1] is False and not node.times("Original.capture")
-    part(result, done=["started the orchestrator (answered after 0 s)"], touched=True, guard_age=None)
+    part(result, done=["started the orchestrator (responded after 0 s)"], touched=True, guard_age=None)
 
 
 @pytest.mark.parametrize("sign", ["process", "response", "active service"])
@@ -164,7 +164,7 @@ def test_only_a_new_firewall_is_put_on_trial(had_firewall):
 
 # --- the guard and the leadership ---
 
-GUARD = ("ask_guard", "hand_over", "refresh_guard", "Manager.stop", "Manager.start", "reset_leader")
+GUARD = ("check_guard", "hand_over", "refresh_guard", "Manager.stop", "Manager.start", "reset_leader")
 
 
 @pytest.mark.parametrize("leads", [False, True])
@@ -172,19 +172,19 @@ def test_a_voter_is_guarded_and_a_leader_hands_over_first(monkeypatch, leads):
     node = RecordedNode()
     Cluster(node, monkeypatch, leads)
     part(node.turn(voters=VOTERS), guard_age=0.25)
-    handover = ["hand_over", "ask_guard"] * leads
-    assert node.order(*GUARD) == ["ask_guard", *handover, "refresh_guard", "Manager.stop", "Manager.start"]
+    handover = ["hand_over", "check_guard"] * leads
+    assert node.order(*GUARD) == ["check_guard", *handover, "refresh_guard", "Manager.stop", "Manager.start"]
     assert node.arguments("hand_over") == [(("/nonexistent", "a"),)] * leads
 
 
 def test_a_worker_and_a_voter_that_is_down_are_only_guarded_on_request(monkeypatch):
     for node, options in ((RecordedNode(), {}), (stopped_node(), {"voters": VOTERS})):
         Cluster(node, monkeypatch, leads=True)
-        assert node.turn(**options)["changed"] and not node.order("ask_guard", "hand_over", "refresh_guard")
+        assert node.turn(**options)["changed"] and not node.order("check_guard", "hand_over", "refresh_guard")
     node = stopped_node()
     Cluster(node, monkeypatch, leads=True)
     part(node.turn(guard="always"), guard_age=0.25)
-    assert node.order(*GUARD) == ["ask_guard", "refresh_guard", "Manager.start"]
+    assert node.order(*GUARD) == ["check_guard", "refresh_guard", "Manager.start"]
 
 
 def test_a_voter_whose_service_is_active_without_an_orchestrator_needs_no_guard(monkeypatch):
@@ -198,10 +198,10 @@ def test_a_voter_whose_service_is_active_without_an_orchestrator_needs_no_guard(
 @pytest.mark.parametrize(
     ("state", "duplicate", "calls"),
     [
-        ("started", False, ["ask_guard", "reset_leader"]),
-        ("started", True, ["ask_guard", "refresh_guard", "reset_leader"]),
-        ("restarted", False, ["ask_guard", "refresh_guard", "Manager.stop", "Manager.start", "reset_leader"]),
-        ("stopped", False, ["ask_guard", "refresh_guard", "Manager.stop"]),
+        ("started", False, ["check_guard", "reset_leader"]),
+        ("started", True, ["check_guard", "refresh_guard", "reset_leader"]),
+        ("restarted", False, ["check_guard", "refresh_guard", "Manager.stop", "Manager.start", "reset_leader"]),
+        ("stopped", False, ["check_guard", "refresh_guard", "Manager.stop"]),
     ],
 )
 def test_the_forced_leader_flag_is_cleared_last_and_only_on_a_node_that_runs(monkeypatch, state, duplicate, calls):
@@ -283,9 +283,9 @@ def test_check_mode_predicts_a_cleared_flag_and_a_stopped_duplicate(monkeypatch)
 @pytest.mark.parametrize(
     ("generations", "kind", "busy", "killed", "fragment"),
     [
-        ([], "training", "wait", None, ", after the end of 1 training job"),
+        ([], "training", "wait", None, ", after waiting for 1 training job"),
         ([], "training", "restart", None, "which may kill 1 training job"),
-        (["first"], "training", "wait", 0, "without ending 1 training job"),
+        (["first"], "training", "wait", 0, "without killing 1 training job"),
         (["first"], "selfplay", "restart", None, "which may kill 1 selfplay job"),
     ],
 )
@@ -307,7 +307,7 @@ def test_a_node_with_jobs_is_skipped_at_once_on_request(check_mode):
     result = node.turn(check_mode=check_mode)
     part(result, changed=False, left=True, jobs={"training": 2})
     assert result["left_reason"].startswith("2 training jobs still run; ") and node.elapsed == 0
-    assert result["done"] == ["left the orchestrator as it is: 2 training jobs still run"]
+    assert result["done"] == ["skipped the node: 2 training jobs still run"]
 
 
 @pytest.mark.parametrize("state", ["restarted", "stopped"])
@@ -338,13 +338,13 @@ def test_a_job_that_starts_during_the_guards_check_is_awaited_and_the_check_is_r
     job = [Job(70, 70, "training")]
     node.responses["Processes.running_jobs"] = in_turn([], job, job, [])
     part(node.turn(voters=VOTERS if voter else [], busy="wait", busy_wait=20.0), waited=5, jobs={})
-    assert node.times("ask_guard") == [0, 5] * voter and node.times("Manager.stop") == [5]
+    assert node.times("check_guard") == [0, 5] * voter and node.times("Manager.stop") == [5]
 
 
 @pytest.mark.parametrize(("delay", "suffix"), [(2.34, " after 7.7 s"), (10, ""), (11, "")])
 def test_the_timeout_for_jobs_includes_the_guards_check(monkeypatch, delay, suffix):
     node = RecordedNode()
-    monkeypatch.setattr(voters.Voters, "ask_guard", lambda _voters: (node.sleep(delay), node.add_job()))
+    monkeypatch.setattr(voters.Voters, "check_guard", lambda _voters: (node.sleep(delay), node.add_job()))
     result = node.turn(voters=VOTERS, busy="wait", busy_wait=10.0)
     assert result["left_reason"].startswith(f"1 training job still runs{suffix}; ") and not node.order(*CHANGES)
     assert node.elapsed == pytest.approx(max(delay, 10), abs=0.05)
@@ -357,7 +357,7 @@ def test_killed_jobs_are_reported_and_surviving_ones_are_not():
     node.responses["Processes.running_jobs"] = [Job(101, 101, "training"), Job(70, 70, "selfplay")]
     result = node.turn(busy="restart")
     assert result["jobs_ended"] == 1 and result["done"][0] == "killed running jobs: 1 training job"
-    assert result["done"][1].endswith("which ended 1 of 2 jobs")
+    assert result["done"][1].endswith("which killed 1 of 2 jobs")
 
 
 def test_the_jobs_of_orchestrators_duplicates_and_supervisors_count():
@@ -625,7 +625,7 @@ def test_a_start_waits_for_a_response():
     [
         (REFUSED, "connection refused"),
         ((200, None, None), "no response"),
-        ((200, {"node_id": "c0ffee"}, None), "it answers under the name c0ffee"),
+        ((200, {"node_id": "c0ffee"}, None), "it responds under the name c0ffee"),
     ],
 )
 def test_a_start_fails_without_a_proper_response(response, reason):
@@ -638,13 +638,13 @@ def test_a_start_fails_without_a_proper_response(response, reason):
 def test_a_response_without_a_process_of_the_service_is_not_a_start():
     node = stopped_node()
     node.responses["Manager.start"] = lambda: node.responses.update({"Web.get_json": (200, {"node_id": "a"}, None)})
-    failed(node.turn(), "start", "the process has ended (inactive)")
+    failed(node.turn(), "start", "the process has exited (inactive)")
     assert node.elapsed == 1.5 and node.times("Manager.start") == [0]
 
 
 def test_a_crash_loop_fails_before_the_timeout():
     node = stopped_node()
-    failed(node.turn(CRASHES), "start", "refused again and again")
+    failed(node.turn(CRASHES), "start", "crash loop")
     assert node.elapsed == 12.5
 
 
@@ -666,7 +666,7 @@ def test_a_start_that_a_stray_has_blocked_is_repeated_once_if_the_service_has_gi
     result = node.turn()
     assert node.times("Manager.start") == ([0] if active else [0, 0.5, 1.5, 2.5]) and len(result["ended_beside"]) == 1
     part(result, failed_at=None if active else "start")
-    assert active or "the process has ended" in result["msg"]
+    assert active or "the process has exited" in result["msg"]
 
 
 def test_strays_that_keep_starting_fail_the_start_at_its_timeout():

@@ -60,17 +60,17 @@ def test_a_message_has_the_last_five_log_lines_without_the_traceback():
 @pytest.mark.parametrize(
     ("jobs", "killed", "text"),
     [
-        ({"training": 1, "selfplay": 2}, 3, "which ended 1 training job and 2 selfplay jobs"),
-        ({"selfplay": 2}, 1, "which ended 1 of 2 jobs"),
-        ({"selfplay": 1}, 0, "without ending 1 selfplay job"),
-        ({"training": 1}, 0, "without ending 1 training job; the cluster may assign this training again"),
+        ({"training": 1, "selfplay": 2}, 3, "which killed 1 training job and 2 selfplay jobs"),
+        ({"selfplay": 2}, 1, "which killed 1 of 2 jobs"),
+        ({"selfplay": 1}, 0, "without killing 1 selfplay job"),
+        ({"training": 1}, 0, "without killing 1 training job; the cluster may assign this training again"),
     ],
 )
 def test_the_summary_reports_durations_a_kill_and_jobs(jobs, killed, text):
     result = {**act.empty_result(), "jobs": jobs, "jobs_ended": killed, "killed": True, "joined_after": 3.0}
     beginning = "restarted the orchestrator (joined after 3 s), killed because it did not stop"
     assert act.summary(result, True, True, False) == f"{beginning}, {text}"
-    assert act.summary(result, True, True, True) == f"{beginning}, after the end of {act.describe_jobs(jobs)}"
+    assert act.summary(result, True, True, True) == f"{beginning}, after waiting for {act.describe_jobs(jobs)}"
 
 
 def reasons(*checks):
@@ -81,7 +81,7 @@ def reasons(*checks):
 
 def test_a_service_that_is_inactive_four_times_in_a_row_has_exited():
     inactive, active = (0, State("failed", exit_status="exit-code, 3"), []), (0, State("active", True), [])
-    exited = "the process has ended (failed, exit-code, 3)"
+    exited = "the process has exited (failed, exit-code, 3)"
     assert reasons(*[inactive] * 4) == [None, None, None, exited]
     assert reasons(*[inactive] * 3, active, *[inactive] * 4) == [*[None] * 7, exited]
 
@@ -97,9 +97,9 @@ def test_two_counted_restarts_are_a_crash_loop_after_twelve_seconds(earlier, sec
         (1, State("activating", True, True, earlier), []),
         (seconds, State("activating", True, restarting, earlier + restarts), []),
     )
-    assert verdicts == [None, None, "the start is refused again and again (activating)" if loops else None]
+    assert verdicts == [None, None, "it is in a crash loop (activating)" if loops else None]
 
 
 def test_without_a_counter_three_exited_processes_are_a_crash_loop():
     verdicts = reasons(*((number * 20, State("RUNNING", True), [number]) for number in range(4)))
-    assert verdicts == [None, None, None, "the start is refused again and again (its process exits after each start)"]
+    assert verdicts == [None, None, None, "it is in a crash loop (its process exits after each start)"]

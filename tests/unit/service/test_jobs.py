@@ -114,7 +114,7 @@ def test_jobs_that_a_start_ends_are_reported():
     attempt = restart(world, state="started", busy="restart", join_timeout=0.0)
     attempt.run()
     assert world.up() and attempt.result["jobs_ended"] == 1
-    assert attempt.result["done"][-1].endswith("which ended 1 training job")
+    assert attempt.result["done"][-1].endswith("which killed 1 training job")
 
 
 def test_an_orchestrator_that_ends_no_jobs_is_started_at_once():
@@ -124,7 +124,7 @@ def test_an_orchestrator_that_ends_no_jobs_is_started_at_once():
 
 
 @pytest.mark.parametrize(
-    ("ended", "words"), [(None, "may kill"), (0, "without ending"), (0, "again"), (1, "ended 1 of 2")]
+    ("ended", "words"), [(None, "may kill"), (0, "without killing"), (0, "again"), (1, "killed 1 of 2")]
 )
 def test_the_result_says_what_happened_to_the_jobs(ended, words):
     assert words in act.describe_ended_jobs({"jobs": {"training": 2}, "jobs_ended": ended})

@@ -103,7 +103,7 @@ def test_the_nodes_own_health_shows_whether_it_leads():
 def test_the_voters_are_queried_once_per_interval_for_a_whole_window(latency):
     cluster = Cluster(latency=latency)
     voters = cluster.voters(voters=[*THREE, "x"], voters_needed=2, former_voters=["a", "c", "b"])
-    voters.ask_guard()
+    voters.check_guard()
     assert cluster.rounds == [(seconds, "abc") for seconds in (0, 0.5, 1, 1.5, 2)]
     report = voters.result["guard"]
     expected = {"required": True, "asked": ["b", "c"], "allowed": True, "reason": None, "samples": 5, "alive": 2}
@@ -114,14 +114,14 @@ def test_the_voters_are_queried_once_per_interval_for_a_whole_window(latency):
 def test_a_long_window_needs_only_ten_steady_seconds():
     cluster = Cluster(refusing="c")
     cluster.events[2] = cluster.refusing.clear
-    cluster.voters(window=180.0, interval=2.0).ask_guard()
+    cluster.voters(window=180.0, interval=2.0).check_guard()
     assert cluster.elapsed == 12
 
 
 def test_a_heartbeat_counts_for_the_window_and_no_longer():
     cluster = Cluster()
     voters = cluster.voters(guard_timeout=3.0)
-    voters.ask_guard()
+    voters.check_guard()
     cluster.unseen = {"c"}
     cluster.sleep(3)
     assert "heartbeat" in failure_of(voters.refresh_guard)[1]
@@ -129,7 +129,7 @@ def test_a_heartbeat_counts_for_the_window_and_no_longer():
 
 def test_responses_that_allow_a_stop_but_are_too_old_are_renewed_without_a_pause():
     cluster = Cluster(latency=0.25)
-    failure_of(cluster.voters(guard_age=0.125, guard_timeout=2.5).ask_guard)
+    failure_of(cluster.voters(guard_age=0.125, guard_timeout=2.5).check_guard)
     assert [seconds for seconds, _names in cluster.rounds] == [0, 0.5, 1, 1.5, 2, 2.25, 2.5]
 
 
@@ -137,7 +137,7 @@ def test_responses_that_allow_a_stop_but_are_too_old_are_renewed_without_a_pause
 def test_the_guard_refuses_at_its_timeout(timeout, last_round):
     cluster = Cluster(refusing="c")
     voters = cluster.voters(guard_timeout=timeout, interval=1.0)
-    step, message = failure_of(voters.ask_guard)
+    step, message = failure_of(voters.check_guard)
     report = voters.result["guard"]
     assert step == "guard" and cluster.elapsed == last_round and report["allowed"] is False
     assert message.startswith(f"a is not stopped: {report['reason']}. Evidence: {'; '.join(report['answers'])}. ")
@@ -145,26 +145,26 @@ def test_the_guard_refuses_at_its_timeout(timeout, last_round):
 
 
 def test_the_only_voter_is_refused_without_evidence():
-    assert "Evidence: none." in failure_of(Cluster(["a"]).voters(guard_timeout=2.0).ask_guard)[1]
+    assert "Evidence: none." in failure_of(Cluster(["a"]).voters(guard_timeout=2.0).check_guard)[1]
 
 
 def test_a_leader_is_only_required_on_request():
-    assert failure_of(Cluster(leader=None).voters(guard_timeout=2.0).ask_guard)[0] == "guard"
-    Cluster(leader=None).voters(leader_required=False).ask_guard()
+    assert failure_of(Cluster(leader=None).voters(guard_timeout=2.0).check_guard)[0] == "guard"
+    Cluster(leader=None).voters(leader_required=False).check_guard()
 
 
 def test_the_former_list_counts_until_all_voters_use_the_new_one():
     cluster = Cluster(FIVE, refusing="c")
-    cluster.voters(former_voters=THREE).ask_guard()
+    cluster.voters(former_voters=THREE).check_guard()
     cluster.voter_list = THREE
-    assert " of 3 voters" in failure_of(cluster.voters(former_voters=THREE, guard_timeout=2.0).ask_guard)[1]
+    assert " of 3 voters" in failure_of(cluster.voters(former_voters=THREE, guard_timeout=2.0).check_guard)[1]
 
 
 @pytest.mark.parametrize(("hanging", "last"), [("e", "abcd"), ("a", "bcde")])
 def test_a_node_that_delays_the_round_is_left_out_of_the_last_one(hanging, last):
     cluster = Cluster(FIVE, hanging=hanging)
     voters = cluster.voters()
-    voters.ask_guard()
+    voters.check_guard()
     assert cluster.rounds == [(0, "abcde"), (3, "abcde"), (6, last)] and voters.response_age() == 0
 
 
@@ -178,10 +178,10 @@ def test_the_node_counts_as_responding_with_either_endpoint():
 def test_responses_that_are_too_old_allow_no_stop(latency, allowed):
     voters = Cluster(latency=latency).voters(guard_timeout=6.0)
     if allowed:
-        voters.ask_guard()
+        voters.check_guard()
         assert voters.refresh_guard() == 2 and voters.result["guard"]["samples"] == 2
     else:
-        assert "the responses are 2.5 s old, at most 2 s are allowed" in failure_of(voters.ask_guard)[1]
+        assert "the responses are 2.5 s old, at most 2 s are allowed" in failure_of(voters.check_guard)[1]
 
 
 def test_the_age_is_that_of_the_oldest_voter_that_counts():
@@ -197,19 +197,19 @@ def test_the_age_is_that_of_the_oldest_voter_that_counts():
 
     cluster.sample_round = staggered
     voters = cluster.voters()
-    voters.ask_guard()
+    voters.check_guard()
     assert voters.response_age() == 0.75
 
 
 def test_a_refresh_continues_the_window_and_a_new_check_starts_another():
     cluster = Cluster()
     voters = cluster.voters()
-    voters.ask_guard()
+    voters.check_guard()
     cluster.sleep(1.23456)
     assert voters.refresh_guard() == 1.235 and len(cluster.rounds) == 5
     cluster.sleep(1)
     assert voters.refresh_guard() == 0 and len(cluster.rounds) == 6
-    voters.ask_guard()
+    voters.check_guard()
     assert len(cluster.rounds) == 11
 
 
@@ -217,14 +217,14 @@ def test_a_refresh_continues_the_window_and_a_new_check_starts_another():
 def test_check_mode_queries_nobody_if_enough_voters_are_expected(expected, needed):
     cluster = Cluster(FIVE)
     voters = cluster.voters(list(expected), voters_needed=needed)
-    voters.ask_guard()
+    voters.check_guard()
     report = voters.result["guard"]
     assert not cluster.rounds and report["required"] and report["answers"][0].endswith(", ".join(expected))
 
 
 def test_check_mode_adds_expected_voters_to_those_that_respond():
     cluster = Cluster(refusing="c")
-    cluster.voters(["a", "c"]).ask_guard()
+    cluster.voters(["a", "c"]).check_guard()
     assert len(cluster.rounds) == 5
 
 
@@ -241,7 +241,7 @@ def test_the_leadership_is_transferred_once_and_the_voters_must_agree():
     voters.hand_over("token")
     assert cluster.requests == [TRANSFER] and cluster.elapsed == 1 and voters.result["leader"] == "c"
     assert voters.result["handover"] == {"supported": True, "leader": "c", "detail": "stepping down"}
-    assert voters.result["done"] == ["handed the leadership over to c"]
+    assert voters.result["done"] == ["transferred the leadership to c"]
 
 
 @pytest.mark.parametrize(("status", "requests"), [(404, 1), (405, 1), (501, 1), (500, 4)])

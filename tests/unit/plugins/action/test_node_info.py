@@ -48,7 +48,7 @@ def test_only_the_observation_in_a_response_is_returned(said: dict[str, t.Any]) 
             {"failed": True, "msg": "no \x1b[31mpython", "ansible_facts": {}},
             {"failed": True, "msg": "no \\x1b[31mpython"},
         ),
-        ({}, {"observation_invalid": "observation: a record is needed"}),
+        ({}, {"observation_invalid": "observation: expected a mapping"}),
         ({"observation": {"node_id": 3}}, {"observation_invalid": "observation: time is missing"}),
         ({"observation_invalid": "too much", "ansible_facts": {}}, {"observation_invalid": "too much"}),
     ],

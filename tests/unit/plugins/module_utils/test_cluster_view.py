@@ -178,7 +178,7 @@ class TestView:
 
     def test_a_node_under_its_host_name_does_not_answer(self):
         seen = view_from_samples("hetzner-cpu1", [sample(1.0, field_status("ubuntu-4gb", "b", {}))])
-        assert not seen["answers"] and seen["error"] == "answers under the name ubuntu-4gb"
+        assert not seen["answers"] and seen["error"] == "responds under the name ubuntu-4gb"
         assert seen["other_name"] == "ubuntu-4gb"
 
     def test_a_lost_election_state_is_a_field(self):

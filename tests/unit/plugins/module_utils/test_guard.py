@@ -54,7 +54,7 @@ def test_a_voter_may_stop_if_one_other_is_down_but_not_two():
     answer = may_stop("b", whole(**down("c", "d")), VOTERS, 5)
     assert not answer["allowed"]
     assert answer["reason"].startswith("without b, only 2 of 5 voters are proven alive, a majority is 3")
-    assert "c did not answer (connection refused)" in answer["evidence"]
+    assert "c did not respond (connection refused)" in answer["evidence"]
 
 
 def test_a_check_counts_voters_that_the_run_would_have_started_by_then():
@@ -80,9 +80,9 @@ def test_voters_that_were_not_asked_count_as_down():
     ("change", "reason"),
     [
         ({"failures": 1}, "c did not respond to 1 of 6 requests"),
-        ({"samples": 1, "window": 5.0}, "c was asked 1 times"),
-        ({"window": 2.0}, "c was asked 6 times over 2.0 s"),
-        ({"answers": False, "error": "answers under the name c0ffee"}, "answers under the name c0ffee"),
+        ({"samples": 1, "window": 5.0}, "c was queried 1 times"),
+        ({"window": 2.0}, "c was queried 6 times over 2.0 s"),
+        ({"answers": False, "error": "responds under the name c0ffee"}, "responds under the name c0ffee"),
     ],
 )
 def test_a_voter_counts_only_when_proven_for_the_whole_window(change, reason):
@@ -97,7 +97,7 @@ def test_a_voter_whose_heartbeat_no_other_sees_counts_as_down():
             seen["peers"]["c"]["moved"] = False
     answer = may_stop("b", views, VOTERS, 5)
     assert not answer["allowed"] and any(
-        "c answers, but no other voter's record" in line for line in answer["evidence"]
+        "c responds, but no other voter has received" in line for line in answer["evidence"]
     )
 
 
@@ -105,8 +105,8 @@ def test_a_voter_whose_heartbeat_no_other_sees_counts_as_down():
     ("changes", "reason"),
     [
         ({"c": {"leader_id": "d", "leaders_seen": ["d"]}}, "do not agree on one leader"),
-        ({"c": {"role": "leader"}}, "calling themselves leader: a, c"),
-        ({"a": {"role": "candidate"}}, "calling themselves leader: none"),
+        ({"c": {"role": "leader"}}, "nodes that claim to lead: a, c"),
+        ({"a": {"role": "candidate"}}, "nodes that claim to lead: none"),
         ({"c": {"leaders_seen": ["e", "a"]}}, "the leader changed within the window: a, e"),
         ({"c": {"term": 8}}, "the voters are in different terms: 7, 8"),
     ],
@@ -129,7 +129,7 @@ def test_a_voter_that_does_not_vote_counts_as_down(leader_required):
     assert may_stop("b", whole(c=waits), VOTERS, 5, leader_required)["allowed"]
     answer = may_stop("b", whole(c=waits, **down("d")), VOTERS, 5, leader_required)
     assert not answer["allowed"] and answer["alive"] == ["a", "e"]
-    assert "c answers, but takes no part in the election (election.journal is lost)" in answer["evidence"]
+    assert "c responds, but takes no part in the election (election.journal is lost)" in answer["evidence"]
 
 
 @settings(derandomize=True, max_examples=300, deadline=None)
@@ -173,7 +173,7 @@ class TestJoined:
     @pytest.mark.parametrize(
         ("changes", "reason"),
         [
-            (down("b"), "b does not answer"),
+            (down("b"), "b does not respond"),
             ({"b": {"leader_id": None}}, "b follows no leader"),
             ({"b": {"leader_id": "d"}}, "b follows d"),
             (
@@ -191,7 +191,7 @@ class TestJoined:
         views = whole()
         for seen in views.values():
             seen["peers"].pop("b", None)
-        assert "no other voter's record" in joined("b", views, VOTERS)["reason"]
+        assert "no other voter has received" in joined("b", views, VOTERS)["reason"]
 
     def test_a_worker_need_not_name_a_leader(self):
         views = whole()

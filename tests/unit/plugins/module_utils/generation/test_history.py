@@ -46,7 +46,7 @@ def test_a_rollback_skips_generations_that_were_never_proved(store, place):
     assert (back["previous"], back["generation"], place.read_text()) == ("g3", "g1", "g1\n")
     # The situation is that of g1, because g2 never ran.
     assert back["situation"] == {"connected": True}
-    assert back["done"] == [f"went back from generation g3 to g1: {place} (changed)"]
+    assert back["done"] == [f"rolled back from generation g3 to g1: {place} (changed)"]
 
 
 def test_a_generation_that_is_connected_when_the_next_is_written_is_proved(store, place):

@@ -108,7 +108,7 @@ def test_a_generation_moves_the_checkout_and_a_rollback_moves_it_back(place, tmp
     assert store.forward()["changed"] and git(node, "rev-parse", "HEAD") == main
     store.proved("g1")
     back = store.rolled_back("g1")
-    assert back["generation"] == "g1" and back["done"] == [f"went back one generation: {node / 'ai-service'} (changed)"]
+    assert back["generation"] == "g1" and back["done"] == [f"rolled back one generation: {node / 'ai-service'} (changed)"]
     assert git(node, "rev-parse", "HEAD") == first and git(node, "rev-parse", "--abbrev-ref", "HEAD") == "main"
     assert git(node, "status", "--porcelain") == "?? data.db"
 

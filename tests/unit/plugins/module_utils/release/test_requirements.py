@@ -121,7 +121,7 @@ def test_the_proposed_command_keeps_cuda_on_a_gpu_node(machine, has_gpu, options
     monkeypatch.setattr(requirements.machine, "has_nvidia", lambda _files: has_gpu)
     with pytest.raises(ReleaseError) as caught:
         checked(tmp_path, "torch>=2.6\n", INSTALLED)
-    assert f" -m pip install {options}-r {tmp_path}/release/requirements.txt, or name fewer" in str(caught.value)
+    assert f" -m pip install {options}-r {tmp_path}/release/requirements.txt, or list fewer" in str(caught.value)
 
 
 def test_lines_that_can_not_be_checked_are_not_errors(tmp_path):

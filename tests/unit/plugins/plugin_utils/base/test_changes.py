@@ -28,8 +28,8 @@ def test_every_registered_change_is_listed_once_for_its_node():
             "orchestrator_configured": did("wrote generation abc: /etc/a (created)"),
             "p2p_leases": {"results": [did("took the lease")]},
             "p2p_restarted": did("started the orchestrator, joined after 3 s", before={"pid": None}),
-            "p2p_rollback_foreseen": did("went back from generation abc"),
-            "p2p_back_to": did("went back from generation abc"),
+            "p2p_rollback_foreseen": did("rolled back from generation abc"),
+            "p2p_back_to": did("rolled back from generation abc"),
             "some_setting": {"done": "no list of words"} and 7,
         },
     }
@@ -75,7 +75,7 @@ def test_only_new_files_and_disabled_watchdogs_are_lasting_changes():
         "v1": {"orchestrator_configured": did("wrote generation abc"), "p2p_restarted": did("restarted")},
         "v2": {"p2p_rivals_disabled": did("disabled cron"), "p2p_restarted": did("restarted")},
         "v3": {"p2p_restarted": did("restarted")},
-        "v4": {"orchestrator_configured": did("wrote generation abc"), "p2p_withdrawn": did("went back")},
+        "v4": {"orchestrator_configured": did("wrote generation abc"), "p2p_withdrawn": did("rolled back")},
     }
     assert _changes.lasting(_changes.acts(variables)) == ["v1", "v2"]
 

@@ -200,7 +200,7 @@ def test_settings_of_all_hosts_are_validated_and_reported_together():
     faults, warnings = _settings.of_hosts(run, nodes, variables, {"p2p_timeot": 60})
     assert len(faults) == 3 and not warnings
     assert _settings.differing(run, variables) == ["p2p_window"]
-    for words in ("'eight'", "orchestrator_restart is meant", "p2p_timeout is meant"):
+    for words in ("'eight'", "Did you mean orchestrator_restart?", "Did you mean p2p_timeout?"):
         assert any(words in fault for fault in faults), words
     assert any(fault.endswith("(set for b, c)") for fault in faults)
 

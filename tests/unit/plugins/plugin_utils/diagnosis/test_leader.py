@@ -192,7 +192,7 @@ def test_two_leaders_that_take_turns_are_reported(observed):
     state = second_look(*[one, NEW] * 4, one)
     assert state["leader_agreed"] and not state["reached"]
     found = judge(observed, state)[1]
-    assert found["severity"] == "critical" and f"leaders named: {LEADER}, {SECOND}" in found["evidence"]
+    assert found["severity"] == "critical" and f"leaders that the nodes report: {LEADER}, {SECOND}" in found["evidence"]
     assert judge(observed)[1] is None
 
 

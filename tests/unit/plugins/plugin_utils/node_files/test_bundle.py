@@ -130,7 +130,7 @@ def test_a_supervisord_bundle_has_no_orchestrator(source):
         ({"kind": "other"}, "not one of embedded, supervisor"),
         ({"python": "2.7.18"}, "not a version of Python 3"),
         ({"python": ""}, "not a version"),
-        ({"machine": "riscv64"}, "'riscv64' has no locked dependencies; known are aarch64, x86_64"),
+        ({"machine": "riscv64"}, "'riscv64' has no locked dependencies; supported machines are aarch64, x86_64"),
     ],
 )
 def test_a_bundle_that_cannot_be_planned_has_a_reason(source, changes, message):

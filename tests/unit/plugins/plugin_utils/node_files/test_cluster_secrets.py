@@ -123,7 +123,7 @@ def test_a_cluster_with_secrets_gets_no_new_ones(tmp_path):
     # A file or a variable with other secrets is refused, too.
     cluster.path.write_text(_cluster_secrets.as_text(_cluster_secrets.generate()))
     judgement = cluster()
-    assert judgement["configure"] == [] and "cut off" in judgement["refused"]["hetzner-0"][0]
+    assert judgement["configure"] == [] and "cut this node off" in judgement["refused"]["hetzner-0"][0]
     # A single node with another token gets that of the cluster.
     cluster.path.write_text(kept)
     cluster.observed["lambda-3"]["observation"]["token"]["fingerprint"] = "another"

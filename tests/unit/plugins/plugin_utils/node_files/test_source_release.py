@@ -119,7 +119,7 @@ def test_a_changed_folder_is_another_release(checkout, tmp_path):
 def test_errors_in_a_source_say_what_to_do(checkout, tmp_path):
     cache = str(tmp_path / "cache")
     with pytest.raises(
-        SourceError, match=r"orchestrator_repository names no repository; orchestrator_revision '' is not a branch"
+        SourceError, match=r"orchestrator_repository is not set; orchestrator_revision '' is not a branch"
     ):
         _source_release.release("git", {}, cache)
     with pytest.raises(SourceError, match="has no branch, tag or commit 'nowhere'"):
@@ -129,7 +129,7 @@ def test_errors_in_a_source_say_what_to_do(checkout, tmp_path):
     with pytest.raises(SourceError, match="does not exist on the controller"):
         _source_release.release("local", {"path": str(tmp_path / "none")}, cache)
     (tmp_path / "empty").mkdir()
-    with pytest.raises(SourceError, match="it holds no scripts/p2p_orchestrator.py"):
+    with pytest.raises(SourceError, match="contains no scripts/p2p_orchestrator.py"):
         _source_release.release("local", {"path": str(tmp_path / "empty")}, cache)
     (tmp_path / "text").write_text("no archive", encoding="utf-8")
     with pytest.raises(SourceError, match="neither a folder nor a tar archive"):
@@ -199,7 +199,7 @@ def test_a_release_with_missing_packages_is_refused(checkout, tmp_path):
     release = tmp_path / "node" / "releases" / packed["release"]
     message = "its requirements are not met: nobody-has-this is missing"
     assert f"{message} (requirements.txt:2" in str(caught.value)
-    assert f"{sys.executable} -m pip install -r {release}/requirements.txt, or name fewer files" in str(caught.value)
+    assert f"{sys.executable} -m pip install -r {release}/requirements.txt, or list fewer files" in str(caught.value)
     assert installing.current_release(str(tmp_path / "node")) is None
     # The next run refuses it again.
     with pytest.raises(ReleaseError, match="nobody-has-this"):
@@ -209,7 +209,7 @@ def test_a_release_with_missing_packages_is_refused(checkout, tmp_path):
 def test_a_broken_interpreter_is_reported(checkout, tmp_path):
     (checkout / "ai-service" / "requirements.txt").write_text("pytest>=1\n", encoding="utf-8")
     packed = _source_release.release("local", {"path": str(checkout), "shared": SHARED}, str(tmp_path / "cache"))
-    with pytest.raises(ReleaseError, match="can't be checked with /nonexistent/python: .*; name another interpreter"):
+    with pytest.raises(ReleaseError, match="can't be checked with /nonexistent/python: .*; choose another interpreter"):
         install(
             tmp_path / "node", packed, switch=True, interpreter="/nonexistent/python", requirements=["requirements.txt"]
         )

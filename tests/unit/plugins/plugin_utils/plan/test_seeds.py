@@ -94,7 +94,7 @@ def test_fewer_than_two_seeds_are_refused():
     public = [f"203.0.113.{number}:8770" for number in range(256)]
     planned = plan_observed(cluster, PINNED, blocked=LAMBDA, dead=public)
     refused = planned["seeds"]["outside"]["refused"]
-    assert "0 of at least 2 seeds remain for the 4 nodes outside the overlay" in refused
+    assert "0 of the required 2 seeds remain for 4 nodes without Tailscale" in refused
     assert "203.0.113.40:8770" in refused
     assert planned["nodes"]["vast-30274241"]["seeds_refused"] == refused
     assert planned["nodes"]["hetzner-cpu1"]["seeds_refused"] is None

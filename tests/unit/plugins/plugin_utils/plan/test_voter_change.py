@@ -82,7 +82,7 @@ def test_a_change_of_voters_is_refused_if_the_limit_leaves_out_voters(observed):
     outside = {name: observed[name]["observation"]["view"] for name in VOTERS[2:]}
     judgement = judge(inside, outside=outside)
     assert not judgement["act"] and judgement["configure"] == [] and not judgement["lease"]
-    assert "two lists would stay in force" in judgement["before"]["problems"][0]
+    assert "both lists would stay active" in judgement["before"]["problems"][0]
     assert _ending.problems(judgement, {}) == judgement["before"]["problems"][:1]
     # Workers can be repaired.
     workers = {name: observed[name] for name in ("nebius-6", "lambda-7")}

@@ -233,8 +233,8 @@ def test_killed_jobs_are_the_first_change_and_are_never_shortened():
 
 
 def test_equal_reasons_of_many_nodes_share_one_line():
-    lines = _console.reason_lines([*(f"n{number} is left as it is: no password" for number in range(9)), "no majority"])
-    assert lines == ["9 nodes (n0, n1, n2 and 6 more): is left as it is: no password", "no majority"]
+    lines = _console.reason_lines([*(f"n{number} is skipped: no password" for number in range(9)), "no majority"])
+    assert lines == ["9 nodes (n0, n1, n2 and 6 more): is skipped: no password", "no majority"]
 
 
 def test_a_diagnosis_does_not_look_like_a_failed_run():

@@ -74,7 +74,7 @@ def test_the_list_of_missing_parts_is_limited():
 
 def test_the_report_lists_the_evidence_of_each_node():
     kept = {"changed": False, "path": "/r/evidence/a.tar.gz", "bytes": 7, "missing": ["health.json: timed out"]}
-    lost = {"changed": False, "path": None, "bytes": 0, "missing": ["it gave no whole answer within 20 s"]}
+    lost = {"changed": False, "path": None, "bytes": 0, "missing": ["it sent no complete response within 20 s"]}
     told = _evidence.for_report(
         {
             "a": {"p2p_evidence_kept": kept},
@@ -86,6 +86,6 @@ def test_the_report_lists_the_evidence_of_each_node():
     )
     assert told == {
         "a": {"file": "evidence/a.tar.gz", "bytes": 7, "missing": ["health.json: timed out"]},
-        "b": {"file": None, "bytes": 0, "missing": ["it gave no whole answer within 20 s"]},
+        "b": {"file": None, "bytes": 0, "missing": ["it sent no complete response within 20 s"]},
         "e": {"file": None, "bytes": 0, "missing": ["broken"]},
     }

@@ -257,7 +257,7 @@ def gone(look):
 
 
 def invalid(look):
-    look.observed[WELL] = {"observation_invalid": "observation.time: a number is needed"}
+    look.observed[WELL] = {"observation_invalid": "observation.time: expected a number"}
 
 
 def cut_off(look):
@@ -433,7 +433,7 @@ def test_a_plan_has_the_work_the_reasons_the_order_and_the_risk(look):
     told = plan["nodes"][WORKER]
     assert told["does"][0] == "pause cron keeper until the end of the run"
     assert told["does"][1].startswith("write generation ") and told["does"][1].endswith(f": {START}")
-    assert told["does"][-2:] == ["free /tmp/p2p.lock", "restart the orchestrator in wave 2"]
+    assert told["does"][-2:] == ["clear the stale locks /tmp/p2p.lock", "restart the orchestrator in wave 2"]
     assert {"STALE_LOCK", "CONFIG_DRIFT"} <= {item["code"] for item in told["why"]}
     assert [item["code"] for item in plan["nodes"][VOTER]["why"]] == ["RESTART_PENDING"]
     assert [wave["nodes"] for wave in plan["waves"]] == [[VOTER], [WORKER], [LEADER]]

@@ -53,7 +53,7 @@ def fail_probe(observed, name, probe):
     elif probe == "sudo":
         observed[name] = {"failed": True, "msg": "Missing sudo password"}
     elif probe == "invalid":
-        observed[name] = {"observation_invalid": "observation: a record is needed"}
+        observed[name] = {"observation_invalid": "observation: expected a mapping"}
     elif probe == "status too large" and observation["view"]["answers"]:
         observation["view"]["peers"] = {}
         observation["status_error"] = "the response is larger than the limit of 4 MiB"

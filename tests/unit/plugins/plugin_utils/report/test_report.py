@@ -225,13 +225,13 @@ def test_a_check_of_unreachable_nodes_does_not_recommend_a_useless_run():
 
 def test_check_mode_does_not_recommend_a_run_that_would_be_refused():
     check = {**cases.RUN, "check_mode": True}
-    report = _report.build(cases.sick(), None, {}, check, ["a is left as it is: no password"])
+    report = _report.build(cases.sick(), None, {}, check, ["a is skipped: no password"])
     assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.stabilize --check --diff"
 
 
 def test_a_check_of_nodes_that_no_run_may_repair_says_what_is_missing():
     look = {**cases.RUN, "diagnose_only": True, "refused": True}
-    report = _report.build(cases.sick(), None, {}, look, ["a is left as it is: no password"])
+    report = _report.build(cases.sick(), None, {}, look, ["a is skipped: no password"])
     assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.diagnose"
 
 

@@ -40,7 +40,7 @@ def test_all_wrong_settings_of_all_hosts_are_reported_together(monkeypatch):
     with pytest.raises(AnsibleActionFail) as caught:
         settings(hosts, p2p_batch=0)
     for words in (
-        "orchestrator_restart is meant (set for vast-1)",
+        "Did you mean orchestrator_restart? (set for vast-1)",
         "'eight'",
         "write -e p2p_add_relays=VALUE",
         "p2p_batch",

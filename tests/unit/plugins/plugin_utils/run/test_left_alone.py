@@ -41,7 +41,7 @@ def test_a_machine_with_two_entries_keeps_its_name_and_keeps_running(kind, first
     del observed[OTHER]
     again = copy.deepcopy(observed[OWN])
     again["observation"]["node_id"] = OTHER
-    again["observation"]["view"].update(observer=OTHER, answers=False, error=f"answers under the name {OWN}")
+    again["observation"]["view"].update(observer=OTHER, answers=False, error=f"responds under the name {OWN}")
     judgement = judge({OTHER: again, **observed} if first else {**observed, OTHER: again}, TWICE)
     assert judgement["touched"] == [] and ("SAME_MACHINE", OTHER) in codes(judgement)
     assert judgement["before"]["state"]["connected"] == judgement["before"]["state"]["expected"] == 9

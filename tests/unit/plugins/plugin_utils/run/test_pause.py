@@ -37,7 +37,7 @@ def test_p2p_paused_is_true_or_a_reason(value, why):
 @pytest.mark.parametrize("value", [7, 2.5, ["a"], {"why": "a"}])
 def test_other_values_of_p2p_paused_are_refused(value):
     (fault,) = _pause.faults({"p2p_paused": value})
-    assert fault.startswith("p2p_paused is ") and "a text that says why" in fault
+    assert fault.startswith("p2p_paused is ") and "a text with the reason" in fault
 
 
 def results(**answers):
@@ -145,4 +145,4 @@ def test_p2p_maintenance_overrides_the_hosts_file_and_all_errors_are_reported():
         [],
     )
     faults = _pause.in_maintenance({"hosts": hosts}, {"b": 3, "c": []})[1]
-    assert [fault.partition(": true")[0] for fault in faults] == ["b: p2p_maintenance is 3", "c: p2p_maintenance is []"]
+    assert [fault.partition("; expected")[0] for fault in faults] == ["b: p2p_maintenance is 3", "c: p2p_maintenance is []"]

@@ -16,7 +16,7 @@ def name(number):
 
 def wrote(number, since=None):
     """Return the preview of a node whose newest files are from this run."""
-    return {"previous": "g", "generation": "g", "runs": [name(since or number), name(number)], "done": ["went back"]}
+    return {"previous": "g", "generation": "g", "runs": [name(since or number), name(number)], "done": ["rolled back"]}
 
 
 # A node with files of an earlier release, one that is unreachable, and one without managed files.

@@ -323,7 +323,7 @@ def test_a_refused_node_is_reported_and_the_others_are_repaired(observed):
     judgement = judge(observed, given=given)
     assert judgement["waves"] == [["lambda-7"]] and list(judgement["refused"]) == ["nebius-6"]
     assert any(
-        "nebius-6 is left as it is: the embedded" in line for line in _ending.problems(judgement, {"lambda-7": {}})
+        "nebius-6 is skipped: the embedded" in line for line in _ending.problems(judgement, {"lambda-7": {}})
     )
 
 
@@ -353,7 +353,7 @@ def test_an_unreachable_voter_is_reported_and_not_queried(observed):
 
 
 def test_a_node_with_an_invalid_response_does_not_stop_the_others(observed):
-    observed["nebius-6"] = {"observation_invalid": "observation.time: a number is needed"}
+    observed["nebius-6"] = {"observation_invalid": "observation.time: expected a number"}
     codes = [(item["code"], item["node"]) for item in judge(observed)["before"]["findings"]]
     assert ("OBSERVATION_INVALID", "nebius-6") in codes and ("UNREACHABLE", "nebius-6") not in codes
 
@@ -595,7 +595,7 @@ def test_endpoints_begin_with_the_public_address():
         ([{"item": "a", "held": True}, {"item": "b", "held": True}, {"item": "c", **GONE}], None),
         (
             [{"item": "a", "held": True}, {"item": "b", **GONE}, {"item": "c", **GONE}],
-            "2 of 3 voters are needed, 1 could",
+            "2 of 3 voters are needed, but only 1 could",
         ),
         (
             [
@@ -631,7 +631,7 @@ def test_during_a_change_of_voters_a_run_needs_leases_of_a_quorum_of_both_lists(
     assert _leases.refusal(held, judgement) is None
     assert _leases.refusal([held[0], held[2], held[3]], judgement) is None
     lost = [held[0], {"item": "b", **GONE}, {"item": "c", **GONE}, held[3]]
-    assert "2 of 3 voters, and of 2 of the 3 before them, are needed, 2 could" in _leases.refusal(lost, judgement)
+    assert "2 of 3 voters, and of 2 of the 3 former voters, are needed, but only 2 could" in _leases.refusal(lost, judgement)
 
 
 def test_workers_can_be_repaired_with_fewer_leases_while_the_voters_have_quorum():
@@ -639,7 +639,7 @@ def test_workers_can_be_repaired_with_fewer_leases_while_the_voters_have_quorum(
     judgement = judgement_with_work(configure=["w"], waves=[["w"]])
     assert _leases.refusal(results, judgement) is None
     judgement["before"]["state"]["quorum"]["ok"] = False
-    assert "1 could be taken" in _leases.refusal(results, judgement)
+    assert "1 could be acquired" in _leases.refusal(results, judgement)
 
 
 @pytest.mark.parametrize(
@@ -882,7 +882,7 @@ def test_a_rollback_reports_nodes_whose_history_cannot_be_read(observed):
     previews = {**dict.fromkeys(observed, {}), "nebius-6": {"failed": True, "msg": "history.json can't be read"}}
     judgement = judge(observed, previews=previews)
     assert "nebius-6" not in judgement["touched"]
-    message = "nebius-6 is left as it is: what it would go back to can't be seen: history.json can't be read"
+    message = "nebius-6 is skipped: its rollback could not be previewed: history.json can't be read"
     assert _ending.problems(judgement, {"lambda-7": {}}) == [message]
 
 
@@ -954,7 +954,7 @@ def test_a_voter_in_maintenance_counts_if_it_responds(observed):
     assert "cluster: QUORUM_AT_RISK" in judge(observed, maintenance=resting)["before"]["problems"]
     judgement = judge(observed, maintenance={**resting, "lambda-3": True})
     risk = next(item for item in judgement["before"]["findings"] if item["code"] == "QUORUM_AT_RISK")
-    assert risk["severity"] == "high" and "End the maintenance of a voter: hetzner-4, lambda-3" in risk["remedy"]
+    assert risk["severity"] == "high" and "Take a voter out of maintenance: hetzner-4, lambda-3" in risk["remedy"]
     assert judgement["before"]["problems"] == [] and not judgement["before"]["healthy"]
 
 
