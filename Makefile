@@ -11,7 +11,7 @@ UNIT := $(BIN)/python -m pytest tests/unit --dist loadfile --no-loadscope-reorde
 # Planted secrets, flipped files, users who swap places, lying nodes, mutated observations, kills at every call, replays.
 ATTACKS := tests/unit/attack tests/unit/plugins/module_utils/generation/test_attacked.py \
 	tests/unit/plugins/module_utils/generation/test_killed.py tests/unit/plugins/action tests/unit/locks/test_lock_guard.py \
-	tests/unit/plugins/plugin_utils/observation/test_observation.py tests/unit/plugins/modules/test_node_config_shows.py \
+	tests/unit/plugins/plugin_utils/observation/test_validation.py tests/unit/plugins/modules/test_node_config_shows.py \
 	tests/unit/orchestrator/test_trust.py tests/unit/orchestrator/test_hostile_messages.py
 CONTROLLER_TESTS := $(addprefix plugin_utils/,base diagnosis hosts_file plan report run) test_macos_controller.py
 # Where ansible-core looks for its own programs.

@@ -259,14 +259,14 @@ def views(names, count, interval):
 
 def state(window=4.0):
     """The state of the cluster as _cluster_view judges it, over all of the lab's nodes and `window` seconds."""
-    from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import judge
+    from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import evaluate_cluster
 
     known = _layout()
     names = [name for name in known if name in containers.running()]
     if not names:
         raise LabError("no node is up")
     voters = [node.name for node in known.values() if node.voter]
-    return judge(views(names, 3, window / 2), names, voters)
+    return evaluate_cluster(views(names, 3, window / 2), names, voters)
 
 
 def show(judged):

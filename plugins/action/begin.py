@@ -13,49 +13,49 @@ import platform
 from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _regular_file
-from ..plugin_utils._base._module_action import Result, Variables
+from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._settings import Settings
 from ..plugin_utils._report import _report_files
-from ..plugin_utils._report._run_shapes import Setup
-from ..plugin_utils._run import _controller, _inputs, _questions
+from ..plugin_utils._report._run_types import RunSetup
+from ..plugin_utils._run import _inputs, _probe_plan, _task_context
 
 
-class ActionModule(_controller.RunAction):
+class ActionModule(_task_context.RunAction):
     """Reads the hosts file and the settings, once for all hosts of the play."""
 
-    def answer(self, task_vars: Variables) -> Result:
+    def compute_result(self, task_vars: Variables) -> ActionResult:
         self.validate_argument_spec({})
         try:
             return self._prepare(task_vars)
         except AnsibleActionFail:
-            if _controller.registered(task_vars).get("p2p_diagnose_only") and not self._task.check_mode:
-                _controller.tell_of_failure(self, task_vars)
+            if _task_context.registered(task_vars).get("p2p_diagnose_only") and not self._task.check_mode:
+                _task_context.notify_failure(self, task_vars)
             raise
 
-    def _prepare(self, task_vars: Variables) -> Result:
-        settings = _controller.settings(self, task_vars)
-        source = _controller.hosts_file(self, task_vars)
+    def _prepare(self, task_vars: Variables) -> ActionResult:
+        settings = _task_context.validated_settings(self, task_vars)
+        source = _task_context.hosts_file_path(self, task_vars)
         now = datetime.datetime.now(datetime.timezone.utc)
         run_id = now.strftime("%Y%m%dT%H%M%S.%fZ")
-        report = _report_files.newest(_report_files.directory_of(settings), run_id)
+        report = _report_files.newest_report(_report_files.directory_of(settings), run_id)
         try:
             text = _regular_file.read(source)
             settings = _inputs.resolve_names(settings, text, source)
             # Before a recovery removes voters, even those that the operator declares gone are queried.
-            recovering = _controller.registered(task_vars).get("p2p_recovering")
+            recovering = _task_context.registered(task_vars).get("p2p_recovering")
             probe_settings: Settings = {**settings, "p2p_gone": []} if recovering else settings
             hosts = list(task_vars["ansible_play_batch"])
-            maintenance = _controller.values_of_hosts(
-                self, _controller.host_variables(task_vars, hosts), "p2p_maintenance"
+            maintenance = _task_context.rendered_variable(
+                self, _task_context.host_variables(task_vars, hosts), "p2p_maintenance"
             )
-            probes = _questions.prepare(text, source, probe_settings, hosts, run_id, maintenance)
+            probes = _probe_plan.plan_probes(text, source, probe_settings, hosts, run_id, maintenance)
         except (OSError, _inputs.RunError) as exc:
             raise AnsibleActionFail(str(exc)) from exc
-        setup: Setup = {
+        setup: RunSetup = {
             **probes,
             "settings": settings,
-            "seen_lately": _inputs.seen_lately(report, now.timestamp(), settings["p2p_lost_after"]),
-            "lost_long": _inputs.lost_long(report, now.timestamp(), settings["p2p_lost_after"]),
+            "seen_lately": _inputs.recently_seen(report, now.timestamp(), settings["p2p_lost_after"]),
+            "lost_long": _inputs.long_unreachable(report, now.timestamp(), settings["p2p_lost_after"]),
             "run": {
                 "id": run_id,
                 "started": now.strftime("%Y-%m-%dT%H:%M:%SZ"),

@@ -10,10 +10,10 @@ import typing as t
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.utils.display import Display
 
-from ..module_utils._cluster.view import reached
+from ..module_utils._cluster.view import check_stability
 from ..modules import cluster_health
-from ..plugin_utils._base import _answers, _module_action
-from ..plugin_utils._base._module_action import Arguments, Result, Variables
+from ..plugin_utils._base import _module_action, _module_output
+from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 
 display = Display()
 
@@ -41,7 +41,7 @@ def progress_line(host: str, state: t.Mapping[str, t.Any], stable_for: float) ->
 class ActionModule(_module_action.ModuleAction):
     """Calls the module repeatedly, judges all samples together, and shows the progress in between."""
 
-    def answer(self, arguments: Arguments, task_vars: Variables | None) -> Result:
+    def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         validated = ArgumentSpecValidator(cluster_health.ARGUMENTS).validate(dict(arguments))
         faults = validated.error_messages or cluster_health.parameter_faults(validated.validated_parameters)
         if faults:
@@ -55,12 +55,12 @@ class ActionModule(_module_action.ModuleAction):
         while True:
             # Long enough for two samples: a single one can't show a heartbeat moving.
             seconds = max(interval, min(end - time.monotonic(), max(wanted, 2.5 * interval)))
-            answer = super().answer({**arguments, "timeout": seconds}, task_vars)
+            answer = super().run_module({**arguments, "timeout": seconds}, task_vars)
             if answer.get("failed") or not answer.get("rounds"):
-                return {"failed": True, **_answers.documented(answer, ())}
+                return {"failed": True, **_module_output.filter_result(answer, ())}
             try:
                 for sampled in answer["rounds"]:
-                    state = reached(watch.add(sampled), stable_for)
+                    state = check_stability(watch.add(sampled), stable_for)
                     if state["reached"]:
                         break
             except (AttributeError, KeyError, TypeError, ValueError):

@@ -15,9 +15,9 @@ import typing as t
 from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _changes, _regular_file, _settings
-from ..plugin_utils._base._module_action import Result, Variables
+from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._hosts_file import _hosts_edit, _spelling, _values
-from ..plugin_utils._run._controller import ControllerAction
+from ..plugin_utils._run._task_context import ControllerAction
 
 OPTIONS = {
     "path": {"type": "path", "required": True},
@@ -38,7 +38,7 @@ def edit_faults(edits: t.Mapping[str, object]) -> list[str]:
         for name, values in edits.items()
         if isinstance(values, dict)
         for key, value in values.items()
-        if (fault := _values.fault(key, value))
+        if (fault := _values.validate_value(key, value))
     ]
 
 
@@ -117,32 +117,32 @@ def _back_up(path: str) -> str:
 class ActionModule(ControllerAction):
     """Edits the operator's hosts file on the controller."""
 
-    def answer(self, task_vars: Variables) -> Result:
+    def compute_result(self, task_vars: Variables) -> ActionResult:
         _validation, arguments = self.validate_argument_spec(OPTIONS)
-        arguments = _settings.plain(arguments)
+        arguments = _settings.to_builtin(arguments)
         path, edits = os.path.abspath(arguments["path"]), arguments["edits"]
         faults = edit_faults(edits)
         if faults:
             raise AnsibleActionFail("\n".join(["The edits cannot be made:", *(f"  {fault}" for fault in faults)]))
         before = read(path, arguments["digest"])
-        content, corrections = _spelling.corrected_file(before) if arguments["spelling"] else (before, [])
+        content, corrections = _spelling.correct_file(before) if arguments["spelling"] else (before, [])
         try:
             edited = _hosts_edit.edit(content, edits, path, arguments["voters"], arguments["preferred_leader"])
         except _hosts_edit.HostsEditError as exc:
             raise AnsibleActionFail(str(exc)) from exc
-        corrected: list[_hosts_edit.Change] = [
+        corrected: list[_hosts_edit.KeyChange] = [
             {"host": None, "key": item.path, "line": item.line, "before": item.before, "after": item.after}
             for item in corrections
         ]
         changes = sorted([*corrected, *edited.changes], key=lambda change: change["line"])
 
-        result: Result = {
+        result: ActionResult = {
             "changed": edited.content != before,
             "path": path,
             "changes": changes,
             "done": [
                 f"hosts file, {'.'.join(filter(None, (item['host'], item['key'])))}: "
-                f"{_values.shown(item['before'])} → {_values.shown(item['after'])}"
+                f"{_values.format_value(item['before'])} → {_values.format_value(item['after'])}"
                 for item in changes
             ],
             "done_on": _changes.CONTROLLER,

@@ -14,26 +14,26 @@ from ansible.errors import AnsibleActionFail
 
 from ..module_utils._node import files
 from ..plugin_utils._base import _regular_file, _text
-from ..plugin_utils._base._data import as_data
-from ..plugin_utils._base._module_action import Result, Variables
-from ..plugin_utils._base._results import ConfigResult, ObserveResult
+from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._settings import Settings
-from ..plugin_utils._node_files import _source_release, _update
-from ..plugin_utils._node_files._shapes import NodeSettings
-from ..plugin_utils._node_files._source_tree import Packed
-from ..plugin_utils._observation import _contacts
-from ..plugin_utils._report import _console, _plan_words, _premises, _report_files
-from ..plugin_utils._report._run_shapes import Judgement
+from ..plugin_utils._base._task_results import ConfigResult, ObserveResult
+from ..plugin_utils._base._template_safety import as_data
+from ..plugin_utils._node_files import _checkout_update, _source_release
+from ..plugin_utils._node_files._source_tree import PackedRelease
+from ..plugin_utils._node_files._types import NodeSettings
+from ..plugin_utils._observation import _rare_heartbeats
+from ..plugin_utils._report import _console, _plan_text, _preconditions, _report_files
+from ..plugin_utils._report._run_types import RunPlan
 from ..plugin_utils._run import (
-    _controller,
     _early_start,
-    _ending,
+    _evaluation,
+    _finalize,
     _inputs,
-    _judgement,
-    _questions,
+    _probe_plan,
     _recovery,
     _rollback,
     _secrets_file,
+    _task_context,
     _waves,
 )
 
@@ -52,18 +52,18 @@ class _MoreInputs(t.TypedDict, total=False):
     early: bool
     recovering: bool
     previews: t.Mapping[str, ConfigResult]
-    last: bool
+    final: bool
     selected: t.Sequence[str] | None
     not_started: t.Mapping[str, str]
     busy: t.Mapping[str, str]
 
 
-def release_finder() -> t.Callable[[NodeSettings], Packed]:
+def release_finder() -> t.Callable[[NodeSettings], PackedRelease]:
     """Return a function that finds the release for a node's settings. Equal settings are looked up only once."""
-    releases: dict[str, Packed] = {}
+    releases: dict[str, PackedRelease] = {}
 
-    def find(settings: NodeSettings) -> Packed:
-        source_settings: _source_release.Settings = {
+    def find(settings: NodeSettings) -> PackedRelease:
+        source_settings: _source_release.SourceSettings = {
             "repository": settings["repository"],
             "revision": settings["revision"],
             "key_file": settings["repository_key_file"],
@@ -87,33 +87,33 @@ def _file_digest(path: str) -> str | None:
         return None
 
 
-class ActionModule(_controller.RunAction):
+class ActionModule(_task_context.RunAction):
     """Evaluates the observations of all nodes together, once for the whole play."""
 
-    def answer(self, task_vars: Variables) -> Result:
+    def compute_result(self, task_vars: Variables) -> ActionResult:
         try:
             return self._evaluate_check(task_vars)
         except Exception as exc:  # the report shows it, and the run changes nothing
-            observed = _controller.first_look(task_vars)
-            run_plan = _judgement.without_judgement(*self._members_and_voters(task_vars), observed)
-            early = _controller.early_judgement(task_vars)
+            observed = _task_context.first_check_results(task_vars)
+            run_plan = _evaluation.failed_run_plan(*self._members_and_voters(task_vars), observed)
+            early = _task_context.early_run_plan(task_vars)
             if early:
                 # The run holds leases, and has to finish the work that it has begun.
-                run_plan = {**_early_start.merged(early, _early_start.without_early(early, early)), "early": []}
+                run_plan = {**_early_start.merge_plans(early, _early_start.remaining_work(early, early)), "early": []}
             return {**as_data(run_plan), "failed": True, "msg": str(exc)}
 
     def _members_and_voters(self, task_vars: Variables) -> tuple[list[str], list[str]]:
         """Return the nodes for the report of a failed evaluation. It includes those that `p2p_gone` did not remove."""
-        setup = _controller.setup(task_vars)
+        setup = _task_context.setup(task_vars)
         if setup["settings"]["p2p_gone"]:
             with contextlib.suppress(OSError, _inputs.RunError):
-                source = _controller.hosts_file(self, task_vars)
+                source = _task_context.hosts_file_path(self, task_vars)
                 cluster = _inputs.read_cluster(_regular_file.read(source), source, setup["settings"])
                 members = _inputs.members(cluster)
                 return members, [name for name in cluster["voters"] if name in members]
         return setup["expected"], setup["voters"]
 
-    def _evaluate_check(self, task_vars: Variables) -> Result:
+    def _evaluate_check(self, task_vars: Variables) -> ActionResult:
         _validation, arguments = self.validate_argument_spec(OPTIONS)
         check = _Check(self, task_vars, arguments["observed"], arguments["all_files"])
         if arguments["early"]:
@@ -126,7 +126,7 @@ class ActionModule(_controller.RunAction):
             run_plan, lines = check.repair()
         else:
             run_plan, lines = check.result(), []
-        output = {"plan_lines": lines, "lines": _console.judgement_lines(run_plan["before"]) + lines}
+        output = {"plan_lines": lines, "lines": _console.diagnosis_lines(run_plan["before"]) + lines}
         # The result contains text from the operator's file, which must not be rendered as a template.
         return {**as_data(run_plan), **output, "changed": False, "_ansible_verbose_override": True}
 
@@ -137,38 +137,40 @@ class _Check:
     def __init__(self, action: ActionModule, task_vars: Variables, register: str, all_files: bool) -> None:
         """Collect the results of the check. `register` is the variable that holds each node's result."""
         self.action, self.task_vars, self.all_files = action, task_vars, all_files
-        self.is_first, self.setup = register == "p2p_observed", _controller.setup(task_vars)
-        self.variables = _controller.host_variables(task_vars, self.setup["scope"])
+        self.is_first, self.setup = register == "p2p_observed", _task_context.setup(task_vars)
+        self.variables = _task_context.host_variables(task_vars, self.setup["scope"])
         observed = {
             name: t.cast(ObserveResult, node_vars.get(register) or {}) for name, node_vars in self.variables.items()
         }
-        observed = _questions.with_asked_voters(observed, _controller.voters_asked(task_vars))
-        observed = _contacts.with_contacts(observed, self.setup["voters"], _controller.connected_before(task_vars))
-        self.observed = _questions.with_watch(observed, _controller.cluster_watched(task_vars))
-        self.source = _controller.hosts_file(action, task_vars)
+        observed = _probe_plan.with_outside_voters(observed, _task_context.outside_voter_results(task_vars))
+        observed = _rare_heartbeats.with_recent_heartbeats(
+            observed, self.setup["voters"], _task_context.connected_before(task_vars)
+        )
+        self.observed = _probe_plan.with_heartbeat_wait(observed, _task_context.heartbeat_wait_result(task_vars))
+        self.source = _task_context.hosts_file_path(action, task_vars)
         self.text = _regular_file.read(self.source)
         self.digest = hashlib.sha256(self.text).hexdigest()
 
-    def repair(self) -> tuple[Judgement, list[str]]:
+    def repair(self) -> tuple[RunPlan, list[str]]:
         """Return the run plan of a repair."""
-        run_plan, early = self._evaluate(), _controller.early_judgement(self.task_vars)
+        run_plan, early = self._evaluate(), _task_context.early_run_plan(self.task_vars)
         if not early:
             return self._with_plan(run_plan)
-        remaining = _early_start.without_early(run_plan, early)
+        remaining = _early_start.remaining_work(run_plan, early)
         lines = self._with_plan(remaining)[1] if remaining["touched"] or remaining["edits"] else []
-        return _early_start.merged(early, remaining), lines
+        return _early_start.merge_plans(early, remaining), lines
 
-    def early_start(self) -> tuple[Judgement, list[str]]:
+    def early_start(self) -> tuple[RunPlan, list[str]]:
         """Return the run plan for the workers that start during the heartbeat wait."""
-        run_plan = _early_start.only_early(self._evaluate(early=True))
+        run_plan = _early_start.early_work_only(self._evaluate(early=True))
         return run_plan, [
-            f"to do    start {_text.names(run_plan['early'])} while waiting for heartbeats from the others"
+            f"to do    start {_text.join_names(run_plan['early'])} while waiting for heartbeats from the others"
         ]
 
-    def recovery(self) -> tuple[Judgement, list[str]]:
+    def recovery(self) -> tuple[RunPlan, list[str]]:
         """Return the run plan of a recovery, with a new voter list for a cluster that has lost quorum."""
         setup, settings = self.setup, self.setup["settings"]
-        recovery = _recovery.recover(
+        recovery = _recovery.plan_recovery(
             self.text, self.source, settings, setup["scope"], self.observed, setup["lost_long"]
         )
         # The recovered file already leaves out the nodes that are gone.
@@ -176,55 +178,55 @@ class _Check:
         run_plan, lines = self._with_plan(_recovery.with_new_voters(run_plan, recovery))
         return run_plan, recovery.lines + lines
 
-    def rollback(self) -> tuple[Judgement, list[str]]:
+    def rollback(self) -> tuple[RunPlan, list[str]]:
         """Return the run plan of a rollback."""
         settings, requested_run = self.setup["settings"], self.setup["settings"]["p2p_run"] or ""
         if settings["p2p_plan"]:
             raise AnsibleActionFail("a rollback cannot follow a saved plan: run it without p2p_plan")
-        past_runs = _report_files.acted_runs(
+        past_runs = _report_files.runs_with_changes(
             _report_files.directory_of(settings), self.setup["run"]["id"], requested_run
         )
         previews = {name: node_vars.get("p2p_rollback_foreseen") or {} for name, node_vars in self.variables.items()}
         limited = bool(self.task_vars.get("ansible_limit"))
-        rollback = _rollback.what_to_undo(previews, past_runs, requested_run, limited, self.digest, _file_digest)
-        return _rollback.with_undo(self._evaluate(previews=rollback.previews), rollback)
+        rollback = _rollback.plan_rollback(previews, past_runs, requested_run, limited, self.digest, _file_digest)
+        return _rollback.with_rollback(self._evaluate(previews=rollback.previews), rollback)
 
-    def result(self) -> Judgement:
+    def result(self) -> RunPlan:
         """Return the evaluation of the cluster at the end of the run."""
-        before = _controller.judgement(self.task_vars)
-        variables = _controller.host_variables(self.task_vars, before["touched"])
+        before = _task_context.get_run_plan(self.task_vars)
+        variables = _task_context.host_variables(self.task_vars, before["touched"])
         run_plan = self._evaluate(
-            last=True,
+            final=True,
             selected=before.get("selected"),
             not_started=_waves.not_started(before, variables),
             busy=_waves.skipped_for_jobs(before, variables),
         )
-        wait_result = _controller.registered(self.task_vars).get("p2p_waited") or {}
-        run_plan["look_again"] = _ending.needs_another_look(run_plan["before"]["state"], wait_result)
+        wait_result = _task_context.registered(self.task_vars).get("p2p_waited") or {}
+        run_plan["look_again"] = _finalize.needs_another_check(run_plan["before"]["state"], wait_result)
         return run_plan
 
     def _evaluate(
         self, text: bytes | None = None, settings: Settings | None = None, **more: t.Unpack[_MoreInputs]
-    ) -> Judgement:
+    ) -> RunPlan:
         """Return the run plan.
 
         `text` and `settings` replace the run's own hosts file and settings. `more` has further evaluation inputs.
         """
         action, task_vars, setup = self.action, self.task_vars, self.setup
         outside = [name for name in setup["expected"] if name not in self.variables and name in task_vars["hostvars"]]
-        member_variables = {**self.variables, **_controller.host_variables(task_vars, outside)}
-        voter_results = _controller.voters_asked(task_vars)
-        inputs = _judgement.Inputs(
+        member_variables = {**self.variables, **_task_context.host_variables(task_vars, outside)}
+        voter_results = _task_context.outside_voter_results(task_vars)
+        inputs = _evaluation.EvaluationInputs(
             self.observed,
-            outside=_questions.views_outside(setup, self.observed, voter_results),
+            outside=_probe_plan.views_outside(setup, self.observed, voter_results),
             seen_lately=setup["seen_lately"],
             lost_long=setup["lost_long"],
-            maintenance=_controller.values_of_hosts(action, member_variables, "p2p_maintenance"),
+            maintenance=_task_context.rendered_variable(action, member_variables, "p2p_maintenance"),
             # Decided once per run, so that all nodes get the same revision.
-            updates=_update.agreed_revisions(
+            updates=_checkout_update.agreed_revisions(
                 {name: node_vars.get("p2p_observed") or {} for name, node_vars in self.variables.items()}
             ),
-            leaders=_controller.leaders_watched(task_vars),
+            leaders=_task_context.leader_check_result(task_vars),
             saved=(self.digest, os.stat(self.source).st_mtime),
             check_mode=action._task.check_mode,
             all_files=self.all_files,
@@ -232,9 +234,9 @@ class _Check:
         )
         find_release = release_finder()
 
-        def evaluate(generated_secrets: t.Mapping[str, str]) -> Judgement:
-            settings_reader = _controller.NodeSettings(action, task_vars, generated_secrets)
-            return _judgement.judge(
+        def evaluate(generated_secrets: t.Mapping[str, str]) -> RunPlan:
+            settings_reader = _task_context.NodeSettingsReader(action, task_vars, generated_secrets)
+            return _evaluation.evaluate(
                 text or self.text,
                 self.source,
                 settings or setup["settings"],
@@ -246,29 +248,29 @@ class _Check:
 
         applies_changes = not (
             action._task.check_mode
-            or _controller.registered(task_vars).get("p2p_diagnose_only")
+            or _task_context.registered(task_vars).get("p2p_diagnose_only")
             or inputs.previews is not None
         )
         file = _secrets_file.SecretsFile(setup["settings"], self.source, action._loader)
-        return _secrets_file.judge_with_secrets(file, setup, self.observed, evaluate, self.is_first, applies_changes)
+        return _secrets_file.evaluate_with_secrets(file, setup, self.observed, evaluate, self.is_first, applies_changes)
 
-    def _with_plan(self, run_plan: Judgement) -> tuple[Judgement, list[str]]:
+    def _with_plan(self, run_plan: RunPlan) -> tuple[RunPlan, list[str]]:
         """Return the run plan and its description. If the saved plan no longer applies, the run plan has no work."""
-        saved_plan = _controller.plan_to_follow(self.setup["settings"])
+        saved_plan = _task_context.plan_to_follow(self.setup["settings"])
         if not (saved_plan or run_plan["act"] or run_plan["refused"]):
             return run_plan, []
-        plan = _controller.plan(self.setup, run_plan, self.observed)
-        differences = _premises.differences(saved_plan["premises"], plan["premises"]) if saved_plan else []
+        plan = _task_context.build_saved_plan(self.setup, run_plan, self.observed)
+        differences = _preconditions.differences(saved_plan["premises"], plan["premises"]) if saved_plan else []
         if saved_plan and differences:
-            return _judgement.with_outdated_plan(run_plan, saved_plan, differences), []
+            return _evaluation.with_outdated_plan(run_plan, saved_plan, differences), []
         lines = [f"follows  the plan {saved_plan['id']}: its preconditions still hold"] if saved_plan else []
         lines += [
-            *_plan_words.lines(plan),
+            *_plan_text.lines(plan),
             *(
                 f"remains  {problem}. This run cannot fix that and will not wait for it."
                 for problem in run_plan["unsolved"]
             ),
-            *_plan_words.dropped_settings(run_plan),
-            *_plan_words.gossip_warning(run_plan, self.observed, self.setup),
+            *_plan_text.dropped_settings(run_plan),
+            *_plan_text.gossip_warning(run_plan, self.observed, self.setup),
         ]
         return run_plan, lines

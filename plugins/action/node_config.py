@@ -8,9 +8,9 @@ import base64
 
 from ansible.errors import AnsibleActionFail
 
-from ..plugin_utils._base._module_action import Arguments, ModuleAction, Result, Variables
+from ..plugin_utils._base._module_action import ActionResult, Arguments, ModuleAction, Variables
 from ..plugin_utils._node_files import _node_code, _paths, _rendering
-from ..plugin_utils._run import _controller, _inputs, _secrets_file
+from ..plugin_utils._run import _inputs, _secrets_file, _task_context
 
 _UNDO = _rendering.undo()
 
@@ -18,13 +18,13 @@ _UNDO = _rendering.undo()
 class ActionModule(ModuleAction):
     """Adds content from the controller to the files, runs the module, and returns only what it documents."""
 
-    def answer(self, arguments: Arguments, task_vars: Variables | None) -> Result:
+    def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         """Run the module, with `undo.pyz` and with the stored secrets that the operator has not set."""
         entries = arguments.get("files") or []
         if isinstance(entries, list) and any(_lacks_secret(entry) for entry in entries):
             variables = task_vars or {}
             file = _secrets_file.SecretsFile(
-                _controller.setup(variables)["settings"], _controller.hosts_file(self, variables), self._loader
+                _task_context.setup(variables)["settings"], _task_context.hosts_file_path(self, variables), self._loader
             )
             try:
                 stored = file.read()
@@ -43,7 +43,7 @@ class ActionModule(ModuleAction):
             content = base64.b64encode(_node_code.undo()).decode("ascii")
             completed = [{**entry, "content_base64": content} if entry == _UNDO else entry for entry in entries]
             arguments = {**arguments, "files": completed}
-        return super().answer(arguments, task_vars)
+        return super().run_module(arguments, task_vars)
 
 
 def _lacks_secret(entry: object) -> bool:

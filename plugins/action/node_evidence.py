@@ -12,14 +12,14 @@ import typing as t
 
 from ansible.errors import AnsibleActionFail, AnsibleError
 
-from ..plugin_utils._base import _answers, _changes, _text
-from ..plugin_utils._base._bounded import LimitExceeded, bounded
-from ..plugin_utils._base._module_action import ModuleAction, Result, Variables
-from ..plugin_utils._base._results import TaskResult
+from ..plugin_utils._base import _changes, _module_output, _text
+from ..plugin_utils._base._module_action import ActionResult, ModuleAction, Variables
+from ..plugin_utils._base._resource_limits import LimitExceeded, limit_resources
+from ..plugin_utils._base._task_results import TaskResult
 from ..plugin_utils._report import _evidence, _report_files
 
 # The memory in bytes that processing one response may use.
-GROWTH = 96 * 1024 * 1024
+MAX_MEMORY_GROWTH = 96 * 1024 * 1024
 
 
 class ActionModule(ModuleAction):
@@ -28,7 +28,7 @@ class ActionModule(ModuleAction):
     Problems are returned in `missing` and never fail the task, so that the repair of the node continues.
     """
 
-    def run(self, tmp: object = None, task_vars: Variables | None = None) -> Result:
+    def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         arguments = dict(self._task.args)
         node = str(arguments.get("node_id") or "")
         folder = str(arguments.get("destination") or "")
@@ -37,29 +37,32 @@ class ActionModule(ModuleAction):
                 "node_id (the name of the node) and destination (a folder on the controller) are required"
             )
         target = os.path.join(os.path.abspath(os.path.expanduser(folder)), f"{node}.tar.gz")
-        empty_result: Result = {"changed": False, "path": None, "bytes": 0, "missing": []}
+        empty_result: ActionResult = {"changed": False, "path": None, "bytes": 0, "missing": []}
         if self._task.check_mode:
             return {**empty_result, "msg": "Nothing is collected in check mode."}
         try:
-            with bounded(_evidence.SECONDS, GROWTH):
+            with limit_resources(_evidence.TIMEOUT, MAX_MEMORY_GROWTH):
                 response = super().run(tmp, task_vars)
                 if response.get("failed") or response.get("skipped"):
-                    return {**empty_result, "missing": [_text.one_line(_changes.reason(t.cast(TaskResult, response)))]}
-                evidence = _evidence.checked(response.get("evidence"))
+                    return {
+                        **empty_result,
+                        "missing": [_text.one_line(_changes.failure_reason(t.cast(TaskResult, response)))],
+                    }
+                evidence = _evidence.validate(response.get("evidence"))
                 content = _evidence.archive(node, evidence, str(arguments.get("run") or ""), time.time())
             _report_files.write_private(target, content)
-        except (LimitExceeded, _evidence.Invalid, AnsibleError, OSError) as exc:
-            return {**empty_result, "missing": [_text.one_line(str(exc))[: _evidence.WORDS]]}
+        except (LimitExceeded, _evidence.InvalidEvidence, AnsibleError, OSError) as exc:
+            return {**empty_result, "missing": [_text.one_line(str(exc))[: _evidence.MAX_MESSAGE_LENGTH]]}
         missing = [f"{part}: {reason}" for part, reason in evidence["missing"].items()]
         return {**empty_result, "path": target, "bytes": len(content), "missing": missing}
 
-    def documented(self, response: object) -> Result:
+    def filter_result(self, response: object) -> ActionResult:
         """Return the evidence in a response, or the reason why there is none."""
-        return _answers.documented(response, ["evidence"])
+        return _module_output.filter_result(response, ["evidence"])
 
-    def _parse_returned_data(self, res: Result, *profile: str) -> object:
+    def _parse_returned_data(self, res: ActionResult, *profile: str) -> object:
         size = len(str(res.get("stdout") or ""))
-        if size > _evidence.ANSWER_LIMIT:
+        if size > _evidence.MAX_RESPONSE_LENGTH:
             res = {
                 **res,
                 "stdout": json.dumps({"failed": True, "msg": f"its response is too large: {size} characters"}),

@@ -11,16 +11,16 @@ import time
 from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 
-from ..plugin_utils._base import _answers, _causes, _text
-from ..plugin_utils._base._bounded import LimitExceeded, bounded
-from ..plugin_utils._base._module_action import Arguments, Result, Variables
-from ..plugin_utils._observation import _observation
+from ..plugin_utils._base import _failure_causes, _module_output, _text
+from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
+from ..plugin_utils._base._resource_limits import LimitExceeded, limit_resources
+from ..plugin_utils._observation import _validation
 
 # The time in seconds beyond the window, and the memory in bytes, that one node may use.
-MARGIN = 60.0
-GROWTH = 48 * 1024 * 1024
+TIME_MARGIN = 60.0
+MAX_MEMORY_GROWTH = 48 * 1024 * 1024
 # Seconds to wait before each retry, if the cause of an SSH failure may be temporary.
-PAUSES = (5, 10, 15)
+RETRY_DELAYS = (5, 10, 15)
 _INTERPRETER = re.compile(r"/[A-Za-z0-9_./+-]+\Z")
 _MAX_MESSAGE_LENGTH = 500
 _ALLOWED_KEYS = ("observation", "failed", "msg")
@@ -34,15 +34,15 @@ class ActionModule(ActionBase):
 
     MODULE = "ringrift.p2p.node_info"
 
-    def run(self, tmp: object = None, task_vars: Variables | None = None) -> Result:
+    def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         super().run(tmp, task_vars)
         arguments = self.options_for(task_vars or {})
-        limit = _number(arguments.get("time_limit"), _number(arguments.get("window"), 0.0) + MARGIN)
-        result: Result = {"changed": False}
+        limit = _number(arguments.get("time_limit"), _number(arguments.get("window"), 0.0) + TIME_MARGIN)
+        result: ActionResult = {"changed": False}
         try:
-            with bounded(limit, GROWTH):
+            with limit_resources(limit, MAX_MEMORY_GROWTH):
                 response = self._query(arguments, task_vars)
-            result.update(checked(response, str(arguments.get("node_id"))))
+            result.update(validate_response(response, str(arguments.get("node_id"))))
         except LimitExceeded as exc:
             result["observation_invalid"] = str(exc)
         # Without this fact, every task would search for the interpreter again.
@@ -52,17 +52,17 @@ class ActionModule(ActionBase):
             result["ansible_facts"] = {key: interpreter}
         return result
 
-    def _query(self, arguments: Arguments, task_vars: Variables | None) -> Result:
+    def _query(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         """Return the module's response. Retry if the node is still booting or has too many logins at the moment."""
-        for delay in (0, *PAUSES):
+        for delay in (0, *RETRY_DELAYS):
             time.sleep(delay)
             try:
                 return self._execute_module(  # type: ignore[no-any-return]
                     module_name=self.MODULE, module_args=arguments, task_vars=task_vars
                 )
             except AnsibleConnectionFailure as exc:
-                failure, cause = exc, _causes.of(str(exc))
-                if cause is None or not cause.passes:
+                failure, cause = exc, _failure_causes.find_cause(str(exc))
+                if cause is None or not cause.transient:
                     break
         raise failure
 
@@ -70,30 +70,34 @@ class ActionModule(ActionBase):
         """Return the options of the module for this node."""
         return dict(self._task.args)
 
-    def _parse_returned_data(self, res: Result, *profile: str) -> object:
+    def _parse_returned_data(self, res: ActionResult, *profile: str) -> object:
         # ansible-core processes warnings and facts in the output before an action gets the response.
         return super()._parse_returned_data({**res, "stdout": module_output(res)}, *profile)
 
 
-def module_output(res: Result) -> str:
+def module_output(res: ActionResult) -> str:
     """Extract the module's response from everything that a node prints, such as a login banner. Pure."""
     output = str(res.get("stdout") or "")
-    if len(output) > 2 * _observation.LIMIT:
+    if len(output) > 2 * _validation.MAX_OBSERVATION_SIZE:
         return json.dumps({"observation_invalid": f"its response is too large: {len(output)} characters"})
     try:
-        response = _answers.printed(output)
+        response = _module_output.parse_output(output)
         fields = response if isinstance(response, dict) else {}
         return json.dumps({key: fields[key] for key in _ALLOWED_KEYS if key in fields})
     except (ValueError, RecursionError) as exc:
         if isinstance(exc, RecursionError) or '"observation"' in output:
             return json.dumps({"observation_invalid": "its response is not valid JSON"})
-        error_line = _causes.error_line(str(res.get("stderr") or "")) or _causes.error_line(output)
+        error_line = _failure_causes.error_line(str(res.get("stderr") or "")) or _failure_causes.error_line(output)
         return json.dumps(
-            {"failed": True, "msg": _causes.ran_nothing(error_line, res.get("rc")), "launch_error": error_line}
+            {
+                "failed": True,
+                "msg": _failure_causes.launch_failure_message(error_line, res.get("rc")),
+                "launch_error": error_line,
+            }
         )
 
 
-def checked(response: Result, node_id: str) -> Result:
+def validate_response(response: ActionResult, node_id: str) -> ActionResult:
     """Reduce a response to `{observation}`, `{observation_invalid}` or `{failed, msg}`. Pure."""
     if response.get("failed"):
         cause = {"launch_error": _safe_message(response["launch_error"])} if "launch_error" in response else {}
@@ -101,8 +105,8 @@ def checked(response: Result, node_id: str) -> Result:
     if "observation_invalid" in response and "observation" not in response:
         return {"observation_invalid": _safe_message(response["observation_invalid"])}
     try:
-        return {"observation": _observation.checked(response.get("observation"), node_id)}
-    except _observation.Invalid as exc:
+        return {"observation": _validation.validate(response.get("observation"), node_id)}
+    except _validation.InvalidObservation as exc:
         return {"observation_invalid": _safe_message(exc)}
 
 

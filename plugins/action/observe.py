@@ -12,15 +12,15 @@ import typing as t
 from ansible import constants as C
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ..module_utils._observation import sent
-from ..plugin_utils._base._module_action import Arguments, Result, Variables
+from ..module_utils._observation import bootstrap
+from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._node_files import _node_code, _paths
-from ..plugin_utils._run import _controller, _questions
+from ..plugin_utils._run import _probe_plan, _task_context
 from . import node_info
 
 # The code that is sent to nodes. Ansible loads this plugin once, before it forks a process for each node.
-PROGRAM = b"#!/usr/bin/python3\n" + pathlib.Path(sent.__file__).read_bytes()
-CODE = _node_code.for_look()
+PROGRAM = b"#!/usr/bin/python3\n" + pathlib.Path(bootstrap.__file__).read_bytes()
+CODE = _node_code.for_observation()
 
 
 class ActionModule(node_info.ActionModule):
@@ -32,13 +32,13 @@ class ActionModule(node_info.ActionModule):
 
     MODULE = "ansible.legacy.ringrift_look"
 
-    def run(self, tmp: object = None, task_vars: Variables | None = None) -> Result:
+    def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         task_vars = task_vars or {}
-        if task_vars["inventory_hostname"] not in _controller.setup(task_vars)["scope"]:
+        if task_vars["inventory_hostname"] not in _task_context.setup(task_vars)["scope"]:
             return {"changed": False, "outside_run": True, "msg": "This host is not part of the run."}
         return super().run(tmp, task_vars)
 
-    def _query(self, arguments: Arguments, task_vars: Variables | None) -> Result:
+    def _query(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         # Ansible needs a module file that starts with a shebang, and ansible-test forbids such a file here.
         with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as folder:
             pathlib.Path(folder, "ringrift_look.py").write_bytes(PROGRAM)
@@ -47,7 +47,7 @@ class ActionModule(node_info.ActionModule):
 
     def options_for(self, task_vars: Variables) -> Arguments:
         _validation, arguments = self.validate_argument_spec({"updates": {"type": "bool", "default": False}})
-        name, setup = task_vars["inventory_hostname"], _controller.setup(task_vars)
+        name, setup = task_vars["inventory_hostname"], _task_context.setup(task_vars)
         settings = setup["settings"]
 
         def rendered(variable: str) -> t.Any:
@@ -67,10 +67,10 @@ class ActionModule(node_info.ActionModule):
             "files": setup["files"],
             "candidates": setup["candidates"],
             "window": settings["p2p_window"],
-            "patience": _questions.FIRST_LOOK,
+            "patience": _probe_plan.FIRST_CHECK_SECONDS,
             "time_limit": settings["p2p_window"] + settings["p2p_answer_limit"],
             # Only nodes that watch others need the names: sending a thousand names to a thousand nodes is slow.
-            "expected": _controller.waited_for(task_vars) if queries_others or name in setup["watch"] else [],
+            "expected": _task_context.expected_nodes(task_vars) if queries_others or name in setup["watch"] else [],
             "watch": setup["watch"],
             "others": setup["others"] if queries_others else {},
             "token_file": _paths.TOKEN,

@@ -4,9 +4,9 @@
 
 from __future__ import annotations
 
-from ..plugin_utils._base._module_action import Result, Variables
+from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._node_files import _bundle
-from ..plugin_utils._run._controller import ControllerAction
+from ..plugin_utils._run._task_context import ControllerAction
 
 ARGUMENTS = {
     "kind": {"type": "str", "choices": list(_bundle.KINDS), "default": "embedded"},
@@ -19,7 +19,7 @@ ARGUMENTS = {
 class ActionModule(ControllerAction):
     """Builds a bundle on the controller, or takes it from the cache."""
 
-    def answer(self, task_vars: Variables) -> Result:
+    def compute_result(self, task_vars: Variables) -> ActionResult:
         _validation, wanted = self.validate_argument_spec(ARGUMENTS)
         try:
             planned = _bundle.plan(wanted["kind"], wanted["python_version"], wanted["machine"])

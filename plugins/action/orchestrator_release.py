@@ -6,13 +6,13 @@ from __future__ import annotations
 
 import os
 
-from ..plugin_utils._base._module_action import Arguments, ModuleAction, Result, Variables
+from ..plugin_utils._base._module_action import ActionResult, Arguments, ModuleAction, Variables
 
 
 class ActionModule(ModuleAction):
     """Copies the archive to the node, then runs the module that installs it."""
 
-    def answer(self, arguments: Arguments, task_vars: Variables | None) -> Result:
+    def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         if arguments.get("archive"):
             message = "archive is set by the action plugin; give bundle, which lies on the controller"
             return {"failed": True, "msg": message}
@@ -28,6 +28,6 @@ class ActionModule(ModuleAction):
                 place = self._transfer_file(bundle, shell.join_path(shell.tmpdir, "bundle.tar.gz"))
                 self._fixup_perms2((shell.tmpdir, place))
                 arguments = {**arguments, "archive": place}
-            return super().answer(arguments, task_vars)
+            return super().run_module(arguments, task_vars)
         finally:
             self._remove_tmp_path(shell.tmpdir)

@@ -11,13 +11,13 @@ from ansible.errors import AnsibleActionFail
 
 from ..module_utils._cluster.lease import identity, proven_dead
 from ..plugin_utils._base import _module_action
-from ..plugin_utils._base._module_action import Arguments, Result, Variables
+from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 
 
 class ActionModule(_module_action.ModuleAction):
     """Gives the module the identity of this run, and proof if the run that holds the lease has ended here."""
 
-    def answer(self, arguments: Arguments, task_vars: Variables | None) -> Result:
+    def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         # A task runs in a child process, which survives if the run is killed. It must not take leases after that: they
         # would belong to its new parent process, which never ends.
         run = multiprocessing.parent_process()
@@ -25,11 +25,11 @@ class ActionModule(_module_action.ModuleAction):
             raise AnsibleActionFail("This run has ended, so it takes and releases no lease.")
         own = identity(run.pid, arguments.get("run_id"))
         arguments = {"holder": own, **arguments}
-        answer = super().answer(arguments, task_vars)
+        answer = super().run_module(arguments, task_vars)
         lease = answer.get("lease")
         holder = lease.get("holder") if isinstance(lease, dict) else None
         if answer.get("decision") == "refuse" and isinstance(holder, dict) and proven_dead(holder, own):
-            answer = super().answer({**arguments, "dead": [*(arguments.get("dead") or []), holder]}, task_vars)
+            answer = super().run_module({**arguments, "dead": [*(arguments.get("dead") or []), holder]}, task_vars)
         if isinstance(answer.get("diff"), dict):
             # The task is delegated: name the node to which the difference belongs.
             where = f"lease of restarts on {self._task.delegate_to or (task_vars or {}).get('inventory_hostname')}"

@@ -5,10 +5,10 @@
 from __future__ import annotations
 
 from ..module_utils._cluster import pause
-from ..plugin_utils._base._module_action import Arguments, ModuleAction, Result, Variables
+from ..plugin_utils._base._module_action import ActionResult, Arguments, ModuleAction, Variables
 
 # Only root can be sure that the file does not exist.
-ABSENT = f'test "$(id -u)" = 0 && ! test -e {pause.PATH} && ! test -L {pause.PATH}'
+NO_PAUSE_TEST = f'test "$(id -u)" = 0 && ! test -e {pause.PATH} && ! test -L {pause.PATH}'
 
 
 class ActionModule(ModuleAction):
@@ -17,7 +17,7 @@ class ActionModule(ModuleAction):
     Every voter is queried before each wave, and there is rarely a pause. A shell command finds that out much faster.
     """
 
-    def answer(self, arguments: Arguments, task_vars: Variables | None) -> Result:
-        if not arguments and self._low_level_execute_command(ABSENT)["rc"] == 0:
+    def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
+        if not arguments and self._low_level_execute_command(NO_PAUSE_TEST)["rc"] == 0:
             return {"changed": False, "done": [], "pause": None}
-        return super().answer(arguments, task_vars)
+        return super().run_module(arguments, task_vars)

@@ -13,12 +13,12 @@ from ansible import constants as C
 from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base import _changes
-from ..plugin_utils._base._module_action import Result, Variables, warn_of_deprecated
+from ..plugin_utils._base._module_action import ActionResult, Variables, warn_about_deprecated_options
 from ..plugin_utils._base._settings import ReportSettings
-from ..plugin_utils._report import _evidence, _folder, _report, _report_files, _telling
-from ..plugin_utils._report._run_shapes import Judgement
-from ..plugin_utils._report._shapes import Plan, Report, Run
-from ..plugin_utils._run import _controller, _ending, _inputs, _waves
+from ..plugin_utils._report import _evidence, _notify, _report, _report_files, _reports_directory
+from ..plugin_utils._report._run_types import RunPlan
+from ..plugin_utils._report._types import Report, ReportedRun, SavedPlan
+from ..plugin_utils._run import _finalize, _inputs, _task_context, _waves
 
 OPTIONS: dict[str, object] = {
     **{name: {"type": "bool", "default": False} for name in ("diagnose_only", "rollback", "plan")},
@@ -28,12 +28,12 @@ OPTIONS: dict[str, object] = {
 }
 
 
-class ActionModule(_controller.ControllerAction):
+class ActionModule(_task_context.ControllerAction):
     """Writes `report.json`, `report.md` and `report.html`, the link `latest` and the audit log."""
 
-    def answer(self, task_vars: Variables) -> Result:
+    def compute_result(self, task_vars: Variables) -> ActionResult:
         _validation, arguments = self.validate_argument_spec(OPTIONS, required_by={"report": ["directory"]})
-        warn_of_deprecated(self._task.action, self._task.args)
+        warn_about_deprecated_options(self._task.action, self._task.args)
         if arguments["report"] is not None:
             # The playbook has made it.
             given: ReportSettings = {
@@ -42,16 +42,16 @@ class ActionModule(_controller.ControllerAction):
                 "p2p_fail_on": "none",
             }
             return _written(arguments["report"], arguments["audit"], given)
-        judgement, setup = _controller.judgement(task_vars), _controller.setup(task_vars)
+        judgement, setup = _task_context.get_run_plan(task_vars), _task_context.setup(task_vars)
         report, audit = self._made(task_vars, arguments["diagnose_only"], arguments["rollback"])
         other = arguments["diagnose_only"] or arguments["rollback"] or report["run"]["recovers"]
         preview = self._task.check_mode and not other
         plan = None
         if (arguments["plan"] or preview) and not (judgement.get("moved") or judgement.get("failed")):
-            plan = _controller.plan(setup, judgement, _controller.first_look(task_vars))
+            plan = _task_context.build_saved_plan(setup, judgement, _task_context.first_check_results(task_vars))
         result = _written(report, audit, setup["settings"], plan)
         if task_vars.get("inventory_file"):
-            _folder.link_from_working_folder(result["path"], task_vars["inventory_file"])
+            _reports_directory.link_from_working_folder(result["path"], task_vars["inventory_file"])
         self._notify(result, task_vars)
         if judgement.get("failed") or not (arguments["diagnose_only"] or self._task.check_mode):
             result["failing"] = [*report["problems"], *result["failing"]]
@@ -59,25 +59,25 @@ class ActionModule(_controller.ControllerAction):
         result["_ansible_verbose_override"] = True
         return result
 
-    def _notify(self, result: Result, task_vars: Variables) -> None:
+    def _notify(self, result: ActionResult, task_vars: Variables) -> None:
         """Send a notification if one is due, and add its outcome to the result."""
         published = result["ansible_stats"]["data"]
-        _telling.mark_handled()
+        _notify.mark_handled()
         try:
-            address = None if self._task.check_mode else _controller.notify_address(self, task_vars)
-            outcome = address and _telling.tell(os.path.dirname(result["path"]), address, published["p2p_report"])
+            address = None if self._task.check_mode else _task_context.webhook_url(self, task_vars)
+            outcome = address and _notify.notify(os.path.dirname(result["path"]), address, published["p2p_report"])
         except ValueError as exc:
-            outcome = _telling.Outcome(f"not sent: {exc}", failed=True)
+            outcome = _notify.NotificationOutcome(f"not sent: {exc}", failed=True)
         if outcome:
             published["p2p_notification"], published["p2p_message"] = outcome.text, f"message  {outcome.text}"
             result["lines"].insert(-1, published["p2p_message"])
             if outcome.failed:
                 # Cron mails what is printed to standard error.
-                _controller.display.warning("p2p_notify failed. The line `message` in the result has the reason.")
+                _task_context.display.warning("p2p_notify failed. The line `message` in the result has the reason.")
 
-    def _run(self, task_vars: Variables, diagnose_only: bool, rollback: bool) -> Run:
+    def _run(self, task_vars: Variables, diagnose_only: bool, rollback: bool) -> ReportedRun:
         """What kind of run it was, and with which options."""
-        judgement, setup = _controller.judgement(task_vars), _controller.setup(task_vars)
+        judgement, setup = _task_context.get_run_plan(task_vars), _task_context.setup(task_vars)
         edited = task_vars.get("p2p_hosts_edited") or {}
         backup = edited.get("backup_file")
         recovers = bool(judgement.get("recovering") or task_vars.get("p2p_recovering"))
@@ -103,34 +103,34 @@ class ActionModule(_controller.ControllerAction):
             "survivors": ",".join(survivors if recovers else ()),
             "leader": setup["settings"]["p2p_leader"] or "",
             "gone": ",".join(setup["settings"]["p2p_gone"]),
-            "given": _controller.inventory_options(),
+            "given": _task_context.inventory_options(),
             "hosts_file": {"backup": backup, "digest": edited["digest"]} if backup else None,
         }
 
     def _made(self, task_vars: Variables, diagnose_only: bool, rollback: bool) -> tuple[Report, t.Sequence[object]]:
         """The report and the events for the audit log, from what the tasks of the run registered."""
-        judgement, setup = _controller.judgement(task_vars), _controller.setup(task_vars)
-        last_look = t.cast(Judgement, task_vars.get("p2p_judged_again") or {})
+        judgement, setup = _task_context.get_run_plan(task_vars), _task_context.setup(task_vars)
+        last_look = t.cast(RunPlan, task_vars.get("p2p_judged_again") or {})
         again = None if last_look.get("failed") or "before" not in last_look else last_look["before"]
-        variables = _controller.host_variables(task_vars, setup["scope"])
+        variables = _task_context.host_variables(task_vars, setup["scope"])
         touched = {name: variables[name] for name in judgement["touched"] or setup["scope"][:1] if name in variables}
         followers = {name: own for name, own in variables.items() if (own.get("p2p_followed") or {}).get("changed")}
-        acts = [] if diagnose_only else _changes.acts({**touched, **followers})
-        problems = _ending.judging_error(judgement) + list(judgement.get("moved") or ())
+        acts = [] if diagnose_only else _changes.collect_steps({**touched, **followers})
+        problems = _finalize.evaluation_error(judgement) + list(judgement.get("moved") or ())
         if not diagnose_only:
-            problems = _ending.problems(judgement, touched) + _ending.judging_error(last_look)
+            problems = _finalize.run_problems(judgement, touched) + _finalize.evaluation_error(last_look)
         run = self._run(task_vars, diagnose_only, rollback)
         if diagnose_only and run["refused"]:
-            problems += _ending.left_as_they_are(judgement)
+            problems += _finalize.describe_skipped_nodes(judgement)
         if not rollback:
-            run["lasting"] = _changes.lasting(acts)
+            run["lasting"] = _changes.nodes_with_lasting_changes(acts)
         last: t.Literal["p2p_observed", "p2p_observed_again"] = (
             "p2p_observed" if again is None else "p2p_observed_again"
         )
         report = _report.build(
             judgement["before"],
             again,
-            _changes.changes(acts),
+            _changes.changes_by_node(acts),
             run,
             problems,
             cluster=judgement["cluster"],
@@ -145,7 +145,7 @@ class ActionModule(_controller.ControllerAction):
             "connected_after": (again or judgement["before"])["state"]["connected"],
             "problems": report["problems"],
         }
-        return report, [] if diagnose_only else _changes.events(acts, run, summary)
+        return report, [] if diagnose_only else _changes.audit_events(acts, run, summary)
 
 
 def _printed_by_callback() -> bool:
@@ -154,7 +154,9 @@ def _printed_by_callback() -> bool:
     return C.DEFAULT_STDOUT_CALLBACK == "ringrift.p2p.console" or "ringrift.p2p.report" in (C.CALLBACKS_ENABLED or ())
 
 
-def _written(report: Report, audit: t.Sequence[object], settings: ReportSettings, plan: Plan | None = None) -> Result:
+def _written(
+    report: Report, audit: t.Sequence[object], settings: ReportSettings, plan: SavedPlan | None = None
+) -> ActionResult:
     try:
         return _report_files.write(report, audit, settings, plan)
     except OSError as exc:

@@ -19,20 +19,20 @@ from ansible.errors import AnsibleActionFail
 from ansible.release import __version__ as ansible_version
 
 from ..plugin_utils._base import _regular_file
-from ..plugin_utils._base._module_action import Result, Variables
+from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._report import _evidence, _report_files, _support_bundle
-from ..plugin_utils._run import _controller
+from ..plugin_utils._run import _task_context
 
 _RUN_ID = re.compile(r"[0-9][0-9A-Za-z._-]*\Z")
 _COLLECTION = pathlib.Path(__file__).resolve().parents[2]
 
 
-class ActionModule(_controller.ControllerAction):
+class ActionModule(_task_context.ControllerAction):
     """Reads the files that a run wrote on the controller."""
 
-    def answer(self, task_vars: Variables) -> Result:
+    def compute_result(self, task_vars: Variables) -> ActionResult:
         _validation, arguments = self.validate_argument_spec({"hosts_file": {"type": "path"}})
-        settings = _controller.settings(self, task_vars)
+        settings = _task_context.validated_settings(self, task_vars)
         directory = _report_files.directory_of(settings)
         run = settings["p2p_run"] or _report_files.newest_run(directory)
         folder = os.path.join(directory, run or "")
@@ -51,7 +51,7 @@ class ActionModule(_controller.ControllerAction):
         else:
             omitted.append(f"{_support_bundle.HOSTS_FILE}: the inventory does not refer to a hosts file")
         files = {**_read_files(folder, omitted), "versions.json": _versions()}
-        files.update(_read_files(directory, omitted, ["audit.jsonl"], _support_bundle.AUDIT_LIMIT))
+        files.update(_read_files(directory, omitted, ["audit.jsonl"], _support_bundle.MAX_AUDIT_BYTES))
         evidence = _read_files(os.path.join(folder, _evidence.FOLDER), omitted)
         name = f"p2p-support-{run}"
         target = os.path.join(directory, f"{name}.tar.gz")
@@ -67,7 +67,7 @@ class ActionModule(_controller.ControllerAction):
             "changed": changed,
             "path": target,
             "bytes": len(bundle.archive),
-            "contents": bundle.inside,
+            "contents": bundle.sizes,
             "lines": lines,
         }
 
@@ -77,7 +77,7 @@ def _read_files(
 ) -> dict[str, bytes]:
     """Read the regular files of a folder. With `tail_bytes`, read only the end of each, in whole lines."""
     contents: dict[str, bytes] = {}
-    remaining_bytes = _support_bundle.LIMIT
+    remaining_bytes = _support_bundle.MAX_BYTES
     for name in sorted(os.listdir(folder) if names is None and os.path.isdir(folder) else names or ()):
         path = os.path.join(folder, name)
         try:
@@ -86,7 +86,7 @@ def _read_files(
                 continue
             size = min(status.st_size, tail_bytes or status.st_size)
             if size > remaining_bytes:
-                omitted.append(f"{name}: {size} bytes, which exceeds the bundle's limit of {_support_bundle.LIMIT}")
+                omitted.append(f"{name}: {size} bytes, which exceeds the bundle's limit of {_support_bundle.MAX_BYTES}")
                 continue
             remaining_bytes -= size
             with open(path, "rb") as stream:

@@ -37,4 +37,4 @@ class CallbackModule(CallbackBase):
         written = (stats.custom or {}).get("_run", {})
         if written.get("p2p_report") and C.DEFAULT_STDOUT_CALLBACK != console.CallbackModule.CALLBACK_NAME:
             self._display.banner("CLUSTER")
-            console.show(self._display, written)
+            console.print_result(self._display, written)

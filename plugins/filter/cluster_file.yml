@@ -35,5 +35,5 @@ EXAMPLES: |
 
 RETURN:
   _value:
-    description: The cluster, as described in C(plugins/plugin_utils/_hosts_file/_cluster_file.py).
+    description: The cluster, as described in C(plugins/plugin_utils/_hosts_file/_parser.py).
     type: dict

@@ -34,5 +34,5 @@ EXAMPLES: |
 
 RETURN:
   _value:
-    description: The plan, as described in C(plugins/plugin_utils/_plan/_shapes.py).
+    description: The plan, as described in C(plugins/plugin_utils/_plan/_types.py).
     type: dict

@@ -106,13 +106,13 @@ from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ..module_utils._node import address as addresses
 from ..plugin_utils._base import _macos, _providers, _regular_file, _settings
-from ..plugin_utils._base._data import STRINGS_ARE_TEMPLATES, as_data
 from ..plugin_utils._base._host import Host
-from ..plugin_utils._base._names import Names
-from ..plugin_utils._hosts_file import _cluster_file, _file_findings, _host_entry, _yaml_lines
-from ..plugin_utils._hosts_file._shapes import Cluster
-from ..plugin_utils._report import _folder
-from ..plugin_utils._run import _check_watchdog
+from ..plugin_utils._base._name_matching import NameMatcher
+from ..plugin_utils._base._template_safety import STRINGS_ARE_TEMPLATES, as_data
+from ..plugin_utils._hosts_file import _file_findings, _host_entry, _parser, _yaml_tree
+from ..plugin_utils._hosts_file._types import Cluster
+from ..plugin_utils._report import _reports_directory
+from ..plugin_utils._run import _exit_alert
 
 # No other keys of an agent are offered.
 ONLY_GIVEN_KEY = ["-o", "IdentitiesOnly=yes"]
@@ -179,7 +179,7 @@ def connection_variables(hosts: Hosts, name: str, address: str = "ssh") -> Conne
     if host["ssh_key"]:
         variables["ansible_ssh_private_key_file"] = host["ssh_key"]
     if host["ssh_proxy"] is not None and not direct and host["belongs"]:
-        variables["ansible_ssh_common_args"] = proxy_arguments(hosts, _cluster_file.proxy_chain(hosts, name))
+        variables["ansible_ssh_common_args"] = proxy_arguments(hosts, _parser.proxy_chain(hosts, name))
     return variables
 
 
@@ -282,9 +282,9 @@ class HostsFileError(AnsibleParserError):
 def _check_yaml(path: str) -> None:
     """Raises HostsFileError, with the line and the cause, if a file is not valid YAML."""
     try:
-        _yaml_lines.check_syntax(_regular_file.read(path))
-    except _yaml_lines.YamlError as exc:
-        raise HostsFileError(to_native(_cluster_file.ClusterFileError(path, exc.faults))) from None
+        _yaml_tree.check_syntax(_regular_file.read(path))
+    except _yaml_tree.YamlError as exc:
+        raise HostsFileError(to_native(_parser.ClusterFileError(path, exc.errors))) from None
 
 
 def _check_variables(folder: str, owners: t.Container[str]) -> None:
@@ -319,14 +319,14 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
         self, task_keys: object = None, var_options: object = None, direct: dict[str, t.Any] | None = None
     ) -> None:
         """Refuses misspelt options. Ansible would ignore them, and use another cluster's file, for example."""
-        known, given = Names(self.option_definitions), direct or {}
+        known, given = NameMatcher(self.option_definitions), direct or {}
         meant = {name: known.missing(str(name), given) for name in given if name not in known.known}
         faults = [f"{name} is not an option; {found[0]} is probably meant" for name, found in meant.items() if found]
         if faults:
             raise HostsFileError("\n  ".join(["The inventory file can't be used:", *faults]))
         address = given.get("address")
         if isinstance(address, str):
-            direct = {**given, "address": Names(("ssh", "public", "tailscale")).meant(address).name or address}
+            direct = {**given, "address": NameMatcher(("ssh", "public", "tailscale")).match(address).name or address}
         super().set_options(task_keys, var_options, direct)
 
     def parse(self, inventory: object, loader: object, path: str, cache: bool = True) -> None:
@@ -334,7 +334,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
         if not (_is_configuration(path) or _is_hosts_file(path)):
             self._parse_other(inventory, loader, path, cache)
             return
-        if _check_watchdog.is_check():
+        if _exit_alert.is_diagnose_run():
             self._alert_unless_reported(path)
         try:
             self._read(path)
@@ -350,7 +350,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
             variables = self._variables(path)
             return ansible.template.Templar(loader=self.loader, variables=variables).template(variables.get(name))
 
-        _check_watchdog.arm(path, self._vars, render)
+        _exit_alert.register(path, self._vars, render)
 
     def _read(self, path: str) -> None:
         if _is_hosts_file(path):
@@ -373,14 +373,14 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
                 "docs/distributed_hosts.example.yaml of the collection."
             ) from None
         try:
-            cluster = _cluster_file.parse(content, source, self._providers(path))
-        except (_cluster_file.ClusterFileError, ValueError) as exc:
+            cluster = _parser.parse(content, source, self._providers(path))
+        except (_parser.ClusterFileError, ValueError) as exc:
             raise HostsFileError(to_native(exc)) from None
         # This plugin runs in Ansible's main process, before that starts its workers.
         workers = min(context.CLIARGS.get("forks") or 1, len(cluster["hosts"]))
         for warning in filter(None, [*_file_findings.warnings(cluster), _macos.raise_open_file_limit(workers)]):
             self.display.warning(warning)
-        self.inventory.set_variable("all", "p2p_reports_directory", _folder.usual(path))
+        self.inventory.set_variable("all", "p2p_reports_directory", _reports_directory.default_directory(path))
         self._populate(cluster)
         _check_variables(os.path.dirname(os.path.abspath(path)), {*self.inventory.groups, *self.inventory.hosts})
 
@@ -404,7 +404,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
         """The patterns of `p2p_providers` or, if that is not set, of the option, which then sets the variable, too."""
         settings = self._variables(path)
         if settings.get("p2p_providers"):
-            return _settings.plain(settings["p2p_providers"])
+            return _settings.to_builtin(settings["p2p_providers"])
         providers = self.get_option("providers")
         if providers:
             self.inventory.set_variable("all", "p2p_providers", providers)

@@ -96,7 +96,7 @@ from ..plugin_utils._node_files import _source_release
 class LookupModule(LookupBase):
     """Returns the release as a dictionary."""
 
-    def run(self, terms: object, variables: object = None, **kwargs: object) -> list[_source_release.Packed]:
+    def run(self, terms: object, variables: object = None, **kwargs: object) -> list[_source_release.PackedRelease]:
         self.set_options(var_options=variables, direct=kwargs)
         wanted = self.get_options()
         try:

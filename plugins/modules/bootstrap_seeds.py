@@ -104,7 +104,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._release.seed_literal
 _LARGEST_SOURCE = 16 * 1024 * 1024
 
 
-def described(edited: seed_edit.Edited) -> list[dict[str, object]]:
+def described(edited: seed_edit.EditedSource) -> list[dict[str, object]]:
     """The module's result for each literal."""
     return [
         {
@@ -128,12 +128,12 @@ def place_of(path: str) -> str:
 def back_up(path: str, source: bytes) -> str:
     """Copies the old content to a file beside it. Returns the path of the copy."""
     copy = f"{path}.{os.getpid()}.{time.strftime('%Y-%m-%d@%H:%M:%S')}~"
-    with files.opened_folder(os.path.dirname(path)) as folder:
-        files.create(folder, os.path.basename(copy), source, files.status(path).st_mode & 0o777)
+    with files.open_folder(os.path.dirname(path)) as folder:
+        files.create(folder, os.path.basename(copy), source, files.lstat(path).st_mode & 0o777)
     return copy
 
 
-def edit(module: AnsibleModule, path: str, source: bytes) -> tuple[seed_edit.Edited, list[dict[str, object]]]:
+def edit(module: AnsibleModule, path: str, source: bytes) -> tuple[seed_edit.EditedSource, list[dict[str, object]]]:
     """The edited source and the result for each literal. Fails if nothing can be edited."""
     params = module.params
     try:
@@ -171,7 +171,7 @@ def main() -> None:
     # Ansible would add facts about the path, read as root, although a user may have replaced the file by a link.
     module.add_path_info = dict
     params = module.params
-    faults = seed_edit.seed_faults(params["seeds"])
+    faults = seed_edit.validate_seeds(params["seeds"])
     if not params["variable"].isidentifier():
         faults.append(f"variable: {params['variable']!r} is not a name in Python")
     if faults:

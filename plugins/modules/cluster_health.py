@@ -193,8 +193,16 @@ import time
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.http import endpoint_faults, sample_round, with_port
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import Watch, reached, reduce_sample
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.http import (
+    sample_round,
+    validate_endpoints,
+    with_port,
+)
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import (
+    ClusterMonitor,
+    check_stability,
+    reduce_sample,
+)
 
 ARGUMENTS = {
     "endpoints": {"type": "dict", "required": True},
@@ -216,7 +224,7 @@ ARGUMENTS = {
 
 def parameter_faults(parameters: t.Mapping[str, t.Any]) -> list[str]:
     """What is wrong with the parameters, all at once."""
-    faults = endpoint_faults(parameters["endpoints"])
+    faults = validate_endpoints(parameters["endpoints"])
     positive = ("interval", "request_timeout", "window", "timeout")
     faults += [f"{name} must be above 0" for name in positive if parameters[name] <= 0]
     faults += [
@@ -225,10 +233,10 @@ def parameter_faults(parameters: t.Mapping[str, t.Any]) -> list[str]:
     return faults
 
 
-def watch_of(parameters: t.Mapping[str, t.Any]) -> Watch:
+def watch_of(parameters: t.Mapping[str, t.Any]) -> ClusterMonitor:
     """The Watch for these parameters."""
     expected = parameters["expected"] if parameters["expected"] is not None else list(parameters["endpoints"])
-    return Watch(
+    return ClusterMonitor(
         expected,
         parameters["voters"],
         parameters["without"],
@@ -255,7 +263,7 @@ def main() -> None:
         sampled = sample_round(endpoints, parameters["request_timeout"])
         sampled["nodes"] = {name: reduce_sample(sample) for name, sample in sampled["nodes"].items()}
         rounds.append(sampled)
-        state = reached(watch.add(sampled), parameters["stable_for"])
+        state = check_stability(watch.add(sampled), parameters["stable_for"])
         now = time.monotonic()
         pause = max(0.0, started + parameters["interval"] - now)
         if state["reached"] or now + pause > end:

@@ -321,7 +321,7 @@ faults:
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.reload import reload
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Result, Store
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import GenerationResult, Store
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
 
 # The options of each file.
@@ -402,12 +402,12 @@ class Module(AnsibleModule):
         super().fail_json(msg, invocation={"module_args": self.called_with()}, **result)
 
 
-def proved(store: Store, generation: str, check: bool) -> Result:
+def proved(store: Store, generation: str, check: bool) -> GenerationResult:
     """Marks a generation as proved, and makes its firewall rules permanent."""
     result = store.proved(generation, check)
     if not check and result["generation"] == generation:
         try:
-            firewall.hold()
+            firewall.activate()
         except (OSError, TimeoutError) as exc:
             raise GenerationError(f"the firewall can't be kept: {exc.strerror or exc}") from exc
     return result

@@ -178,7 +178,7 @@ observation_invalid:
   type: str
 observation:
   description:
-    - The facts, with one part for each probe. C(plugins/module_utils/_observation/shapes.py) describes their types.
+    - The facts, with one part for each probe. C(plugins/module_utils/_observation/schema.py) describes their types.
       Times are epoch seconds, durations are seconds, addresses are C(host:port).
     - The parts are C(node_id), C(time), C(hostname), C(boot_id), C(pid_namespace), C(machine), C(python), C(init),
       C(identity), C(addresses), C(pause), C(tools), C(firewall), C(closed_by), C(overlay), C(mapped_port),
@@ -196,7 +196,7 @@ observation:
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import table
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import probe_runner
 
 
 def faults_of(parameters: t.Mapping[str, t.Any]) -> list[str]:
@@ -235,14 +235,14 @@ def main() -> None:
             "lock_paths": {"type": "list", "elements": "str"},
             "hosts_file": {"type": "path"},
             "time_limit": {"type": "float"},
-            "probes": {"type": "list", "elements": "str", "choices": list(table.NAMES)},
+            "probes": {"type": "list", "elements": "str", "choices": list(probe_runner.PROBE_NAMES)},
         },
         supports_check_mode=True,
     )
     faults = faults_of(module.params)
     if faults:
         module.fail_json(msg="; ".join(faults))
-    module.exit_json(changed=False, observation=table.observe(module.params))
+    module.exit_json(changed=False, observation=probe_runner.observe(module.params))
 
 
 if __name__ == "__main__":

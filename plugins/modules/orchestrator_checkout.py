@@ -92,7 +92,7 @@ done:
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.checkout import Checkout
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.rules import ReleaseError
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 
 
 def main() -> None:

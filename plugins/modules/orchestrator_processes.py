@@ -122,7 +122,7 @@ def lines(shown: t.Iterable[processes.Process]) -> str:
     return "".join(f"{process['pid']} {' '.join(process['argv'])}\n" for process in shown)
 
 
-def done(item: processes.Ended) -> str:
+def done(item: processes.Termination) -> str:
     """The report's line about a process that was ended."""
     how = ", by SIGKILL because it ignored SIGTERM" if item["signal"] == "KILL" else ""
     return f"ended the orchestrator process {item['pid']}{how}: {' '.join(item['argv'])}"
@@ -132,7 +132,7 @@ def main() -> None:
     """Run the module."""
     module = AnsibleModule(
         argument_spec={
-            "service": {"type": "str", "default": command.SERVICE},
+            "service": {"type": "str", "default": command.SERVICE_NAME},
             "without_service": {"type": "str", "choices": ["keep", "end"], "default": "keep"},
             "process_pattern": {"type": "str"},
             "port": {"type": "int", "default": 8770},
@@ -152,13 +152,13 @@ def main() -> None:
     refused = {item["pid"] for item in choice["refused"]}
     left = kept + [process for process in found if process["pid"] in refused]
     # Check mode assumes that all of them end.
-    ended: list[processes.Ended] = [
+    ended: list[processes.Termination] = [
         {"pid": item["pid"], "argv": item["argv"], "signal": None, "seconds": 0.0, "error": None} for item in unwanted
     ]
     changed = bool(unwanted)
     errors = [f"PID {item['pid']}: {item['reason']}" for item in choice["refused"] if not item["foreign"]]
     if not module.check_mode:
-        results = [processes.end(process, module.params["stop_timeout"]) for process in unwanted]
+        results = [processes.terminate(process, module.params["stop_timeout"]) for process in unwanted]
         errors += [f"PID {item['pid']}: {item['error']}" for item in results if item["error"]]
         ended = [item for item in results if not item["error"]]
         changed = any(item["signal"] for item in results)

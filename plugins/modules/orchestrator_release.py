@@ -146,7 +146,7 @@ import os
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import ids_of
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.install import install
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.rules import ReleaseError, shared_fault
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError, validate_shared_path
 
 
 def main() -> None:
@@ -173,7 +173,7 @@ def main() -> None:
     wanted = module.params
     if not os.path.isabs(wanted["root"]):
         module.fail_json(msg=f"root: {wanted['root']!r} is not an absolute path")
-    faults = [fault for fault in map(shared_fault, wanted["shared"]) if fault]
+    faults = [fault for fault in map(validate_shared_path, wanted["shared"]) if fault]
     if faults:
         module.fail_json(msg="; ".join(faults))
     try:

@@ -425,26 +425,26 @@ log:
 import signal
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.act import (
-    Parameters,
-    Running,
-    empty_result,
-    parameter_faults,
-)
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import local_node
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.operation import (
+    OrchestratorStatus,
+    ServiceParameters,
+    empty_result,
+    validation_errors,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.options import ARGUMENTS
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.turn import Turn
 
 
-def shown(seen: Running | None) -> str:
+def shown(seen: OrchestratorStatus | None) -> str:
     """An orchestrator for the diff."""
     return f"state: {seen['state']}\ngeneration: {seen['generation']}\n" if seen else ""
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    parameters: Parameters = module.params
-    faults = parameter_faults(parameters)
+    parameters: ServiceParameters = module.params
+    faults = validation_errors(parameters)
     if faults:
         message = f"Parameters can't be used: {'; '.join(faults)}."
         module.fail_json(msg=message, failed_at="parameters", **empty_result())

@@ -112,15 +112,15 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.lease import (
+    AnyLease,
     Decision,
-    Stored,
     decide,
     decide_release,
     exclusive,
-    holder_faults,
     new_lease,
     node_clock,
     read_lease,
+    validate_holder,
     write_lease,
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import files
@@ -133,12 +133,12 @@ DONE = {
 }
 
 
-def summary(lease: Stored | None) -> str:
+def summary(lease: AnyLease | None) -> str:
     """A lease for the diff."""
     return f"held by: {lease['holder'].get('run_id') if lease else 'nobody'}\n"
 
 
-def apply(parameters: t.Mapping[str, t.Any], check_mode: bool) -> tuple[Decision, Stored | None, Stored | None]:
+def apply(parameters: t.Mapping[str, t.Any], check_mode: bool) -> tuple[Decision, AnyLease | None, AnyLease | None]:
     """Decides and changes the file. Returns the decision, the old and the new lease. Raises OSError, ValueError."""
     path, holder, acquires = parameters["path"], parameters["holder"], parameters["state"] == "acquired"
     writes = not check_mode and (acquires or os.path.exists(path))
@@ -177,7 +177,7 @@ def main() -> None:
     holder = parameters["holder"] = dict(parameters["holder"] or {})
     if parameters["run_id"]:
         holder["run_id"] = parameters["run_id"]
-    faults = holder_faults(holder)
+    faults = validate_holder(holder)
     if parameters["time_to_live"] <= 0:
         faults.append("time_to_live must be above 0")
     if not os.path.isabs(parameters["path"]):

@@ -129,12 +129,12 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import watchdogs
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.dependents import ProcessTable
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, rivals
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, watchdog_detection
 
 KINDS = ["cron", "file", "unit", "process"]
 START_SCRIPT = "/etc/ringrift/start"
 FORMER = {"held": "paused", "released": "resumed"}
-Manager = t.Union[rivals.Rival, rivals.Record]
+Manager = t.Union[watchdog_detection.Watchdog, watchdog_detection.WatchdogRecord]
 # The manager, the call that changes it, and its state before.
 Change = t.Tuple[Manager, t.Callable[[], object], str]
 
@@ -167,7 +167,7 @@ def changes(managers: pausing.Rivals, params: dict[str, t.Any], table: ProcessTa
         own = [record for record in paused if run in (None, record.get("run"))]
         return [(record, partial(managers.restore, record), "paused") for record in own]
     leave = set(params["leave"]) if state == "paused" else ()
-    active = rivals.to_pause(watchdogs.detect(Files("/", "/root"), params["service"], table), leave)
+    active = watchdog_detection.select_to_pause(watchdogs.detect(Files("/", "/root"), params["service"], table), leave)
     pausing_run = run if state == "paused" else None
     return [
         *((record, partial(managers.keep_disabled, record), "paused") for record in paused),
@@ -188,7 +188,7 @@ def main() -> None:
             "leave": {"type": "list", "elements": "path", "default": []},
             "kinds": {"type": "list", "elements": "str", "choices": KINDS, "default": KINDS},
             "service": {"type": "str", "default": "ringrift-p2p"},
-            "records": {"type": "path", "default": rivals.RECORDS},
+            "records": {"type": "path", "default": watchdog_detection.RECORDS_FOLDER},
             "stop_timeout": {"type": "float", "default": 10.0},
         },
         supports_check_mode=True,
@@ -203,7 +203,7 @@ def main() -> None:
     table = ProcessTable()
     try:
         wanted = changes(managers, module.params, table)
-    except pausing.RivalError as exc:
+    except pausing.WatchdogError as exc:
         module.fail_json(msg=str(exc))
     changed, deferred = [], []
     errors, done, before, after = [], [], "", ""
@@ -212,19 +212,21 @@ def main() -> None:
             continue
         dependents = watchdogs.dependents_of(rival, table) if module.params["state"] in ("paused", "disabled") else None
         if dependents:
-            deferred.append({**{key: rival.get(key) for key in rivals.SHOWN}, "reason": f"it runs {dependents}"})
+            deferred.append(
+                {**{key: rival.get(key) for key in watchdog_detection.REPORTED_KEYS}, "reason": f"it runs {dependents}"}
+            )
             continue
         action = state
         try:
             if not module.check_mode:
                 change()
-            done.append(f"{state} {rivals.describe(rival)}")
-            before += f"{rivals.describe(rival)}: {was}\n"
-            after += f"{rivals.describe(rival)}: {state}\n"
-        except pausing.RivalError as exc:
+            done.append(f"{state} {watchdog_detection.describe(rival)}")
+            before += f"{watchdog_detection.describe(rival)}: {was}\n"
+            after += f"{watchdog_detection.describe(rival)}: {state}\n"
+        except pausing.WatchdogError as exc:
             errors.append(str(exc))
             action = "failed"
-        changed.append({**{key: rival.get(key) for key in rivals.SHOWN}, "action": action})
+        changed.append({**{key: rival.get(key) for key in watchdog_detection.REPORTED_KEYS}, "action": action})
     diff = {"before": before, "after": after}
     result = {"changed": bool(done), "rivals": changed, "deferred": deferred, "done": done, "diff": diff}
     if errors:

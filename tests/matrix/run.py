@@ -49,7 +49,7 @@ QUICK_TESTS = (
     "plugins/callback",
     "plugins/action",
     "plugins/inventory",
-    "plugins/plugin_utils/node_files/test_adopted.py",
+    "plugins/plugin_utils/node_files/test_original_startup.py",
     "roles/test_plan_flow.py",
 )
 CORE_TESTS = (
@@ -57,8 +57,8 @@ CORE_TESTS = (
     "plugins/action",
     "plugins/inventory",
     "plugins/modules",
-    "plugins/plugin_utils/node_files/test_adopted.py",
-    "plugins/plugin_utils/hosts_file/test_cluster_file.py",
+    "plugins/plugin_utils/node_files/test_original_startup.py",
+    "plugins/plugin_utils/hosts_file/test_parser.py",
     "roles",
     "cluster/test_cluster_health.py",
     "cluster/test_restart_lease.py",

@@ -57,15 +57,15 @@ MUTANTS = (
     Mutant(
         "the guard asks for one voter less than a majority",
         GUARD,
-        "if len({*alive, *started}) < needed:",
-        "if len({*alive, *started}) < needed - 1:",
+        "if len({*alive, *assumed_alive}) < needed:",
+        "if len({*alive, *assumed_alive}) < needed - 1:",
         OF_FIVE,
     ),
     Mutant(
         "the candidate is a witness for the others",
         GUARD,
-        "without = judge(asked, voters, voters, [candidate])",
-        "without = judge(asked, voters, voters)",
+        "state_without_candidate = evaluate_cluster(all_views, voters, voters, [candidate])",
+        "state_without_candidate = evaluate_cluster(all_views, voters, voters)",
         "test_guard",
     ),
     Mutant(
@@ -78,7 +78,7 @@ MUTANTS = (
     Mutant(
         "the guard counts voters that did not answer",
         GUARD,
-        'if view is None or name not in proving["quorum"]["alive_ids"]:',
+        'if view is None or name not in proof["quorum"]["alive_ids"]:',
         "if view is None:",
         EXPLORATION,
     ),
@@ -123,14 +123,14 @@ MUTANTS = (
     Mutant(
         "whoever leads is never restarted",
         ORDER,
-        "last = [[leader]] if leader and leader in up else []",
+        "last = [[leader]] if leader and leader in remaining else []",
         "last = []",
         EXPLORATION,
     ),
     Mutant(
         "voters are never restarted",
         ORDER,
-        "    voting = [[name] for name in up if name in voters and name != leader]\n",
+        "    voting = [[name] for name in remaining if name in voters and name != leader]\n",
         "    voting = []\n",
         EXPLORATION,
     ),
@@ -142,7 +142,9 @@ MUTANTS = (
         "test_guard",
     ),
     Mutant("one sample is a window", GUARD, "MINIMUM_SAMPLES = 2", "MINIMUM_SAMPLES = 1", "test_guard"),
-    Mutant("several leaders are no obstacle", GUARD, 'if not now["leader_agreed"]:', "if False:", "test_guard"),
+    Mutant(
+        "several leaders are no obstacle", GUARD, 'if not current_state["leader_agreed"]:', "if False:", "test_guard"
+    ),
     Mutant(
         "a leader that changed within the window is no obstacle",
         GUARD,
@@ -175,7 +177,7 @@ MUTANTS = (
     Mutant(
         "a process is proven dead from another machine",
         LEASE,
-        "if _same(other, holder, _SYSTEM_KEYS) and any(",
+        "if _all_equal(other, holder, _SYSTEM_KEYS) and any(",
         "if any(",
         "test_lease",
     ),
@@ -189,8 +191,8 @@ MUTANTS = (
     Mutant(
         "the leader goes before the others",
         ORDER,
-        "if wave != [leader]), left[0] if left else [])",
-        "), left[0] if left else [])",
+        "if wave != [leader]), pending[0] if pending else [])",
+        "), pending[0] if pending else [])",
         "test_wave_order",
     ),
     Mutant(

@@ -185,13 +185,13 @@ def _views(world: World, said: Said) -> dict[str, t.Any]:
 @functools.lru_cache(maxsize=None)
 def _allowed(world: World, node: str, said: Said, lists: tuple[tuple[str, ...], ...]) -> bool:
     views = _views(world, said)
-    return bool(guard.may_stop_jointly(node, views, guard.in_force(lists, views), WINDOW)["allowed"])
+    return bool(guard.may_stop_jointly(node, views, guard.active_voter_lists(lists, views), WINDOW)["allowed"])
 
 
 @functools.lru_cache(maxsize=None)
 def _joined(world: World, node: str, said: Said, changing: bool) -> bool:
     new = set(world.voters) - set(world.former) if changing else ()
-    return bool(guard.joined(node, _views(world, said), world.voters, newly_listed=new)["joined"])
+    return bool(guard.check_joined(node, _views(world, said), world.voters, newly_listed=new)["joined"])
 
 
 @functools.lru_cache(maxsize=None)
@@ -452,7 +452,7 @@ def _choose(world: World, state: State, run: Run) -> t.Iterator[tuple[str, State
     if run.failed:
         yield "goes no further", state, Run(run.number, RELEASING)
         return
-    wave = tuple(_wave_order.first_left(run.plan, run.done, run.knows))
+    wave = tuple(_wave_order.next_wave(run.plan, run.done, run.knows))
     if wave:
         yield f"comes to {', '.join(wave)}", state, run._replace(left=wave, done=run.done.union(wave))
         return

@@ -44,7 +44,7 @@ class Area(t.NamedTuple):
 
 AREAS = {
     "gate": Area(
-        (f"{NODE}/_service/restart.py", f"{NODE}/_service/act.py", f"{NODE}/_service/start_watch.py"),
+        (f"{NODE}/_service/restart.py", f"{NODE}/_service/operation.py", f"{NODE}/_service/start_watch.py"),
         ("service/test_gate.py", "service/test_gate_rules.py", "service/test_fallback.py", "service/test_turn.py"),
     ),
     "watchdogs": Area(
@@ -67,8 +67,11 @@ AREAS = {
         (f"{CONTROLLER}/plan/test_wave_order.py", f"{CONTROLLER}/plan/test_wave_rules.py"),
     ),
     "evidence": Area(
-        (f"{CONTROLLER}/_observation/_proof.py",),
-        (f"{CONTROLLER}/observation/test_proof.py", f"{CONTROLLER}/observation/test_proof_rules.py"),
+        (f"{CONTROLLER}/_observation/_failure_detector.py",),
+        (
+            f"{CONTROLLER}/observation/test_failure_detector.py",
+            f"{CONTROLLER}/observation/test_failure_detector_rules.py",
+        ),
     ),
     "restart": Area(
         (f"{CONTROLLER}/_run/_restart_node.py",),

@@ -12,7 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "playbooks" / "collections"))
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _shapes
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _types
 from ansible_collections.ringrift.p2p.tests.pages import measured, sample_report, schemas, settings
 
 PAGES = {
@@ -20,8 +20,8 @@ PAGES = {
     "settings.md": settings.page,
     "measured.md": measured.page,
     "examples/report.html": sample_report.page,
-    "report.schema.json": lambda: schemas.page("report.json", _shapes.Report),
-    "plan.schema.json": lambda: schemas.page("plan.json", _shapes.Plan),
+    "report.schema.json": lambda: schemas.page("report.json", _types.Report),
+    "plan.schema.json": lambda: schemas.page("plan.json", _types.SavedPlan),
 }
 
 if __name__ == "__main__":

@@ -12,11 +12,11 @@ import zlib
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_text
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_digest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _page, _report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _judgement, _questions
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _evaluation, _inputs, _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
 HOSTS_FILE = Path(__file__).resolve().parents[2] / "docs" / "distributed_hosts.example.yaml"
@@ -98,7 +98,7 @@ def _observation(name: str, hosts: Data, candidates: list[str], text: str) -> Da
     observation["candidates"] = {address: _probe(name, address, hosts) for address in candidates}
     observation["protection"] = {"keeper": False, "watcher": False, "hang_seconds": None, "last_hang": None}
     observation["hosts_file"].update(
-        path=f"{folder}/config/distributed_hosts.yaml", exists=True, own_sha256=hosts_text.digest_for(name, text)
+        path=f"{folder}/config/distributed_hosts.yaml", exists=True, own_sha256=hosts_digest.digest_for(name, text)
     )
     if host["provider"] in ("vast", "runpod"):
         observation["init"] = "none"
@@ -123,16 +123,16 @@ def _observation(name: str, hosts: Data, candidates: list[str], text: str) -> Da
 def report() -> Any:
     """Return the content of `report.json`."""
     text = HOSTS_FILE.read_text(encoding="utf-8")
-    questions = _questions.prepare(text.encode(), SOURCE, healthy.SETTINGS, [])
+    questions = _probe_plan.plan_probes(text.encode(), SOURCE, healthy.SETTINGS, [])
     cluster = _inputs.read_cluster(text.encode(), SOURCE, healthy.SETTINGS)
     hosts = {name: cluster["hosts"][name] for name in questions["expected"]}
     observations = {name: _observation(name, hosts, questions["candidates"], text) for name in hosts}
     observed = {name: {"observation": observation} for name, observation in observations.items()}
     healthy.down(observed, *STALE_LOCK)
     healthy.unheard(observed, *DISCONNECTED)
-    defaults = _settings.checked(_options.options("orchestrator"), {})
-    inputs = _judgement.Inputs(observed)
-    judgement = _judgement.judge(
+    defaults = _settings.validate(_role_options.options("orchestrator"), {})
+    inputs = _evaluation.EvaluationInputs(observed)
+    judgement = _evaluation.evaluate(
         text.encode(), SOURCE, healthy.SETTINGS, list(hosts), inputs, lambda *_: defaults, dict
     )
     run = {**RUN, "revision": judgement["digest"]}

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The JSON schemas of `report.json` and `plan.json`, from the types in `_report/_shapes.py`."""
+"""The JSON schemas of `report.json` and `plan.json`, from the types in `_report/_types.py`."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ import json
 import types
 import typing as t
 
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _shapes
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _types
 
 # Objects that may have further keys.
-OPEN = (_shapes.ReportedFinding, _shapes.NodeSummary, _shapes.Run)
+OPEN = (_types.ReportedFinding, _types.NodeSummary, _types.ReportedRun)
 PLAIN = {str: {"type": "string"}, bool: {"type": "boolean"}, int: {"type": "integer", "minimum": 0}}
 PLAIN.update({float: {"type": "number"}, object: {}, t.Any: {}})
 

@@ -20,8 +20,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import optio
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import LocalNode
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.turn import Turn
 from ansible_collections.ringrift.p2p.plugins.module_utils._undo.program import Undo
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import Status
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _ending
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OutcomeStatus
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _finalize
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._repair_node import NodeRepair
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._restart_node import NodeRestart
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
@@ -207,19 +207,19 @@ class Run:
         repair = NodeRepair(work, self.call, False, "r1", None if back else [])
         acts = [repair]
         repair.run()
-        if "p2p_failed" not in repair.returned:
+        if "p2p_failed" not in repair.results:
             acts.append(NodeRestart(work, self.call, False, {"watchdogs": work["rivals"] or "leave", "enabled": True}))
             acts[-1].run()
         for stage in acts:
-            self.variables.update(stage.returned)
+            self.variables.update(stage.results)
             self.lines += [line for step in stage.outcome.steps for line in step["done"]]
         self.status = acts[-1].outcome.status
         self.variables["p2p_rollback_foreseen"] = {"previous": back["generation"]} if back else {}
         judgement = {"waves": [[NAME]], "touched": [NAME], "nodes": {NAME: work}, "lease": True, "left_paused": []}
         judgement["configure"] = [] if back else [NAME]
-        if _ending.files_to_roll_back(judgement, {NAME: self.variables}):
+        if _finalize.files_to_roll_back(judgement, {NAME: self.variables}):
             self.node_config("withdrawn", generation)
-        for state in _ending.rivals_to_restore(judgement, {NAME: self.variables}, True).values():
+        for state in _finalize.watchdogs_to_restore(judgement, {NAME: self.variables}, True).values():
             self.rival_managers(state)
         return self
 
@@ -278,13 +278,16 @@ def _nothing_is_harmed(cell, run, before):
 
 def _report_is_true(cell, run, before):
     node, serving = run.node, run.node.serving
-    if serving is None or run.status is Status.UNKNOWN:
+    if serving is None or run.status is OutcomeStatus.UNKNOWN:
         return
-    if run.status in (Status.DONE, 0) and not serving.generation == node.generation == _wanted_generation(cell):
+    if run.status in (OutcomeStatus.DONE, 0) and not serving.generation == node.generation == _wanted_generation(cell):
         yield f"reported as done, but {serving.generation} runs with the files of {node.generation}"
-    if run.status in (Status.SKIPPED, 2) and serving is not before.orchestrator:
+    if run.status in (OutcomeStatus.SKIPPED, 2) and serving is not before.orchestrator:
         yield "reported as unchanged, but the orchestrator was restarted"
-    if run.status is Status.REVERTED and not serving.generation == node.generation == before.orchestrator.generation:
+    if (
+        run.status is OutcomeStatus.REVERTED
+        and not serving.generation == node.generation == before.orchestrator.generation
+    ):
         yield f"reported as reverted, but {serving.generation} runs with the files of {node.generation}"
     if len(node.jobs) < before.jobs and not any("killed running jobs" in line for line in run.lines):
         yield "a killed job is not reported"
@@ -298,14 +301,14 @@ def _operation_completes(cell, run, before):
     if cell.operation == "undo":
         expected = 0
     elif cell.job == "leave" and not keeper_spares_job:
-        expected = Status.SKIPPED
+        expected = OutcomeStatus.SKIPPED
     elif "without quorum" in cell.operation:
-        expected = Status.FAILED
+        expected = OutcomeStatus.FAILED
     else:
-        expected = Status.REVERTED if "prevents" in cell.operation else Status.DONE
+        expected = OutcomeStatus.REVERTED if "prevents" in cell.operation else OutcomeStatus.DONE
     if run.status != expected:
         yield f"expected {expected}, not {run.status}"
-    if expected is Status.DONE and cell.operation == "disable watchdogs":
+    if expected is OutcomeStatus.DONE and cell.operation == "disable watchdogs":
         yield from (f"{item.name} is not disabled" for item in run.node.watchdogs if item.state != "disabled")
 
 

@@ -16,11 +16,11 @@ import itertools
 import signal
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import launch
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import here
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import State
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceState
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Action, Change, Survey
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.found import Mechanism
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms import Mechanism
 
 NAME, VOTERS = "a", ["a", "b", "c"]
 SERVICE, PORT = "ringrift-p2p", 8770
@@ -172,7 +172,9 @@ class Manager(Part):
         # In the simulation, a changed setting never changes the unit itself.
         can_reload = bool(node.generation) if node.has_keeper else None
         pid = KEEPER if node.has_keeper else own
-        return State("active" if active else "inactive", active, active and not own, pid=pid, can_reload=can_reload)
+        return ServiceState(
+            "active" if active else "inactive", active, active and not own, pid=pid, can_reload=can_reload
+        )
 
     def prepare(self):
         pass
@@ -201,7 +203,10 @@ class Manager(Part):
 class Processes(Part):
     def orchestrators(self, port, service):
         assert (port, service) == (PORT, SERVICE)
-        return [here.Orchestrator(item.pid, item.pid, item.parent, item.in_service) for item in self.node.orchestrators]
+        return [
+            local_processes.Orchestrator(item.pid, item.pid, item.parent, item.in_service)
+            for item in self.node.orchestrators
+        ]
 
     def duplicates(self, service):
         assert service == SERVICE
@@ -336,7 +341,7 @@ class Original(Part):
 
     def capture(self, pid):
         generation = Processes(self.node).generation_of(pid)
-        variable = f"{here.GENERATION}={generation}" if generation else ""
+        variable = f"{local_processes.GENERATION}={generation}" if generation else ""
         return {"environ_base64": base64.b64encode(variable.encode()).decode()}
 
     def record(self, orchestrator):
@@ -357,7 +362,7 @@ class Original(Part):
         return Mechanism("cron", "/etc/crontab") if has_cron else None
 
     def launch(self, orchestrator):
-        self.node.spawn(launch.environment(orchestrator).get(here.GENERATION), INIT)
+        self.node.spawn(launch.environment(orchestrator).get(local_processes.GENERATION), INIT)
 
     def launch_directly(self, orchestrator):
         self.launch(orchestrator)

@@ -19,7 +19,7 @@ sys.path.insert(0, os.path.dirname(os.environ["LAB"]))
 
 import containers
 import lab
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _cluster_file
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
 
 import inventory
@@ -35,7 +35,7 @@ CHANGED = re.compile(r"^(\S+)\s+: ok=\d+\s+changed=(\d+)", re.MULTILINE)
 
 def _assignments():
     """{node: [primary, secondary]} as planned from the hosts file; it has to say the same itself."""
-    cluster = _cluster_file.parse(inventory.hosts_file(), "distributed_hosts.yaml", None)
+    cluster = _parser.parse(inventory.hosts_file(), "distributed_hosts.yaml", None)
     planned = _plan.plan(cluster)["relays"]["assignments"]
     assert planned == {
         name: [cluster["hosts"][name]["entry"][key] for key in ("relay_primary", "relay_secondary")] for name in NAT

@@ -80,7 +80,8 @@ def test_dead_seed_is_reported_with_who_tried_it(address, asked):
     }
     assert witnesses == {"nodes on Tailscale": asked, "nodes without Tailscale": [OUTSIDE]}
     assert all(
-        ("pinned: " if address == DEAD_PIN else f"{DRIFTED} in the hosts file: ") in item["evidence"][0] for item in told
+        ("pinned: " if address == DEAD_PIN else f"{DRIFTED} in the hosts file: ") in item["evidence"][0]
+        for item in told
     )
 
 

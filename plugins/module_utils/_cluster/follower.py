@@ -10,20 +10,20 @@ import typing as t
 
 from . import http
 
-INTERVAL = 0.5
+POLL_INTERVAL = 0.5
 REQUEST_TIMEOUT = 5.0
 # Other followers can pass the former leader back until they are reset too, so the node is watched for this long.
 STABLE_SECONDS = 5.0
 
 
-class Outcome(t.NamedTuple):
+class FollowResult(t.NamedTuple):
     """The former leaders that were cleared, and the reason if the node does not follow the new leader yet."""
 
     cleared: list[str]
     reason: str | None
 
 
-def follow(address: str, leader: str, token_file: str | None, timeout: float, check_mode: bool = False) -> Outcome:
+def follow(address: str, leader: str, token_file: str | None, timeout: float, check_mode: bool = False) -> FollowResult:
     """Reset the election state of the orchestrator at `address` whenever it reports a leader other than `leader`."""
     cleared: list[str] = []
     deadline, stable_at = time.monotonic() + timeout, None
@@ -32,17 +32,17 @@ def follow(address: str, leader: str, token_file: str | None, timeout: float, ch
         role, reported_leader = (health or {}).get("role"), (health or {}).get("leader_id")
         if role == "leader":
             # Only the quorum guard may decide that a leader steps down.
-            return Outcome(cleared, None if reported_leader == leader else "it acts as leader itself")
+            return FollowResult(cleared, None if reported_leader == leader else "it acts as leader itself")
         if isinstance(reported_leader, str) and reported_leader and reported_leader != leader:
             if not check_mode:
                 token = http.read_token(token_file, health)
                 _status, _body, error = http.post_json(address, "/election/reset", {}, REQUEST_TIMEOUT, token)
                 if error:
-                    return Outcome(cleared, f"it follows {reported_leader}, and the reset failed: {error}")
+                    return FollowResult(cleared, f"it follows {reported_leader}, and the reset failed: {error}")
             cleared, stable_at = list(dict.fromkeys([*cleared, reported_leader])), None
         elif reported_leader == leader and stable_at is None:
             stable_at = time.monotonic() + STABLE_SECONDS
         now = time.monotonic()
         if check_mode or now >= min(deadline, stable_at or deadline):
-            return Outcome(cleared, None if stable_at else error or f"it follows {reported_leader or 'no leader'}")
-        time.sleep(INTERVAL)
+            return FollowResult(cleared, None if stable_at else error or f"it follows {reported_leader or 'no leader'}")
+        time.sleep(POLL_INTERVAL)

@@ -12,12 +12,12 @@ from __future__ import annotations
 
 import typing as t
 
-from .view import Views, abstains, judge, leaders_in_words, majority
+from .view import Views, abstains, describe_leaders, evaluate_cluster, quorum_size
 
 MINIMUM_SAMPLES = 2
 
 
-class Verdict(t.TypedDict):
+class StopVerdict(t.TypedDict):
     """The decision whether a voter may be stopped."""
 
     allowed: bool
@@ -29,7 +29,7 @@ class Verdict(t.TypedDict):
     leader: str | None
 
 
-class Joined(t.TypedDict):
+class JoinVerdict(t.TypedDict):
     """The decision whether a node has rejoined the cluster."""
 
     joined: bool
@@ -64,17 +64,17 @@ def _why_not_alive(name: str, view: t.Mapping[str, t.Any] | None) -> str:
     return f"{name} {reason}{f' ({detail})' if detail else ''}"
 
 
-def others_needed(candidate: str, voters: t.Collection[str], minimum_voters: int | None = None) -> int:
+def required_other_voters(candidate: str, voters: t.Collection[str], minimum_voters: int | None = None) -> int:
     """Return how many of the `voters` must be alive without `candidate`.
 
     That is a quorum, or `minimum_voters` if the software needs fewer. With `minimum_voters`, the result never exceeds
     the number of other voters.
     """
-    quorum = majority(voters)
+    quorum = quorum_size(voters)
     return quorum if minimum_voters is None else min(minimum_voters, quorum, len(set(voters) - {candidate}))
 
 
-def enough(
+def has_enough_voters(
     candidate: str,
     alive: t.Collection[str],
     voter_lists: t.Iterable[t.Collection[str]],
@@ -82,7 +82,9 @@ def enough(
 ) -> bool:
     """Return whether each voter list has enough `alive` members without `candidate`."""
     others = set(alive) - {candidate}
-    return all(len(others & set(voters)) >= others_needed(candidate, voters, minimum_voters) for voters in voter_lists)
+    return all(
+        len(others & set(voters)) >= required_other_voters(candidate, voters, minimum_voters) for voters in voter_lists
+    )
 
 
 def may_stop(
@@ -93,7 +95,7 @@ def may_stop(
     leader_required: bool = True,
     expected_alive: t.Collection[str] = (),
     minimum_voters: int | None = None,
-) -> Verdict:
+) -> StopVerdict:
     """Decide whether `candidate` may be stopped now without the cluster losing quorum.
 
     `views` covers all voters, including the candidate, over the last `window` seconds. A voter without a view does not
@@ -103,21 +105,21 @@ def may_stop(
     voters are always required (see `required_other_voters`). `expected_alive` is only for check mode, and lists voters
     that count as alive without proof.
     """
-    asked: dict[str, t.Mapping[str, t.Any] | None] = {**dict.fromkeys([*voters, candidate]), **views}
-    without = judge(asked, voters, voters, [candidate])
-    now = judge(asked, voters, voters)
+    all_views: dict[str, t.Mapping[str, t.Any] | None] = {**dict.fromkeys([*voters, candidate]), **views}
+    state_without_candidate = evaluate_cluster(all_views, voters, voters, [candidate])
+    current_state = evaluate_cluster(all_views, voters, voters)
     # Once it has stopped, the candidate can't confirm the heartbeats of other voters, so its view is normally ignored.
     # There are two exceptions. In check mode, it stands in for voters that a real run would have started by now. And if
     # there is only one other voter, nobody else can confirm that voter.
-    started = (set(expected_alive) & set(voters)) - {candidate}
-    proving = now if started or len(set(voters) - {candidate}) == 1 else without
+    assumed_alive = (set(expected_alive) & set(voters)) - {candidate}
+    proof = current_state if assumed_alive or len(set(voters) - {candidate}) == 1 else state_without_candidate
 
     alive, evidence = [], []
     for name in voters:
         if name == candidate:
             continue
-        view = asked[name]
-        if view is None or name not in proving["quorum"]["alive_ids"]:
+        view = all_views[name]
+        if view is None or name not in proof["quorum"]["alive_ids"]:
             evidence.append(_why_not_alive(name, view))
             continue
         incomplete = _why_incomplete(name, view, window)
@@ -125,25 +127,25 @@ def may_stop(
             evidence.append(incomplete)
             continue
         alive.append(name)
-        witnesses = ", ".join(proving["nodes"][name]["seen_by"])
+        witnesses = ", ".join(proof["nodes"][name]["seen_by"])
         evidence.append(
             f"{name} responds, its heartbeat was received by {witnesses}, it follows {view['leader_id'] or 'no leader'}"
         )
 
     problems = []
-    needed = others_needed(candidate, voters, minimum_voters)
-    evidence += [f"{name} would have been started by then" for name in sorted(started)]
-    if len({*alive, *started}) < needed:
+    needed = required_other_voters(candidate, voters, minimum_voters)
+    evidence += [f"{name} would have been started by then" for name in sorted(assumed_alive)]
+    if len({*alive, *assumed_alive}) < needed:
         rule = "a majority is" if minimum_voters is None else "the software needs"
         problems.append(
             f"without {candidate}, only {len(alive)} of {len(set(voters))} voters are proven alive, {rule} {needed}"
         )
     if leader_required:
-        alive_views = [view for view in map(asked.get, alive) if view]
+        alive_views = [view for view in map(all_views.get, alive) if view]
         leaders = sorted({leader for view in alive_views for leader in view["leaders_seen"]})
         terms = sorted({view["term"] for view in alive_views if view["term"] is not None})
-        if not now["leader_agreed"]:
-            problems.append(f"the voters do not agree on one leader: {leaders_in_words(now)}")
+        if not current_state["leader_agreed"]:
+            problems.append(f"the voters do not agree on one leader: {describe_leaders(current_state)}")
         elif len(leaders) > 1:
             problems.append(f"the leader changed within the window: {', '.join(leaders)}")
         elif len(terms) > 1:
@@ -154,11 +156,11 @@ def may_stop(
         "evidence": evidence,
         "alive": alive,
         "majority": needed,
-        "leader": now["leader"] if now["leader_agreed"] else None,
+        "leader": current_state["leader"] if current_state["leader_agreed"] else None,
     }
 
 
-def in_force(voter_lists: t.Sequence[t.Sequence[str]], views: Views) -> t.Sequence[t.Sequence[str]]:
+def active_voter_lists(voter_lists: t.Sequence[t.Sequence[str]], views: Views) -> t.Sequence[t.Sequence[str]]:
     """Return the voter lists that are still in use.
 
     Once all responding nodes report the first, that is the only one.
@@ -175,7 +177,7 @@ def may_stop_jointly(
     leader_required: bool = True,
     expected_alive: t.Collection[str] = (),
     minimum_voters: int | None = None,
-) -> Verdict:
+) -> StopVerdict:
     """Apply `may_stop` during a change of voters, when each voter list in use must keep its quorum.
 
     This is Raft's joint consensus. In the result, `majority` refers to the first list, and `alive` covers all lists.
@@ -194,9 +196,9 @@ def may_stop_jointly(
     }
 
 
-def joined(
+def check_joined(
     node: str, views: Views, voters: t.Sequence[str], leader_required: bool = True, newly_listed: t.Collection[str] = ()
-) -> Joined:
+) -> JoinVerdict:
     """Decide whether the other nodes see `node` as a member of the cluster again after its start.
 
     `views` has the node's own view and those of other voters, all sampled after the start. A voter must also vote, be
@@ -207,7 +209,7 @@ def joined(
     """
     established = [name for name in voters if name not in newly_listed]
     others = [name for name in established if name != node]
-    state = judge(views, [node], established)
+    state = evaluate_cluster(views, [node], established)
     own_view = views.get(node)
     seen_by = [name for name in state["nodes"][node]["seen_by"] if name in others]
     problems = []

@@ -16,16 +16,16 @@ if t.TYPE_CHECKING:
 
 # A heartbeat time may be this many seconds ahead of the clock of the node that reports it. The record may have been
 # copied from a node with a different clock, and a response only gives the time in whole seconds.
-AHEAD = 5.0
+MAX_CLOCK_SKEW = 5.0
 
 
-class Heartbeats:
+class HeartbeatTracker:
     """Tracks the heartbeats that one node reports over a series of samples, which must be added oldest first."""
 
     def __init__(self) -> None:
         # These peers have sent a heartbeat since the first sample.
         self.moved: set[str] = set()
-        self.known: dict[str, float | None] = {}
+        self.last_heartbeats: dict[str, float | None] = {}
         self._first_clock: float | None = None
 
     def add(self, sample: Sample) -> None:
@@ -34,11 +34,13 @@ class Heartbeats:
         if self._first_clock is None:
             self._first_clock = clock
         for peer, heartbeat in (sample["peers"] or {}).items():
-            previous = self.known.setdefault(peer, heartbeat)
+            previous = self.last_heartbeats.setdefault(peer, heartbeat)
             if heartbeat is None or (previous is not None and heartbeat <= previous):
                 continue
-            self.known[peer] = heartbeat
+            self.last_heartbeats[peer] = heartbeat
             # The heartbeat must be later than the first sample, by the clock of the node that recorded it.
-            is_new = clock is None or self._first_clock is None or self._first_clock <= heartbeat <= clock + AHEAD
+            is_new = (
+                clock is None or self._first_clock is None or self._first_clock <= heartbeat <= clock + MAX_CLOCK_SKEW
+            )
             if previous is not None and is_new:
                 self.moved.add(peer)

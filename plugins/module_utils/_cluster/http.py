@@ -27,7 +27,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from .._node import files, secrets
 from .._node.address import join_host_port, kind, split_host_port
-from .view import Answer, Json, Round
+from .view import Json, RawSample, SampleRound
 
 DEFAULT_PORT = 8770
 # RingRift's `/status` is 40 kB or more. A response above this limit does not come from an orchestrator.
@@ -37,14 +37,14 @@ _JSON_HEADERS = {"Accept": "application/json"}
 _REFUSAL_ERRNOS = (errno.ECONNREFUSED, errno.EHOSTUNREACH, errno.ENETUNREACH)
 
 # A response is `(HTTP status, body, error)`.
-Response = t.Tuple[t.Optional[int], t.Optional[Json], t.Optional[str]]
+HttpResponse = t.Tuple[t.Optional[int], t.Optional[Json], t.Optional[str]]
 # This adds the time of the response in epoch seconds, by the server's clock.
 _TimedResponse = t.Tuple[t.Optional[int], t.Optional[Json], t.Optional[str], t.Optional[float]]
 # This maps each node to its `host:port` addresses.
 Endpoints = t.Mapping[str, t.Sequence[str]]
 
 
-def endpoint_faults(endpoints: t.Mapping[str, object]) -> list[str]:
+def validate_endpoints(endpoints: t.Mapping[str, object]) -> list[str]:
     """Validate the endpoints that a user has given, and return one message for each error."""
     errors = []
     for name, addresses in endpoints.items():
@@ -217,12 +217,12 @@ def _is_loopback(address: str) -> bool:
     return kind(split_host_port(address, DEFAULT_PORT)[0]) == "loopback"
 
 
-def get_json(address: str, path: str, timeout: float) -> Response:
+def get_json(address: str, path: str, timeout: float) -> HttpResponse:
     """Send a GET request. `timeout` covers the name lookup, the connection and the whole response."""
     return _get(address, path, timeout)[:3]
 
 
-def post_json(address: str, path: str, body: object, timeout: float, token: str | None = None) -> Response:
+def post_json(address: str, path: str, body: object, timeout: float, token: str | None = None) -> HttpResponse:
     """Send a POST request with a JSON body. Raises ValueError if a `token` would go to another machine."""
     headers = {"Accept": "application/json", "Content-Type": "application/json"}
     if token:
@@ -232,7 +232,7 @@ def post_json(address: str, path: str, body: object, timeout: float, token: str 
     return _request("POST", address, path, timeout, headers, json.dumps(body).encode())[:3]
 
 
-class Connection(t.NamedTuple):
+class ConnectResult(t.NamedTuple):
     """The result of opening a TCP connection."""
 
     opened: bool
@@ -241,23 +241,23 @@ class Connection(t.NamedTuple):
     refused: bool = False
 
 
-def tcp(address: str, timeout: float) -> Connection:
+def try_connect(address: str, timeout: float) -> ConnectResult:
     """Try to open a TCP connection, and close it again."""
     return _open(address, timeout)[0]
 
 
-def _open(address: str, timeout: float, keep: bool = False) -> tuple[Connection, socket.socket | None]:
+def _open(address: str, timeout: float, keep: bool = False) -> tuple[ConnectResult, socket.socket | None]:
     try:
         sock = _connect(address, time.monotonic() + timeout)
     except (OSError, ValueError) as error:
         refused = isinstance(error, OSError) and error.errno in _REFUSAL_ERRNOS
-        return Connection(False, f"{address}: {str(error) or type(error).__name__}", refused), None
+        return ConnectResult(False, f"{address}: {str(error) or type(error).__name__}", refused), None
     if not keep:
         sock.close()
-    return Connection(True), sock
+    return ConnectResult(True), sock
 
 
-def try_health(address: str, timeout: float) -> tuple[Connection, float, Json | None, str | None]:
+def try_health(address: str, timeout: float) -> tuple[ConnectResult, float, Json | None, str | None]:
     """Connect and request `/health`. Return the connection result, the connect time, the body and the error."""
     started = time.monotonic()
     connection, sock = _open(address, timeout, keep=True)
@@ -269,7 +269,7 @@ def try_health(address: str, timeout: float) -> tuple[Connection, float, Json | 
     return connection, connect_seconds, health, error
 
 
-def sample_node(addresses: t.Sequence[str], timeout: float, now: t.Callable[[], float] = time.monotonic) -> Answer:
+def sample_node(addresses: t.Sequence[str], timeout: float, now: t.Callable[[], float] = time.monotonic) -> RawSample:
     """Take one sample of a node, and try its `addresses` in order.
 
     `/status` has everything that a view needs, so `/health` is only requested if `/status` returns an error.
@@ -291,7 +291,7 @@ def sample_node(addresses: t.Sequence[str], timeout: float, now: t.Callable[[], 
     return {"time": now(), "clock": None, "status": None, "health": None, "error": message}
 
 
-def sample_round(endpoints: Endpoints, timeout: float, now: t.Callable[[], float] = time.monotonic) -> Round:
+def sample_round(endpoints: Endpoints, timeout: float, now: t.Callable[[], float] = time.monotonic) -> SampleRound:
     """Sample all nodes in parallel."""
     with ThreadPoolExecutor(32) as pool:
         responses = pool.map(lambda addresses: sample_node(addresses, timeout, now), endpoints.values())

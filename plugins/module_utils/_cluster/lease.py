@@ -70,7 +70,7 @@ class StoredLease(t.TypedDict, total=False):
 
 
 # A lease from a file, or one that this release has just built.
-Stored = t.Union[StoredLease, Lease]
+AnyLease = t.Union[StoredLease, Lease]
 
 
 class Decision(t.TypedDict):
@@ -85,7 +85,7 @@ _SYSTEM_KEYS = ("machine_id", "boot_id", "pid_namespace")
 _PROCESS_KEYS = (*_SYSTEM_KEYS, "pid", "pid_start")
 
 
-def holder_faults(holder: HolderFields) -> list[str]:
+def validate_holder(holder: HolderFields) -> list[str]:
     """Validate the identity of a holder, and return one message for each error."""
     errors = [f"holder.{key} is missing" for key in HOLDER_KEYS[1:] if key not in holder]
     if not isinstance(holder.get("run_id"), str) or not holder.get("run_id"):
@@ -93,11 +93,11 @@ def holder_faults(holder: HolderFields) -> list[str]:
     return errors
 
 
-def _same(one: HolderFields, other: HolderFields, keys: t.Iterable[str]) -> bool:
+def _all_equal(one: HolderFields, other: HolderFields, keys: t.Iterable[str]) -> bool:
     return all(one.get(key) is not None and one.get(key) == other.get(key) for key in keys)
 
 
-def expires_in(lease: Stored, clock: Clock) -> float:
+def expires_in(lease: AnyLease, clock: Clock) -> float:
     """Return the seconds until the lease expires by the node's `clock`. The result is negative if it has expired."""
     renewed = lease.get("renewed_uptime")
     if clock["boot_id"] and lease.get("node_boot_id") == clock["boot_id"] and isinstance(renewed, (int, float)):
@@ -107,7 +107,7 @@ def expires_in(lease: Stored, clock: Clock) -> float:
     return float(lease.get("time_to_live") or 0) - float(age)
 
 
-def describe(lease: Stored, clock: Clock) -> str:
+def describe(lease: AnyLease, clock: Clock) -> str:
     """Describe the holder of a lease for a message."""
     holder = lease.get("holder") or {}
     return (
@@ -116,7 +116,9 @@ def describe(lease: Stored, clock: Clock) -> str:
     )
 
 
-def decide(current: Stored | None, holder: HolderFields, clock: Clock, dead: t.Iterable[HolderFields] = ()) -> Decision:
+def decide(
+    current: AnyLease | None, holder: HolderFields, clock: Clock, dead: t.Iterable[HolderFields] = ()
+) -> Decision:
     """Decide whether `holder` gets the lease: `acquire`, `renew`, `take_over` or `refuse`.
 
     `current` is the lease on the node, and `dead` lists holders whose process is proven to have exited. That proof only
@@ -129,7 +131,7 @@ def decide(current: Stored | None, holder: HolderFields, clock: Clock, dead: t.I
         return {"decision": "renew", "reason": "this run holds it"}
     if expires_in(current, clock) <= 0:
         return {"decision": "take_over", "reason": f"the lease of run {other.get('run_id')} has expired"}
-    if _same(other, holder, _SYSTEM_KEYS) and any(_same(other, proof, _PROCESS_KEYS) for proof in dead):
+    if _all_equal(other, holder, _SYSTEM_KEYS) and any(_all_equal(other, proof, _PROCESS_KEYS) for proof in dead):
         return {
             "decision": "take_over",
             "reason": f"run {other.get('run_id')} (pid {other.get('pid')}) exited without releasing it",
@@ -137,7 +139,7 @@ def decide(current: Stored | None, holder: HolderFields, clock: Clock, dead: t.I
     return {"decision": "refuse", "reason": f"held by {describe(current, clock)}"}
 
 
-def decide_release(current: Stored | t.Mapping[str, HolderFields] | None, run_id: str) -> Decision:
+def decide_release(current: AnyLease | t.Mapping[str, HolderFields] | None, run_id: str) -> Decision:
     """Decide whether `run_id` may release the lease: `release`, `absent`, or `keep` if another run holds it.
 
     Only the holder of `current` is read.
@@ -150,7 +152,9 @@ def decide_release(current: Stored | t.Mapping[str, HolderFields] | None, run_id
     return {"decision": "release", "reason": "this run holds it"}
 
 
-def new_lease(current: Stored | None, decision: str, holder: HolderFields, clock: Clock, time_to_live: float) -> Lease:
+def new_lease(
+    current: AnyLease | None, decision: str, holder: HolderFields, clock: Clock, time_to_live: float
+) -> Lease:
     """Build the lease to write after `decide` has allowed it."""
     acquired = current.get("acquired_at") if current and decision == "renew" else None
     return {
@@ -234,17 +238,17 @@ def identity(pid: int, run_id: str | None = None) -> Holder:
 def proven_dead(holder: HolderFields, local: Holder) -> bool:
     """Return whether the process of `holder` has certainly exited. `local` is any identity from this machine."""
     pid, start = holder.get("pid"), holder.get("pid_start")
-    if not _same(holder, local, _SYSTEM_KEYS) or not isinstance(pid, int) or not isinstance(start, int):
+    if not _all_equal(holder, local, _SYSTEM_KEYS) or not isinstance(pid, int) or not isinstance(start, int):
         return False
     current_start = _process_start(pid)
     # If `ps` prints nothing, the exit is only certain if no process has this PID.
     return current_start != start if current_start or procfs.boot_id() else not procfs.exists(pid)
 
 
-def read_lease(path: str) -> Stored | None:
+def read_lease(path: str) -> AnyLease | None:
     """Read the lease in a file, or return None if there is no file. Raises OSError, and ValueError if it is invalid."""
     try:
-        lease: Stored = json.loads(files.read(path))
+        lease: AnyLease = json.loads(files.read(path))
     except FileNotFoundError:
         return None
     numeric_keys = ("renewed_at", "time_to_live")

@@ -29,7 +29,7 @@ PATH = "/var/lib/ringrift-p2p/paused.json"
 KEYS = ("who", "why", "since")
 # A file in any format pauses runs, even one from a later release.
 FORMAT = 1
-LIMIT = 64 * 1024
+MAX_FILE_SIZE = 64 * 1024
 UNREADABLE: Pause = {"who": "somebody", "why": "the pause file is not valid", "since": ""}
 
 
@@ -47,7 +47,7 @@ def parse(content: bytes | str) -> Pause:
 def read(path: str) -> Pause | None:
     """Read the pause in a file, or return None if there is no file. Raises OSError."""
     try:
-        return parse(files.read(path, LIMIT))
+        return parse(files.read(path, MAX_FILE_SIZE))
     except FileNotFoundError:
         return None
 

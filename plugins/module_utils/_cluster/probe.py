@@ -12,35 +12,35 @@ from concurrent.futures import ThreadPoolExecutor
 from .._node import address
 from . import http
 from . import view as views
-from .heartbeats import AHEAD, Heartbeats
-from .view import LEADER_SECONDS, Json, Lead, Peer, Sample, View, lead_of
+from .heartbeats import MAX_CLOCK_SKEW, HeartbeatTracker
+from .view import LEADER_STABLE_SECONDS, Json, Leadership, PeerStatus, Sample, View, leadership_of
 
 if t.TYPE_CHECKING:
-    from .._observation.shapes import Candidate
+    from .._observation.schema import CandidateResult
 
 # These are the timeout for one attempt on all candidates, and the delays before the failed ones are retried. One failed
 # attempt proves nothing: packets get lost, and an orchestrator may be blocked for a second or two.
 CANDIDATES_TIMEOUT = 2.0
-RETRY_AFTER = (0.5, 1.5)
-CANDIDATES_LIMIT = CANDIDATES_TIMEOUT * (len(RETRY_AFTER) + 1) + sum(RETRY_AFTER)
+RETRY_DELAYS = (0.5, 1.5)
+CANDIDATES_TOTAL_TIMEOUT = CANDIDATES_TIMEOUT * (len(RETRY_DELAYS) + 1) + sum(RETRY_DELAYS)
 SAMPLE_TIMEOUT = 5.0
 # A node that does not respond is queried again after this many seconds.
 RETRY_INTERVAL = 0.5
 # A node that accepts connections only counts as unresponsive after this many failed samples in a row.
-MISSES = 3
+MIN_FAILED_SAMPLES = 3
 # A node stops watching the cluster once it has received heartbeats from this many watchers.
-WITNESSES = 2
+MIN_LIVE_WATCHERS = 2
 # After this many seconds, the age of a heartbeat is measured by the node's clock, even if no new heartbeat has arrived.
 # A node that accepts connections but does not respond is also queried for this long.
-PATIENCE = 60.0
+GRACE_PERIOD = 60.0
 MAXIMUM_THREADS = 64
 # Above this load per core, a machine is overloaded and processes heartbeats late.
-STARVED = 3.0
+OVERLOADED_LOAD_PER_CORE = 3.0
 # An overloaded machine waits at most this many seconds before it reports a peer as silent, unless the window is longer.
-LONGEST_SILENCE = 300.0
+MAX_SILENCE_TIMEOUT = 300.0
 
 
-class Together:
+class WatchGroup:
     """The state that concurrent watches share, such as the watches of several voters."""
 
     def __init__(self) -> None:
@@ -50,7 +50,7 @@ class Together:
         self.silent: set[str] = set()
         self.unresponsive: set[str] = set()
         # This maps each observer to the role, leader and term that it reports.
-        self.leaderships: dict[str, Lead] = {}
+        self.leaderships: dict[str, Leadership] = {}
         # These nodes have acted as leader for at least LEADER_STABLE_SECONDS.
         self.stable_leaders: set[str] = set()
 
@@ -66,7 +66,7 @@ class Together:
         return None not in leaders and len(leaders) == len(terms) == 1 and claiming <= leaders
 
 
-class Watch:
+class ObserverWatch:
     """Decides how long one observer's `/status` is sampled, which is at most `window` seconds.
 
     `watchers` are the nodes that watch the whole cluster. If there are none, this observer does. A watcher continues
@@ -94,13 +94,13 @@ class Watch:
         watchers: t.Collection[str] = (),
         uptime: float = 0.0,
         load: float = 1.0,
-        group: Together | None = None,
+        group: WatchGroup | None = None,
         max_seconds: float | None = None,
     ) -> None:
         self.observer = observer
         self.window = window
         self.duration = window if max_seconds is None else min(window, max_seconds)
-        self.silence_timeout = max(window, min(window * load / STARVED, LONGEST_SILENCE))
+        self.silence_timeout = max(window, min(window * load / OVERLOADED_LOAD_PER_CORE, MAX_SILENCE_TIMEOUT))
         self.requested = set(expected)
         self.expected = self.requested - {observer}
         self.is_watcher = not watchers or observer in watchers
@@ -109,11 +109,11 @@ class Watch:
         self.silent: set[str] = set()
         # This maps each peer that the observer has not timed out yet to the seconds since its last heartbeat.
         self.quiet_for: dict[str, float] = {}
-        self.group = group or Together()
-        self._heartbeats = Heartbeats()
+        self.group = group or WatchGroup()
+        self._heartbeats = HeartbeatTracker()
         self._first_sample_time: float | None = None
         self._sample_count = 0
-        self._leadership: Lead = (None, None, None)
+        self._leadership: Leadership = (None, None, None)
         self._leadership_seconds = self._leadership_since = 0.0
 
     @property
@@ -127,18 +127,18 @@ class Watch:
         self._sample_count += 1
         self._first_sample_time = sample["time"] if self._first_sample_time is None else self._first_sample_time
         self.group.alive |= self.moved
-        if lead_of(sample) != self._leadership:
-            self._leadership, self._leadership_since = lead_of(sample), sample["time"]
+        if leadership_of(sample) != self._leadership:
+            self._leadership, self._leadership_since = leadership_of(sample), sample["time"]
         self._leadership_seconds = sample["time"] - self._leadership_since
         self.group.leaderships[self.observer] = self._leadership
-        if self._leadership[0] == "leader" and self._leadership_seconds >= LEADER_SECONDS:
+        if self._leadership[0] == "leader" and self._leadership_seconds >= LEADER_STABLE_SECONDS:
             self.group.stable_leaders.add(self.observer)
         if not self.window or sample["peers"] is None:
             return
         heartbeats = {name: heartbeat for name, heartbeat in sample["peers"].items() if heartbeat is not None}
         # Heartbeat times are compared with each other, so that the result also holds on a node whose clock is wrong.
         newest = max(heartbeats.values(), default=0.0)
-        if sample["time"] - self._first_sample_time >= min(PATIENCE, self.window):
+        if sample["time"] - self._first_sample_time >= min(GRACE_PERIOD, self.window):
             newest = max(newest, sample["clock"] or 0.0)
         # A peer without a record has sent no heartbeat since the orchestrator started.
         started = newest - max(self.uptime, sample["uptime_seconds"] or 0.0)
@@ -147,7 +147,9 @@ class Watch:
         timeouts = {name: max(self.silence_timeout, seconds) for name, seconds in sample["patience"].items()}
         now = newest if sample["clock"] is None else sample["clock"]
         quiet_for = {
-            name: max(0.0, now - heartbeat) for name, heartbeat in heartbeats.items() if heartbeat <= now + AHEAD
+            name: max(0.0, now - heartbeat)
+            for name, heartbeat in heartbeats.items()
+            if heartbeat <= now + MAX_CLOCK_SKEW
         }
         self.quiet_for = {name: quiet for name, quiet in quiet_for.items() if quiet <= timeouts.get(name, -1.0)}
         silent = {
@@ -169,7 +171,7 @@ class Watch:
             leader_is_clear = (
                 len(self.group.leaderships) < 2
                 or self.group.agrees_on_leader()
-                or self._leadership_seconds >= LEADER_SECONDS
+                or self._leadership_seconds >= LEADER_STABLE_SECONDS
             )
             leader_is_clear = leader_is_clear or len(self.group.stable_leaders) > 1
             settled = self.moved | self.silent | self.group.alive | self.group.unresponsive
@@ -178,12 +180,16 @@ class Watch:
 
     def _has_live_watchers(self) -> bool:
         """Return whether enough watchers are alive that this node does not have to watch the cluster itself."""
-        return not self.is_watcher and len(self.moved & self.other_watchers) >= min(WITNESSES, len(self.other_watchers))
+        return not self.is_watcher and len(self.moved & self.other_watchers) >= min(
+            MIN_LIVE_WATCHERS, len(self.other_watchers)
+        )
 
-    def peers(self) -> dict[str, Peer]:
+    def peers(self) -> dict[str, PeerStatus]:
         """Return the peers to report: all if this node watches the cluster, otherwise only the live watchers."""
         reported = (
-            self.moved & self.other_watchers if self._has_live_watchers() else {*self._heartbeats.known, *self.silent}
+            self.moved & self.other_watchers
+            if self._has_live_watchers()
+            else {*self._heartbeats.last_heartbeats, *self.silent}
         )
         return {
             name: {"moved": name in self.moved, "silent": name in self.silent, "quiet_for": self.quiet_for.get(name)}
@@ -212,15 +218,15 @@ def clock_offset(offsets: t.Iterable[float | None]) -> float | None:
     return round(measured[len(measured) // 2], 3) if measured else None
 
 
-def interval_for(window: float) -> float:
+def sample_interval(window: float) -> float:
     """Return the seconds between two samples. The maximum is 5, because orchestrators cache their status that long."""
     return min(5.0, max(0.5, window / 10.0))
 
 
-def sample_view(node_address: str, watch: Watch) -> NodeReport:
+def sample_view(node_address: str, watch: ObserverWatch) -> NodeReport:
     """Sample `/status` at `node_address` until the watch is finished."""
     started = time.monotonic()
-    interval = interval_for(watch.duration)
+    interval = sample_interval(watch.duration)
     samples: list[Sample] = []
     status: Json = {}
     failures_in_a_row, responded_at = 0, started
@@ -238,10 +244,14 @@ def sample_view(node_address: str, watch: Watch) -> NodeReport:
         if failures_in_a_row:
             # Two refused connections in a row mean that nothing listens. Otherwise the orchestrator may be slow or
             # starting, so it gets a minute, and at least MIN_FAILED_SAMPLES attempts.
-            if watch.observer in watch.group.silent or (failures_in_a_row > 1 and http.tcp(node_address, 1.0).refused):
+            if watch.observer in watch.group.silent or (
+                failures_in_a_row > 1 and http.try_connect(node_address, 1.0).refused
+            ):
                 break
-            within_grace_period = remaining > 0 and time.monotonic() - responded_at < PATIENCE
-            if failures_in_a_row >= MISSES and not (within_grace_period and watch.requested - watch.group.settled()):
+            within_grace_period = remaining > 0 and time.monotonic() - responded_at < GRACE_PERIOD
+            if failures_in_a_row >= MIN_FAILED_SAMPLES and not (
+                within_grace_period and watch.requested - watch.group.settled()
+            ):
                 break
             time.sleep(RETRY_INTERVAL)
         elif remaining <= 0 or watch.finished():
@@ -250,12 +260,12 @@ def sample_view(node_address: str, watch: Watch) -> NodeReport:
             time.sleep(max(0.0, min(remaining, queried_at + interval - time.monotonic())))
     if failures_in_a_row:
         watch.group.unresponsive.add(watch.observer)
-    view = view_of(watch, samples)
+    view = build_view(watch, samples)
     health: Json | None = None
     health_error = samples[-1]["error"]
     # For an unresponsive node, sampling has already tried `/health` where that could help. Another request would only
     # cost time.
-    if view["answers"] or any(sample["answers"] for sample in samples[-MISSES:]):
+    if view["answers"] or any(sample["answers"] for sample in samples[-MIN_FAILED_SAMPLES:]):
         _code, health, health_error = http.get_json(node_address, "/health", SAMPLE_TIMEOUT)
         health = health if health_error is None else None
     forced = bool(status["forced_leader_override"]) if "forced_leader_override" in status else None
@@ -264,7 +274,7 @@ def sample_view(node_address: str, watch: Watch) -> NodeReport:
     return NodeReport(view, health, health_error, forced, unexpected, None if status else next(errors, None))
 
 
-def view_of(watch: Watch, samples: t.Sequence[Sample]) -> View:
+def build_view(watch: ObserverWatch, samples: t.Sequence[Sample]) -> View:
     """Build the observer's view from its `watch` and the samples that the watch was given.
 
     An observer that responded to most samples counts as responding, even if it missed the latest one.
@@ -285,7 +295,7 @@ def _peer_address(status: Json, name: str) -> str:
     return address.join_host_port(host, port) if isinstance(host, str) and isinstance(port, int) else ""
 
 
-def try_candidate(candidate: str, timeout: float) -> tuple[Candidate, float | None]:
+def probe_candidate(candidate: str, timeout: float) -> tuple[CandidateResult, float | None]:
     """Probe a candidate with a TCP connection and then `/health`, within `timeout` seconds.
 
     Returns the result, and how far this node's clock is ahead of the candidate's.
@@ -297,7 +307,7 @@ def try_candidate(candidate: str, timeout: float) -> tuple[Candidate, float | No
     if error is None and not isinstance(body.get("node_id"), str):
         error = f"{candidate}: responds, but is not an orchestrator"
     peer_time = views.epoch_seconds(body.get("timestamp")) if error is None else None
-    result: Candidate = {
+    result: CandidateResult = {
         "tcp": connection.opened,
         "refused": connection.refused,
         "health": error is None,
@@ -309,31 +319,31 @@ def try_candidate(candidate: str, timeout: float) -> tuple[Candidate, float | No
     return result, None if peer_time is None else (before + after) / 2.0 - peer_time
 
 
-def try_candidates(
+def probe_candidates(
     candidates: t.Sequence[str], on_tailscale: bool = True, timeout: float = CANDIDATES_TIMEOUT
-) -> tuple[dict[str, Candidate], dict[str, float | None]]:
+) -> tuple[dict[str, CandidateResult], dict[str, float | None]]:
     """Probe all candidates in parallel, and retry those that fail. Return the results and the clock offsets.
 
     If this node is not `on_tailscale`, Tailscale addresses are only tried once.
     """
-    results: dict[str, tuple[Candidate, float | None]] = {}
+    results: dict[str, tuple[CandidateResult, float | None]] = {}
     pending = list(dict.fromkeys(candidates))
-    for attempt, delay in enumerate((0.0, *RETRY_AFTER), 1):
+    for attempt, delay in enumerate((0.0, *RETRY_DELAYS), 1):
         time.sleep(delay)
         for candidate, (result, offset) in _try_all(pending, timeout).items():
             refused = result["refused"] and (attempt == 1 or results[candidate][0]["refused"])
             results[candidate] = {**result, "tries": attempt, "refused": refused}, offset
         pending = [candidate for candidate in pending if not results[candidate][0]["health"]]
-        pending = [candidate for candidate in pending if on_tailscale or not address.is_overlay(candidate)]
+        pending = [candidate for candidate in pending if on_tailscale or not address.is_tailscale(candidate)]
         if not pending:
             break
     offsets = {candidate: offset for candidate, (_result, offset) in results.items()}
     return {candidate: result for candidate, (result, _offset) in results.items()}, offsets
 
 
-def _try_all(candidates: t.Sequence[str], timeout: float) -> dict[str, tuple[Candidate, float | None]]:
+def _try_all(candidates: t.Sequence[str], timeout: float) -> dict[str, tuple[CandidateResult, float | None]]:
     deadline = time.monotonic() + timeout
     with ThreadPoolExecutor(MAXIMUM_THREADS) as pool:
         # A candidate whose turn comes after the deadline counts as timed out.
-        results = pool.map(lambda candidate: try_candidate(candidate, deadline - time.monotonic()), candidates)
+        results = pool.map(lambda candidate: probe_candidate(candidate, deadline - time.monotonic()), candidates)
         return dict(zip(candidates, results))

@@ -16,13 +16,13 @@ import math
 import typing as t
 from datetime import datetime, timezone
 
-from .heartbeats import Heartbeats
+from .heartbeats import HeartbeatTracker
 
 Json = t.Dict[str, t.Any]
 
 
 @t.final
-class Answer(t.TypedDict):
+class RawSample(t.TypedDict):
     """One unprocessed response of one node."""
 
     # Seconds on a monotonic clock, which is the same for all samples of a window.
@@ -35,7 +35,7 @@ class Answer(t.TypedDict):
     clock: float | None
 
 
-class Facts(t.TypedDict):
+class NodeFacts(t.TypedDict):
     """What a node reports about itself."""
 
     role: str | None
@@ -55,7 +55,7 @@ class Facts(t.TypedDict):
 
 
 @t.final
-class Sample(Facts):
+class Sample(NodeFacts):
     """The parts of a response that a `View` needs. It is small enough to keep and send hundreds."""
 
     time: float
@@ -69,7 +69,7 @@ class Sample(Facts):
     patience: dict[str, float]
 
 
-class Peer(t.TypedDict):
+class PeerStatus(t.TypedDict):
     """What one observer knows about the heartbeats of one peer."""
 
     # Whether it sent a heartbeat within the window.
@@ -80,7 +80,7 @@ class Peer(t.TypedDict):
     quiet_for: float | None
 
 
-class View(Facts):
+class View(NodeFacts):
     """What one node reports about its cluster over a window."""
 
     observer: str
@@ -99,17 +99,17 @@ class View(Facts):
     leaders_seen: list[str]
     # For how many seconds it has reported its current leader, with the same role and term.
     leader_for: float
-    peers: dict[str, Peer]
+    peers: dict[str, PeerStatus]
 
 
 # A second leader may claim the lead every 30 s, so a leader has to be watched for longer.
-LEADER_SECONDS = 35.0
+LEADER_STABLE_SECONDS = 35.0
 # In RingRift's orchestrator, a leader that is not a voter grants no lease. Its followers drop it every half minute, and
 # adopt it again with the next heartbeat. A gap of up to this many seconds is not a change of leader.
-LEADER_GAP = 20.0
+MAX_LEADER_GAP = 20.0
 
 # The role, leader and term that a node reports.
-Lead = t.Tuple[t.Optional[str], t.Optional[str], t.Optional[int]]
+Leadership = t.Tuple[t.Optional[str], t.Optional[str], t.Optional[int]]
 
 # The view of each node, or None for a node that was queried and did not respond.
 Views = t.Mapping[str, t.Optional[t.Mapping[str, t.Any]]]
@@ -149,13 +149,13 @@ class StateSummary(t.TypedDict):
     quorum: Quorum
 
 
-class State(StateSummary):
+class ClusterState(StateSummary):
     """What all views together prove about the cluster and each of its nodes."""
 
     nodes: dict[str, NodeState]
 
 
-class WatchedState(State):
+class MonitoredState(ClusterState):
     """A state after several rounds of samples."""
 
     samples: int
@@ -165,15 +165,15 @@ class WatchedState(State):
     reason: str | None
 
 
-class ReachedState(WatchedState):
+class StabilityResult(MonitoredState):
     reached: bool
 
 
-class Round(t.TypedDict):
+class SampleRound(t.TypedDict):
     """One response from every node that is queried."""
 
     time: float
-    nodes: t.Mapping[str, Answer | Sample]
+    nodes: t.Mapping[str, RawSample | Sample]
 
 
 _Value = t.TypeVar("_Value")
@@ -252,14 +252,14 @@ def _heartbeats(status: t.Mapping[str, t.Any]) -> dict[str, float | None]:
     return last_heartbeats
 
 
-def _patience(status: t.Mapping[str, t.Any]) -> dict[str, float]:
+def _peer_timeouts(status: t.Mapping[str, t.Any]) -> dict[str, float]:
     """Return after how many seconds without a heartbeat RingRift's orchestrator declares each peer dead."""
     records = {name: _mapping(record) for name, record in _mapping(status.get("peers")).items()}
     timeouts = {str(name): _number(record.get("effective_timeout")) for name, record in records.items()}
     return {name: seconds for name, seconds in timeouts.items() if seconds}
 
 
-def reduce_sample(sample: Answer | Sample) -> Sample:
+def reduce_sample(sample: RawSample | Sample) -> Sample:
     """Return the parts of a response that a `View` needs. A sample that is already reduced is returned unchanged."""
     if "answers" in sample:
         return sample
@@ -288,24 +288,27 @@ def reduce_sample(sample: Answer | Sample) -> Sample:
         "lag_ms": _lag(health, status, self_status),
         "uptime_seconds": _number(health.get("uptime_seconds", status.get("uptime_seconds"))),
         "peers": _heartbeats(status) if has_peers else None,
-        "patience": _patience(status),
+        "patience": _peer_timeouts(status),
     }
 
 
-def _peers(samples: t.Iterable[Sample | None]) -> dict[str, Peer]:
+def _peers(samples: t.Iterable[Sample | None]) -> dict[str, PeerStatus]:
     """Return what one observer's records prove about each peer. `samples` is ordered oldest first."""
-    heartbeats = Heartbeats()
+    heartbeats = HeartbeatTracker()
     for sample in samples:
         if sample and sample["answers"]:
             heartbeats.add(sample)
-    return {peer: {"moved": peer in heartbeats.moved, "silent": False, "quiet_for": None} for peer in heartbeats.known}
+    return {
+        peer: {"moved": peer in heartbeats.moved, "silent": False, "quiet_for": None}
+        for peer in heartbeats.last_heartbeats
+    }
 
 
 def _unique(values: t.Iterable[_Value | None]) -> list[_Value]:
     return list(dict.fromkeys(value for value in values if value is not None))
 
 
-def view_from_samples(observer: str, samples: t.Sequence[Answer | Sample]) -> View:
+def view_from_samples(observer: str, samples: t.Sequence[RawSample | Sample]) -> View:
     """Return the view of `observer`, the node's name in the hosts file, from its `samples`, oldest first.
 
     A node that responds under another name, such as its host name, counts as not responding. This function never
@@ -353,25 +356,27 @@ def view_from_samples(observer: str, samples: t.Sequence[Answer | Sample]) -> Vi
     }
 
 
-def lead_of(sample: Sample) -> Lead:
+def leadership_of(sample: Sample) -> Leadership:
     """Return the role, leader and term in a response."""
     return sample["role"], sample["leader_id"], sample["term"]
 
 
 def _leader_for(newest_first: t.Sequence[Sample]) -> float:
     """Return for how many seconds a node has reported the same role, leader and term."""
-    unchanged = list(itertools.takewhile(lambda sample: lead_of(sample) == lead_of(newest_first[0]), newest_first))
+    unchanged = list(
+        itertools.takewhile(lambda sample: leadership_of(sample) == leadership_of(newest_first[0]), newest_first)
+    )
     return unchanged[0]["time"] - unchanged[-1]["time"] if unchanged else 0.0
 
 
-def over_window(view: View | None) -> View | None:
+def with_window_leader(view: View | None) -> View | None:
     """Return the view with its leader smoothed over the window, for reports. The guard uses the newest response.
 
     If the newest response has no leader and the node reported only one within the window, that one is used: an
     orchestrator that is blocked for a moment does not disagree. If the node has reported its leader for
     LEADER_STABLE_SECONDS, earlier leaders are dropped, because there was an election.
     """
-    if view and view["leader_id"] and view.get("leader_for", 0.0) >= LEADER_SECONDS:
+    if view and view["leader_id"] and view.get("leader_for", 0.0) >= LEADER_STABLE_SECONDS:
         return {**view, "leaders_seen": [view["leader_id"]], "roles_seen": [view["role"]] if view["role"] else []}
     if view and view["leader_id"] is None and len(view["leaders_seen"]) == 1:
         return {**view, "leader_id": view["leaders_seen"][0]}
@@ -383,7 +388,7 @@ def abstains(view: t.Mapping[str, t.Any] | None) -> bool:
     return bool(view and view["voting"] is False)
 
 
-def majority(voters: t.Iterable[str]) -> int:
+def quorum_size(voters: t.Iterable[str]) -> int:
     """Return how many of the `voters` form a quorum."""
     return len(set(voters)) // 2 + 1
 
@@ -396,7 +401,9 @@ def same_voters(reported: t.Collection[str], listed: t.Collection[str], needed: 
     return set(needed) <= set(reported) <= {*listed, *needed}
 
 
-def judge(views: Views, expected: t.Iterable[str], voters: t.Iterable[str], without: t.Iterable[str] = ()) -> State:
+def evaluate_cluster(
+    views: Views, expected: t.Iterable[str], voters: t.Iterable[str], without: t.Iterable[str] = ()
+) -> ClusterState:
     """Return what the views together prove.
 
     `expected` and `voters` are names from the hosts file. Nodes in `without` count as down whatever they report.
@@ -461,22 +468,24 @@ def judge(views: Views, expected: t.Iterable[str], voters: t.Iterable[str], with
             "voters": len(voters),
             "alive": len(alive),
             "alive_ids": alive,
-            "majority": majority(voters),
-            "ok": bool(voters) and len(alive) >= majority(voters),
+            "majority": quorum_size(voters),
+            "ok": bool(voters) and len(alive) >= quorum_size(voters),
         },
         "nodes": nodes,
     }
 
 
-def leaders_in_words(state: State) -> str:
+def describe_leaders(state: ClusterState) -> str:
     """Describe which leaders the nodes report and which nodes claim to lead, for messages about a disagreement."""
     responding = {name: node for name, node in state["nodes"].items() if node["answers"]}
     reported = sorted({node["leader_id"] or "nobody" for node in responding.values()})
     claiming = sorted(name for name, node in responding.items() if node["role"] == "leader")
-    return f"reported leaders: {', '.join(reported) or 'none'}; nodes that claim to lead: {', '.join(claiming) or 'none'}"
+    return (
+        f"reported leaders: {', '.join(reported) or 'none'}; nodes that claim to lead: {', '.join(claiming) or 'none'}"
+    )
 
 
-def shortfall(state: State, min_connected: int) -> list[str]:
+def health_problems(state: ClusterState, min_connected: int) -> list[str]:
     """Return why a cluster is not healthy, one sentence each. The list is empty if it is healthy."""
     problems = []
     if state["connected"] < min_connected:
@@ -488,11 +497,11 @@ def shortfall(state: State, min_connected: int) -> list[str]:
     if not quorum["ok"]:
         problems.append(f"{quorum['alive']} of {quorum['voters']} voters are alive, quorum needs {quorum['majority']}")
     if not state["leader_agreed"]:
-        problems.append(f"there is no agreed leader: {leaders_in_words(state)}")
+        problems.append(f"there is no agreed leader: {describe_leaders(state)}")
     return problems
 
 
-def reached(state: WatchedState, stable_for: float) -> ReachedState:
+def check_stability(state: MonitoredState, stable_for: float) -> StabilityResult:
     """Add to the state whether the cluster has been healthy under one leader for the last `stable_for` seconds."""
     is_stable = state["healthy"] and state["stable_for"] >= stable_for
     reason = state["reason"]
@@ -501,7 +510,7 @@ def reached(state: WatchedState, stable_for: float) -> ReachedState:
     return {**state, "reached": is_stable, "reason": reason}
 
 
-class Watch:
+class ClusterMonitor:
     """Evaluates a cluster over a sliding window of rounds. Each round has its own time."""
 
     def __init__(
@@ -529,7 +538,7 @@ class Watch:
         # The leader that each node reported last, and when.
         self._last_reported_leader: dict[str, tuple[str, float]] = {}
 
-    def add(self, this_round: Round) -> WatchedState:
+    def add(self, this_round: SampleRound) -> MonitoredState:
         """Add a round, and return the state over the window."""
         now = this_round["time"]
         # One round from before the window is kept, so that the rounds span the whole window.
@@ -537,8 +546,8 @@ class Watch:
             self._rounds.pop(0)
         self._rounds.append((now, {name: reduce_sample(sample) for name, sample in this_round["nodes"].items()}))
         self.samples += 1
-        state = judge(self._fill_leader_gaps(self.views(), now), self.expected, self.voters, self.without)
-        problems = shortfall(state, self.min_connected) + self._voter_list_problems()
+        state = evaluate_cluster(self._fill_leader_gaps(self.views(), now), self.expected, self.voters, self.without)
+        problems = health_problems(state, self.min_connected) + self._voter_list_problems()
         if state["leader_agreed"] and self.required_leader not in (None, state["leader"]):
             problems.append(f"{state['leader']} leads instead of {self.required_leader}")
         if problems or state["leader"] != self._leader:
@@ -562,7 +571,7 @@ class Watch:
             elif (
                 name in self._last_reported_leader
                 and view["voting"] is None
-                and now - self._last_reported_leader[name][1] <= LEADER_GAP
+                and now - self._last_reported_leader[name][1] <= MAX_LEADER_GAP
             ):
                 view["leader_id"] = self._last_reported_leader[name][0]
         return views

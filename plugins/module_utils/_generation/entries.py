@@ -12,10 +12,10 @@ import os
 import re
 import typing as t
 
-from .._starts.environment import format_environment
+from .._starts.environment_files import format_environment
 
 
-class Command(t.TypedDict):
+class OrchestratorCommand(t.TypedDict):
     """A command that starts an orchestrator."""
 
     python: str
@@ -29,15 +29,15 @@ class _OptionalCommandKeys(t.TypedDict, total=False):
     overridden: t.Sequence[str]
 
 
-class CommandOf(_OptionalCommandKeys):
+class CommandRequest(_OptionalCommandKeys):
     """The service whose original command is requested, and the command to use if the node has none."""
 
     service: str
     port: int
-    otherwise: Command
+    otherwise: OrchestratorCommand
 
 
-class Entry(t.TypedDict, total=False):
+class FileEntry(t.TypedDict, total=False):
     """A desired file.
 
     Exactly one of the keys in `CONTENT_KEYS`, or one edit, is set. The others are missing or None.
@@ -55,7 +55,7 @@ class Entry(t.TypedDict, total=False):
     revision: str | None
     branch: str | None
     # This requests the command with which the node originally started its orchestrator. See `original_command`.
-    command_of: CommandOf | None
+    command_of: CommandRequest | None
     # These keys edit a file that the collection does not own. `on_start` edits a container's on-start script, using
     # `block` and `without`. `at_end` appends to a file in which the last setting wins. `disable_lines` and `block` edit
     # any text, and `seeds` edits the seed lists in Python source.
@@ -77,8 +77,8 @@ class Entry(t.TypedDict, total=False):
     brief: bool
 
 
-FORMS = ("content", "content_base64", "secret", "environment", "link", "revision", "command_of")
-EDITS = ("on_start", "at_end", "disable_lines", "seeds")
+CONTENT_KEYS = ("content", "content_base64", "secret", "environment", "link", "revision", "command_of")
+EDIT_KEYS = ("on_start", "at_end", "disable_lines", "seeds")
 
 
 class GenerationError(Exception):
@@ -94,19 +94,19 @@ def digest(content: bytes) -> str:
     return hashlib.sha256(content).hexdigest()
 
 
-def is_secret(entry: Entry) -> bool:
+def is_secret(entry: FileEntry) -> bool:
     """Return whether only the owner of the file may read it."""
     return any(entry.get(name) is not None for name in ("secret", "environment", "command_of"))
 
 
-def is_edit(entry: Entry) -> bool:
+def is_edit(entry: FileEntry) -> bool:
     """Return whether an entry edits an existing file instead of replacing it."""
-    return any(entry.get(name) for name in EDITS) or entry.get("block") is not None
+    return any(entry.get(name) for name in EDIT_KEYS) or entry.get("block") is not None
 
 
 def content_of(entry: t.Mapping[str, object]) -> bytes:
     """Return the content of an entry that describes a whole file."""
-    typed_entry = t.cast(Entry, entry)
+    typed_entry = t.cast(FileEntry, entry)
     secret, environment, encoded = (
         typed_entry.get("secret"),
         typed_entry.get("environment"),
@@ -122,13 +122,13 @@ def content_of(entry: t.Mapping[str, object]) -> bytes:
     return str(typed_entry["content"]).encode("utf-8")
 
 
-def generation_id(entries: t.Iterable[Entry], remove: t.Iterable[str]) -> str:
+def generation_id(entries: t.Iterable[FileEntry], remove: t.Iterable[str]) -> str:
     """Return the default identity of a generation, which is a digest of all its entries."""
     texts = sorted(json.dumps(dict(entry), sort_keys=True, default=str) for entry in entries)
     return digest("\n".join([*texts, *sorted(remove)]).encode("utf-8"))
 
 
-def faults_of(entries: t.Sequence[Entry], remove: t.Sequence[str]) -> list[str]:
+def validate_entries(entries: t.Sequence[FileEntry], remove: t.Sequence[str]) -> list[str]:
     """Validate the entries without accessing the node, and return one message for each error."""
     errors: list[str] = []
     seen: set[str] = set()
@@ -152,17 +152,17 @@ def _path_errors(path: str, seen: t.Container[str]) -> t.Iterator[str]:
         yield "the path is listed twice; list it once, in files or in remove"
 
 
-def _content_errors(entry: Entry) -> t.Iterator[str]:
-    edits = [name for name in EDITS if entry.get(name)]
+def _content_errors(entry: FileEntry) -> t.Iterator[str]:
+    edits = [name for name in EDIT_KEYS if entry.get(name)]
     if not edits and entry.get("block") is not None:
         edits = ["block"]
-    content_keys = [name for name in FORMS if entry.get(name) is not None] + edits
+    content_keys = [name for name in CONTENT_KEYS if entry.get(name) is not None] + edits
     if len(content_keys) != 1:
-        yield f"give exactly one of {', '.join(FORMS)}, or an edit ({', '.join(EDITS)})"
+        yield f"give exactly one of {', '.join(CONTENT_KEYS)}, or an edit ({', '.join(EDIT_KEYS)})"
     if entry.get("seeds"):
-        from .._release.seed_edit import seed_faults
+        from .._release.seed_edit import validate_seeds
 
-        yield from seed_faults(entry["seeds"])
+        yield from validate_seeds(entry["seeds"])
     if entry.get("link") == "":
         yield "the link has no target"
     mode = entry.get("mode")

@@ -18,10 +18,10 @@ from __future__ import annotations
 import time
 import typing as t
 
-from .states import State, States
+from .path_states import PathState, PathStates
 
 # Earlier releases used `withdrawn` for a generation that was rolled back before it was proved.
-Status = t.Literal["applied", "replaced", "rolled_back", "withdrawn"]
+RecordStatus = t.Literal["applied", "replaced", "rolled_back", "withdrawn"]
 
 
 class Situation(t.TypedDict, total=False):
@@ -40,12 +40,12 @@ class _RequiredRecordKeys(t.TypedDict):
     time: float
     proved: float | None
     situation: Situation | None
-    before: States
-    after: States
-    status: Status
+    before: PathStates
+    after: PathStates
+    status: RecordStatus
 
 
-class Record(_RequiredRecordKeys, total=False):
+class GenerationRecord(_RequiredRecordKeys, total=False):
     """What the node stores about a generation."""
 
     # These are the run that wrote the record, and the oldest run that rolling it back undoes. See `runs_undone_by`.
@@ -54,13 +54,13 @@ class Record(_RequiredRecordKeys, total=False):
     # Once the generation is no longer applied, these are the time of that change and the state of its files just
     # before.
     left: float
-    found: States
+    found: PathStates
 
 
-class Pending(t.TypedDict):
+class PendingChange(t.TypedDict):
     """An unfinished change, with the states before it and its temporary files."""
 
-    before: States
+    before: PathStates
     staged: list[str]
 
 
@@ -68,38 +68,38 @@ class History(t.TypedDict):
     """The content of `history.json`."""
 
     # The records are ordered by `sequence`.
-    records: list[Record]
+    records: list[GenerationRecord]
     # This is the state of each path before the first generation.
-    origin: States
-    pending: Pending | None
+    origin: PathStates
+    pending: PendingChange | None
 
 
-class Runs(t.NamedTuple):
+class RunRange(t.NamedTuple):
     """The range of runs that a rollback undoes. Run names sort by time."""
 
     oldest: str
     newest: str
 
 
-class Step(t.NamedTuple):
+class Transition(t.NamedTuple):
     """A rollback or a reapplication: the records it affects, the states it restores, and the resulting generation."""
 
-    records: list[Record]
-    states: States
+    records: list[GenerationRecord]
+    states: PathStates
     generation: str | None
 
 
-def applied(history: History) -> list[Record]:
+def applied(history: History) -> list[GenerationRecord]:
     """Return the applied records, newest first."""
     return [record for record in reversed(history["records"]) if record["status"] == "applied"]
 
 
-def current(history: History) -> Record | None:
+def current(history: History) -> GenerationRecord | None:
     """Return the record of the current generation, or None if there is none."""
     return next(iter(applied(history)), None)
 
 
-def runs_of(record: Record) -> Runs:
+def runs_undone_by(record: GenerationRecord) -> RunRange:
     """Return the runs that rolling back a record undoes.
 
     Earlier releases did not record run names. For their records, the names are derived from times, in whole seconds.
@@ -107,18 +107,18 @@ def runs_of(record: Record) -> Runs:
     written_at, proved_at = record["time"], record["proved"]
     # Those releases merged records of the same generation, so the first one was proved before the last one was written.
     oldest = record.get("since") or _run_name_at(min(written_at, proved_at or written_at))
-    return Runs(oldest, record.get("run") or _run_name_at(written_at))
+    return RunRange(oldest, record.get("run") or _run_name_at(written_at))
 
 
 def _run_name_at(seconds: float) -> str:
     return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(seconds))
 
 
-def written(
+def after_write(
     history: History,
     generation: str,
-    before: States,
-    after: States,
+    before: PathStates,
+    after: PathStates,
     situation: Situation | None,
     now: float,
     keep: int,
@@ -127,10 +127,10 @@ def written(
     """Return the history after `run` has changed the files of `generation` from `before` to `after`."""
     connected_generation = situation.get("generation") if situation and situation.get("connected") else None
     if connected_generation:
-        history = proved(history, connected_generation, now) or history
+        history = mark_proved(history, connected_generation, now) or history
     current_record = current(history)
     run = run or _run_name_at(now)
-    record: Record = {
+    record: GenerationRecord = {
         "sequence": 1 + max([other["sequence"] for other in history["records"]], default=0),
         "generation": generation,
         "time": now,
@@ -144,7 +144,7 @@ def written(
     }
     records = list(history["records"])
     if current_record is not None and current_record["situation"] is not None and not current_record["proved"]:
-        replaced: Record = {**current_record, "status": "replaced", "left": now, "found": before}
+        replaced: GenerationRecord = {**current_record, "status": "replaced", "left": now, "found": before}
         records = [replaced if other is current_record else other for other in records]
         record = _merge(current_record, record)
     elif current_record is not None and current_record["generation"] == generation and not _changes_checkout(after):
@@ -154,22 +154,22 @@ def written(
     return {"records": _prune([*records, record], keep), "origin": origin, "pending": None}
 
 
-def _changes_checkout(after: States) -> bool:
+def _changes_checkout(after: PathStates) -> bool:
     return any(state["kind"] == "checkout" for state in after.values())
 
 
-def _merge(older: Record, newer: Record) -> Record:
+def _merge(older: GenerationRecord, newer: GenerationRecord) -> GenerationRecord:
     """Merge two records into one whose rollback undoes both."""
     return {
         **newer,
         "before": {**newer["before"], **older["before"]},
         "after": {**older["after"], **newer["after"]},
         "situation": older["situation"],
-        "since": runs_of(older).oldest,
+        "since": runs_undone_by(older).oldest,
     }
 
 
-def _prune(records: list[Record], keep: int) -> list[Record]:
+def _prune(records: list[GenerationRecord], keep: int) -> list[GenerationRecord]:
     """Keep the newest `keep` applied records and as many others. Older applied records are merged into the oldest."""
     keep = max(1, keep)
     applied_records = [record for record in records if record["status"] == "applied"]
@@ -179,7 +179,9 @@ def _prune(records: list[Record], keep: int) -> list[Record]:
     return sorted([*applied_records, *others[-keep:]], key=lambda record: int(record["sequence"]))
 
 
-def step_back(history: History, generation: str | None, unproved_only: bool, run: str | None = None) -> Step | None:
+def plan_rollback(
+    history: History, generation: str | None, unproved_only: bool, run: str | None = None
+) -> Transition | None:
     """Plan a rollback from the current generation to the previous proved one, or to the origin.
 
     With `run`, the rollback leads to the generation from before that run. The result is None if:
@@ -195,46 +197,46 @@ def step_back(history: History, generation: str | None, unproved_only: bool, run
         return None
     count = 1 if run is None else _count_since(run, records)
     if count == len(records):
-        return step_to_origin(history)
+        return plan_rollback_to_origin(history)
     states = {path: state for record in records[:count] for path, state in record["before"].items()}
-    return Step(records[:count], states, records[count]["generation"]) if count else None
+    return Transition(records[:count], states, records[count]["generation"]) if count else None
 
 
-def _count_since(run: str, records: t.Sequence[Record]) -> int:
+def _count_since(run: str, records: t.Sequence[GenerationRecord]) -> int:
     """Count how many of the `records`, which are sorted newest first, were written by `run` and later runs."""
-    written_by = [(number, runs_of(record)) for number, record in enumerate(records, 1)]
+    written_by = [(number, runs_undone_by(record)) for number, record in enumerate(records, 1)]
     # The clocks of two controllers may differ, so a record of the run itself takes precedence over a comparison of
     # times.
     exact = [number for number, runs in written_by if run in runs]
     return max(exact or [number for number, runs in written_by if runs.newest >= run], default=0)
 
 
-def step_to_origin(history: History) -> Step | None:
+def plan_rollback_to_origin(history: History) -> Transition | None:
     """Plan a rollback to the state before the first generation. Return None if no generation is applied."""
     records = applied(history)
-    return Step(records, history["origin"], None) if records else None
+    return Transition(records, history["origin"], None) if records else None
 
 
-def after_step_back(history: History, step: Step, before: States, now: float) -> History:
+def after_rollback(history: History, step: Transition, before: PathStates, now: float) -> History:
     """Return the history after a rollback. `before` has the states of the files before it."""
-    records: list[Record] = [
+    records: list[GenerationRecord] = [
         {**record, "status": "rolled_back", "left": now, "found": before} if record in step.records else record
         for record in history["records"]
     ]
     return {"records": records, "origin": history["origin"] if step.generation else {}, "pending": None}
 
 
-def step_forward(history: History) -> Step | None:
+def plan_reapply(history: History) -> Transition | None:
     """Plan how to reapply what the last rollback undid. Return None if anything else has happened since."""
     last = next(reversed(history["records"]), None)
     if last is None or last["status"] not in ("rolled_back", "withdrawn"):
         return None
     undone_together = [record for record in history["records"] if record.get("left") == last["left"]]
     records = [record for record in undone_together if record["status"] != "replaced"]
-    return Step(records, last["found"], last["generation"])
+    return Transition(records, last["found"], last["generation"])
 
 
-def after_step_forward(history: History, step: Step, before: States) -> History:
+def after_reapply(history: History, step: Transition, before: PathStates) -> History:
     """Return the history after a reapplication. `before` has the states of the files before it."""
     records = [record.copy() for record in history["records"]]
     for record in records:
@@ -244,19 +246,19 @@ def after_step_forward(history: History, step: Step, before: States) -> History:
     return {"records": records, "origin": {**before, **history["origin"]}, "pending": None}
 
 
-def proved(history: History, generation: str, now: float) -> History | None:
+def mark_proved(history: History, generation: str, now: float) -> History | None:
     """Return the history with `generation` marked as proved, or None if it is not current or is already proved."""
     current_record = current(history)
     if current_record is None or current_record["generation"] != generation or current_record["proved"]:
         return None
-    marked: Record = {**current_record, "proved": now}
+    marked: GenerationRecord = {**current_record, "proved": now}
     records = [marked if record is current_record else record for record in history["records"]]
     return {**history, "records": records}
 
 
-def contents_used(history: History) -> set[str]:
+def referenced_digests(history: History) -> set[str]:
     """Return the digests of all file contents that the history refers to."""
-    state_maps: list[t.Mapping[str, State]] = [history["origin"]]
+    state_maps: list[t.Mapping[str, PathState]] = [history["origin"]]
     if history["pending"]:
         state_maps.append(history["pending"]["before"])
     for record in history["records"]:

@@ -10,8 +10,8 @@ import typing as t
 
 from .._node import command, firewall
 from .entries import GenerationError
-from .states import needs_daemon_reload
-from .written import DROP_IN
+from .managed_files import DROP_IN
+from .path_states import needs_daemon_reload
 
 _MANAGED_START_SCRIPT = "/etc/ringrift/start"
 _SYSTEMCTL_TIMEOUT = 60.0
@@ -30,7 +30,7 @@ def reload(paths: t.Sequence[str]) -> None:
             for path in paths:
                 if os.path.basename(path) == DROP_IN and os.path.exists(path):
                     _check_drop_in(path)
-        firewall_error = firewall.follow(paths)
+        firewall_error = firewall.apply_changed_files(paths)
     except (OSError, TimeoutError) as exc:
         raise GenerationError(f"{exc}; nothing was changed") from exc
     if firewall_error:

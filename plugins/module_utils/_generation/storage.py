@@ -11,21 +11,21 @@ import os
 import stat
 import typing as t
 
-from .._node import files, formats, rights
+from .._node import files, formats, privileges
 from .._release.checkout import Checkout
-from .._release.rules import ReleaseError
-from . import entries, first_format, history, states
+from .._release.layout import ReleaseError
+from . import entries, history, legacy_history, path_states
 from .entries import GenerationError
 from .history import History
-from .states import ABSENT, State, States
-from .written import FIRST_RECORDS, LARGEST_FILE
+from .managed_files import LEGACY_RECORDS_FOLDER, MAX_FILE_SIZE
+from .path_states import ABSENT, PathState, PathStates
 
 # This is the format version of the history. Version 2 has no version key, and version 1 has several files (see
 # `legacy_history`).
 FORMAT = 3
 # This hook is called with the changed paths once the files are in place. If it raises GenerationError, the change is
 # undone.
-Finish = t.Callable[[t.Sequence[str]], None]
+PostChangeHook = t.Callable[[t.Sequence[str]], None]
 
 
 class Storage:
@@ -35,7 +35,7 @@ class Storage:
     of the history into place. If a run is killed before that step, the next run undoes its change.
     """
 
-    def __init__(self, folder: str, finish: Finish | None = None) -> None:
+    def __init__(self, folder: str, finish: PostChangeHook | None = None) -> None:
         self.folder = folder
         self.finish = finish
         self.contents: dict[str, bytes] = {}
@@ -74,7 +74,7 @@ class Storage:
     def content(self, digest: str) -> bytes:
         """Return the stored content with this digest. Raises OSError."""
         if digest not in self.contents:
-            self.contents[digest] = files.read(self._path("blobs", digest), LARGEST_FILE)
+            self.contents[digest] = files.read(self._path("blobs", digest), MAX_FILE_SIZE)
         return self.contents[digest]
 
     def remember(self, content: bytes) -> str:
@@ -83,7 +83,7 @@ class Storage:
         self.contents[digest] = content
         return digest
 
-    def state_of(self, path: str, checkout: bool = False) -> State:
+    def state_of(self, path: str, checkout: bool = False) -> PathState:
         """Read the current state of `path`. With `checkout`, the path is read as a git checkout."""
         if checkout:
             try:
@@ -92,31 +92,33 @@ class Storage:
             except ReleaseError as exc:
                 raise GenerationError(str(exc)) from exc
         try:
-            metadata = files.status(path)
+            metadata = files.lstat(path)
             if stat.S_ISLNK(metadata.st_mode):
-                return {"kind": "link", "target": files.target_of(path)}
+                return {"kind": "link", "target": files.read_link(path)}
             if not stat.S_ISREG(metadata.st_mode):
                 description = "directory" if stat.S_ISDIR(metadata.st_mode) else "device, socket or pipe"
                 return {"kind": "other", "what": description}
-            content = files.read(path, LARGEST_FILE + 1)
+            content = files.read(path, MAX_FILE_SIZE + 1)
         except (FileNotFoundError, NotADirectoryError):
             return ABSENT.copy()
         except OSError as exc:
             raise GenerationError(
                 f"{path} can't be read as the owner of its folder: {exc.strerror}; correct its owner or mode"
             ) from exc
-        if len(content) > LARGEST_FILE:
+        if len(content) > MAX_FILE_SIZE:
             raise GenerationError(
-                f"{path} is too large to back up (more than {LARGEST_FILE} bytes); move it away first"
+                f"{path} is too large to back up (more than {MAX_FILE_SIZE} bytes); move it away first"
             )
-        return self.file_with(content, stat.S_IMODE(metadata.st_mode), rights.Actor(metadata.st_uid, metadata.st_gid))
+        return self.file_with(
+            content, stat.S_IMODE(metadata.st_mode), privileges.Actor(metadata.st_uid, metadata.st_gid)
+        )
 
-    def file_with(self, content: bytes, mode: int, owner: rights.Actor) -> State:
+    def file_with(self, content: bytes, mode: int, owner: privileges.Actor) -> PathState:
         """Return the state of a file with this content, and keep the content in memory."""
         digest = self.remember(content)
         return {"kind": "file", "sha256": digest, "mode": f"{mode:04o}", "uid": owner.uid, "gid": owner.gid}
 
-    def change(self, before: States, after: States, old_history: History, new_history: History) -> None:
+    def change(self, before: PathStates, after: PathStates, old_history: History, new_history: History) -> None:
         """Change all files and the history, or nothing. New files are staged in their folder and then renamed."""
         self._write_contents(self._missing_digests(before))
         new_digests = self._missing_digests(after)
@@ -129,17 +131,17 @@ class Storage:
         }
         self.save(old_history)
         path = self._path("history.json")
-        with files.opened_folder(self.folder) as state_folder:
+        with files.open_folder(self.folder) as state_folder:
             try:
                 self._write_contents(new_digests)
                 files.create(state_folder, os.path.basename(staged_history), _serialize(new_history), 0o600)
                 for path, state in after.items():
                     self._stage(path, staged[path], state)
-                for path, state in states.in_safe_order(after):
+                for path, state in path_states.in_safe_order(after):
                     self._put_in_place(path, staged[path], state)
                 if self.finish is not None:
                     self.finish(list(after))
-                files.land(state_folder, os.path.basename(staged_history), "history.json")
+                files.rename_into_place(state_folder, os.path.basename(staged_history), "history.json")
             except (OSError, GenerationError, ReleaseError) as exc:
                 self._undo(old_history)
                 if isinstance(exc, GenerationError):
@@ -149,7 +151,7 @@ class Storage:
                 raise GenerationError(f"{path} can't be written: {exc.strerror or exc}; nothing was changed") from exc
         self._remove_unused(old_history, new_history)
 
-    def _missing_digests(self, state_map: States) -> list[str]:
+    def _missing_digests(self, state_map: PathStates) -> list[str]:
         """Return the digests of the contents that are not stored yet."""
         digests = dict.fromkeys(state["sha256"] for state in state_map.values() if state["kind"] == "file")
         return [digest for digest in digests if not os.path.exists(self._path("blobs", digest))]
@@ -158,19 +160,19 @@ class Storage:
         for digest in digests:
             files.write(self._path("blobs", digest), self.content(digest), 0o600)
 
-    def _stage(self, path: str, staged: str, state: State) -> None:
+    def _stage(self, path: str, staged: str, state: PathState) -> None:
         if state["kind"] in ("absent", "checkout"):
             return
         files.make_folders(os.path.dirname(path))
-        with files.opened_folder(os.path.dirname(path)) as folder:
+        with files.open_folder(os.path.dirname(path)) as folder:
             name = os.path.basename(staged)
             if state["kind"] == "link":
                 files.create_link(folder, name, state["target"])
             else:
-                owner = rights.Actor(state["uid"], state["gid"])
+                owner = privileges.Actor(state["uid"], state["gid"])
                 files.create(folder, name, self.content(state["sha256"]), int(state["mode"], 8), owner)
 
-    def _put_in_place(self, path: str, staged: str, state: State) -> None:
+    def _put_in_place(self, path: str, staged: str, state: PathState) -> None:
         if state["kind"] == "checkout":
             Checkout(path).switch(state["revision"], state["branch"])
             return
@@ -180,8 +182,8 @@ class Storage:
             if os.path.dirname(path).endswith(".service.d"):
                 files.remove_empty_folder(os.path.dirname(path))
             return
-        with files.opened_folder(os.path.dirname(path)) as folder:
-            files.land(folder, os.path.basename(staged), os.path.basename(path))
+        with files.open_folder(os.path.dirname(path)) as folder:
+            files.rename_into_place(folder, os.path.basename(staged), os.path.basename(path))
 
     def _undo(self, old_history: History) -> History:
         """Undo the pending change, if there is one, and return the resulting history.
@@ -196,9 +198,9 @@ class Storage:
                 files.remove(path)
         before = pending["before"]
         errors: list[str] = []
-        for path, state in states.in_safe_order(before):
+        for path, state in path_states.in_safe_order(before):
             try:
-                if not states.same(path, self.state_of(path, state["kind"] == "checkout"), state):
+                if not path_states.are_equal(path, self.state_of(path, state["kind"] == "checkout"), state):
                     staged = _staging_path(path)
                     self._stage(path, staged, state)
                     self._put_in_place(path, staged, state)
@@ -221,7 +223,7 @@ class Storage:
     def _read_history(self) -> History:
         path = self._path("history.json")
         try:
-            stored = json.loads(files.read(path, LARGEST_FILE))
+            stored = json.loads(files.read(path, MAX_FILE_SIZE))
         except (FileNotFoundError, NotADirectoryError):
             stored = None
         except (OSError, ValueError) as exc:
@@ -235,9 +237,9 @@ class Storage:
     def _with_first_format(self, later: History | None) -> History:
         """Merge the history of the second release, if there is one, with that of the first."""
         try:
-            first = first_format.read(self.folder)
+            first = legacy_history.read(self.folder)
         except (OSError, ValueError, KeyError) as exc:
-            records_folder = self._path(FIRST_RECORDS)
+            records_folder = self._path(LEGACY_RECORDS_FOLDER)
             raise GenerationError(
                 f"{records_folder} can't be read: {exc!r}; move it away to continue without it"
             ) from exc
@@ -245,9 +247,9 @@ class Storage:
             first["origin"].update(self._edited_sources(first))
         if later is None or first is None:
             return later or first or {"records": [], "origin": {}, "pending": None}
-        return first_format.combined(first, later, lambda path, digest: self._can_restore(path, digest, later))
+        return legacy_history.merge(first, later, lambda path, digest: self._can_restore(path, digest, later))
 
-    def only_seeds_differ(self, current: State, stored: State) -> bool:
+    def only_seeds_differ(self, current: PathState, stored: PathState) -> bool:
         """Return whether a source file and its stored copy differ only in their seed lists."""
         from .._release.seed_edit import same_except_seeds
 
@@ -258,13 +260,13 @@ class Storage:
         except OSError:
             return False
 
-    def _edited_sources(self, first: History) -> States:
+    def _edited_sources(self, first: History) -> PathStates:
         """Return the original states of the files whose seeds the first release edited, unless they changed since."""
-        originals: States = {}
-        for path, backup in first_format.backups(first["origin"]):
+        originals: PathStates = {}
+        for path, backup in legacy_history.find_backups(first["origin"]):
             with contextlib.suppress(OSError, GenerationError):
                 state = self.state_of(path)
-                before: State = {**state, "sha256": self.remember(files.read(backup, LARGEST_FILE)), "seeds": True}
+                before: PathState = {**state, "sha256": self.remember(files.read(backup, MAX_FILE_SIZE)), "seeds": True}
                 if path not in originals and self.only_seeds_differ(state, before):
                     originals[path] = before
         return originals
@@ -279,13 +281,13 @@ class Storage:
             if state["kind"] == "file":
                 return any(
                     self.remember(candidate) == digest
-                    for candidate in first_format.possible_originals(self.content(state["sha256"]))
+                    for candidate in legacy_history.possible_originals(self.content(state["sha256"]))
                 )
         return False
 
     def _convert(self) -> None:
         """Convert the history of an earlier release to the current format."""
-        if os.path.isdir(self._path(FIRST_RECORDS)):
+        if os.path.isdir(self._path(LEGACY_RECORDS_FOLDER)):
             converted = self._read_history()
             self._write_contents(
                 digest for digest in self._missing_digests(converted["origin"]) if digest in self.contents
@@ -294,7 +296,7 @@ class Storage:
             # The second release writes a history without a version. If it runs again, these records must not be merged
             # a second time.
             with contextlib.suppress(OSError):
-                os.rename(self._path(FIRST_RECORDS), self._path(f"{FIRST_RECORDS}-read"))
+                os.rename(self._path(LEGACY_RECORDS_FOLDER), self._path(f"{LEGACY_RECORDS_FOLDER}-read"))
 
     def _remove_unused(self, old_history: History, new_history: History) -> None:
         """Delete the contents that only `old_history` refers to.
@@ -302,12 +304,12 @@ class Storage:
         Unknown files stay. Another release may have written them, and they may be the only copy of the original files.
         """
         with contextlib.suppress(OSError):
-            for digest in history.contents_used(old_history) - history.contents_used(new_history):
+            for digest in history.referenced_digests(old_history) - history.referenced_digests(new_history):
                 files.remove(self._path("blobs", digest))
 
 
 def _staging_path(path: str) -> str:
-    return os.path.join(os.path.dirname(path), files.hidden_name(os.path.basename(path)))
+    return os.path.join(os.path.dirname(path), files.random_hidden_name(os.path.basename(path)))
 
 
 def _serialize(new_history: History) -> bytes:

@@ -12,14 +12,14 @@ import os
 import time
 import typing as t
 
-from .._node import files, rights
-from .._starts import on_start
-from .._starts.reader import script_reader
-from . import checks, edits, entries, history, states
-from .entries import CommandOf, Entry, GenerationError
-from .history import History, Situation, Step
-from .states import ABSENT, MARKS, Diff, State, States
-from .storage import Finish, Storage
+from .._node import files, privileges
+from .._starts import on_start_edit
+from .._starts.discovery import script_reader
+from . import entries, history, path_states, preflight, text_edits
+from .entries import CommandRequest, FileEntry, GenerationError
+from .history import History, Situation, Transition
+from .path_states import ABSENT, DIFF_FLAGS, Diff, PathState, PathStates
+from .storage import PostChangeHook, Storage
 
 
 class WritableBy(t.TypedDict):
@@ -44,7 +44,7 @@ class _RequiredResultKeys(t.TypedDict):
     diff: list[Diff]
 
 
-class Result(_RequiredResultKeys, total=False):
+class GenerationResult(_RequiredResultKeys, total=False):
     """The result of the module `node_config`. The optional keys are present after a rollback."""
 
     situation: Situation | None
@@ -56,7 +56,9 @@ class Result(_RequiredResultKeys, total=False):
 class Store:
     """Writes generations and restores earlier ones. `history` plans each change, and `storage` carries it out."""
 
-    def __init__(self, folder: str, clock: t.Callable[[], float] = time.time, finish: Finish | None = None) -> None:
+    def __init__(
+        self, folder: str, clock: t.Callable[[], float] = time.time, finish: PostChangeHook | None = None
+    ) -> None:
         """Keep the generations in `folder`. `clock` returns epoch seconds."""
         self.clock = clock
         self.storage = Storage(folder, finish)
@@ -65,7 +67,7 @@ class Store:
 
     def present(
         self,
-        desired: t.Sequence[Entry],
+        desired: t.Sequence[FileEntry],
         remove: t.Sequence[str] = (),
         generation: str | None = None,
         keep: int = 5,
@@ -73,20 +75,20 @@ class Store:
         situation: Situation | None = None,
         writable_by: WritableBy | None = None,
         run: str | None = None,
-    ) -> Result:
+    ) -> GenerationResult:
         """Write the `desired` files. `situation` and `run` are stored, and a later rollback returns them."""
-        errors = entries.faults_of(desired, remove)
+        errors = entries.validate_entries(desired, remove)
         if errors:
             raise GenerationError(errors)
         generation = generation or entries.generation_id(desired, remove)
         with self.storage.opened(check) as old_history:
             before, after = self._desired_states(desired, remove, check, writable_by)
-            changed = states.changed(before, after)
+            changed = path_states.changed_paths(before, after)
             current_record = history.current(old_history)
             previous = current_record["generation"] if current_record else None
             if changed and not check:
                 old, new = ({path: state_map[path] for path in changed} for state_map in (before, after))
-                new_history = history.written(old_history, generation, old, new, situation, self.clock(), keep, run)
+                new_history = history.after_write(old_history, generation, old, new, situation, self.clock(), keep, run)
                 self.storage.change(old, new, old_history, new_history)
             current = generation if changed or previous is None else previous
             result = self._result(before, after, current, previous, f"wrote generation {current}")
@@ -97,26 +99,30 @@ class Store:
             )
             return result
 
-    def rolled_back(self, generation: str | None = None, check: bool = False, run: str | None = None) -> Result:
+    def rolled_back(
+        self, generation: str | None = None, check: bool = False, run: str | None = None
+    ) -> GenerationResult:
         """Roll back to the last proved generation before the current one or before `run`, or to the original files."""
-        return self._apply_transition(check, lambda old_history: history.step_back(old_history, generation, False, run))
+        return self._apply_transition(
+            check, lambda old_history: history.plan_rollback(old_history, generation, False, run)
+        )
 
-    def withdrawn(self, generation: str | None = None, check: bool = False) -> Result:
+    def withdrawn(self, generation: str | None = None, check: bool = False) -> GenerationResult:
         """Roll back like `rolled_back`, but only if the current generation is not proved."""
-        return self._apply_transition(check, lambda old_history: history.step_back(old_history, generation, True))
+        return self._apply_transition(check, lambda old_history: history.plan_rollback(old_history, generation, True))
 
-    def absent(self, check: bool = False) -> Result:
+    def absent(self, check: bool = False) -> GenerationResult:
         """Restore the original files, as they were before the first generation."""
-        return self._apply_transition(check, history.step_to_origin)
+        return self._apply_transition(check, history.plan_rollback_to_origin)
 
-    def forward(self, check: bool = False) -> Result:
+    def forward(self, check: bool = False) -> GenerationResult:
         """Reapply what the last rollback undid, for example because the restored files do not work."""
-        return self._apply_transition(check, history.step_forward, forward=True)
+        return self._apply_transition(check, history.plan_reapply, forward=True)
 
-    def proved(self, generation: str, check: bool = False) -> Result:
+    def proved(self, generation: str, check: bool = False) -> GenerationResult:
         """Record that a process with `generation` has joined the cluster. The generation's files do not change."""
         with self.storage.opened(check) as old_history:
-            new_history = history.proved(old_history, generation, self.clock())
+            new_history = history.mark_proved(old_history, generation, self.clock())
             if new_history is not None and not check:
                 self.storage.save(new_history)
             return self._unchanged(new_history or old_history)
@@ -133,7 +139,9 @@ class Store:
 
     # --- rollback and reapplication ----------------------------------------------------------------------------------
 
-    def _apply_transition(self, check: bool, plan: t.Callable[[History], Step | None], forward: bool = False) -> Result:
+    def _apply_transition(
+        self, check: bool, plan: t.Callable[[History], Transition | None], forward: bool = False
+    ) -> GenerationResult:
         """Carry out the transition that `plan` returns for the current history."""
         with self.storage.opened(check) as old_history:
             transition = plan(old_history)
@@ -141,11 +149,11 @@ class Store:
                 return self._unchanged(old_history)
             before, after = self._states_of_transition(transition)
             if not check:
-                changed = {path: before[path] for path in states.changed(before, after)}
+                changed = {path: before[path] for path in path_states.changed_paths(before, after)}
                 if forward:
-                    new_history = history.after_step_forward(old_history, transition, changed)
+                    new_history = history.after_reapply(old_history, transition, changed)
                 else:
-                    new_history = history.after_step_back(old_history, transition, before, self.clock())
+                    new_history = history.after_rollback(old_history, transition, before, self.clock())
                 self.storage.change(changed, {path: after[path] for path in changed}, old_history, new_history)
             current_record = history.current(old_history)
             previous = current_record["generation"] if current_record else None
@@ -163,23 +171,23 @@ class Store:
                 result["done"].append(f"could not restore files that an earlier release deleted: {', '.join(lost)}")
             oldest, newest = transition.records[-1], transition.records[0]
             result["situation"] = oldest["situation"]
-            result["runs"] = [history.runs_of(oldest).oldest, history.runs_of(newest).newest]
+            result["runs"] = [history.runs_undone_by(oldest).oldest, history.runs_undone_by(newest).newest]
             result["written_at"] = newest["time"]
             return result
 
-    def _states_of_transition(self, transition: Step) -> tuple[States, States]:
+    def _states_of_transition(self, transition: Transition) -> tuple[PathStates, PathStates]:
         """Return the current and the restored states of a transition. Raises GenerationError if one can't be restored.
 
         A source file that has been updated in the meantime is skipped, because its old copy would not fit the new code.
         """
-        before: States = {}
-        after: States = {}
+        before: PathStates = {}
+        after: PathStates = {}
         for path, state in transition.states.items():
             if state["kind"] == "lost":
                 continue
             current_state = self.storage.state_of(path, state["kind"] == "checkout")
             if not state.get("seeds") or self.storage.only_seeds_differ(current_state, state):
-                for flag in MARKS:
+                for flag in DIFF_FLAGS:
                     if state.get(flag):
                         current_state[flag] = True
                 before[path], after[path] = current_state, state
@@ -188,13 +196,13 @@ class Store:
             raise GenerationError(errors)
         return before, after
 
-    def _restore_errors(self, before: States, after: States) -> list[str]:
+    def _restore_errors(self, before: PathStates, after: PathStates) -> list[str]:
         """Return the reasons why earlier states can't be restored."""
         errors: list[str] = []
         for path, state in after.items():
             if before[path]["kind"] == "other":
                 errors.append(f"{path} is a {before[path]['what']} now; move it away, then repeat the run")
-            if state["kind"] == "link" and not os.path.lexists(states.link_target(path, state)):
+            if state["kind"] == "link" and not os.path.lexists(path_states.link_target(path, state)):
                 errors.append(f"{path} pointed to {state['target']}, which is gone; install it, then repeat the run")
             if state["kind"] == "file":
                 try:
@@ -206,14 +214,14 @@ class Store:
     # --- desired states ----------------------------------------------------------------------------------------------
 
     def _desired_states(
-        self, desired: t.Sequence[Entry], remove: t.Sequence[str], check: bool, writable_by: WritableBy | None
-    ) -> tuple[States, States]:
+        self, desired: t.Sequence[FileEntry], remove: t.Sequence[str], check: bool, writable_by: WritableBy | None
+    ) -> tuple[PathStates, PathStates]:
         """Return the current and the desired state of each path. Raises GenerationError with all errors at once."""
         errors: list[str] = []
-        before: States = {}
-        after: States = {}
+        before: PathStates = {}
+        after: PathStates = {}
         written_paths = {entry["path"] for entry in desired if entry.get("link") is None}
-        removed: list[Entry] = [{"path": path} for path in remove]
+        removed: list[FileEntry] = [{"path": path} for path in remove]
         for entry in [*desired, *removed]:
             path = entry["path"]
             try:
@@ -235,21 +243,23 @@ class Store:
                 errors.append(f"{path}: {exc.args[0]}")
         if writable_by:
             try:
-                errors += checks.unwritable(writable_by["user"], writable_by["paths"])
+                errors += preflight.check_write_access(writable_by["user"], writable_by["paths"])
             except LookupError as exc:
                 errors.append(str(exc.args[0]))
         if errors:
             raise GenerationError(errors)
         return before, after
 
-    def _desired_state(self, entry: Entry, before: State, check: bool, written_paths: t.Container[str]) -> State:
+    def _desired_state(
+        self, entry: FileEntry, before: PathState, check: bool, written_paths: t.Container[str]
+    ) -> PathState:
         path = entry["path"]
         revision, link, command_of = entry.get("revision"), entry.get("link"), entry.get("command_of")
         if revision is not None:
             return {"kind": "checkout", "revision": revision, "branch": entry.get("branch")}
         if link is not None:
-            state: State = {"kind": "link", "target": link}
-            target = states.link_target(path, state)
+            state: PathState = {"kind": "link", "target": link}
+            target = path_states.link_target(path, state)
             if not check and target not in written_paths and not os.path.exists(target):
                 raise GenerationError(f"{path} should point to {target}, which doesn't exist; install it first")
             return state
@@ -265,15 +275,17 @@ class Store:
             )
         return self._file_state(path, entries.content_of(entry), mode, owner)
 
-    def _original_command(self, request: CommandOf, before: State) -> bytes:
+    def _original_command(self, request: CommandRequest, before: PathState) -> bytes:
         """Return the script with the node's original command. An existing script is kept."""
-        from . import own_command
+        from . import original_command
 
         existing = self.storage.content(before["sha256"]) if before["kind"] == "file" else b""
-        script = own_command.content(existing.decode("utf-8", "surrogateescape"), request, self.storage.folder)
+        script = original_command.desired_script(
+            existing.decode("utf-8", "surrogateescape"), request, self.storage.folder
+        )
         return script.encode("utf-8", "surrogateescape")
 
-    def _edited_state(self, entry: Entry, before: State) -> State:
+    def _edited_state(self, entry: FileEntry, before: PathState) -> PathState:
         path = entry["path"]
         if entry.get("seeds"):
             return self._with_seeds(path, entry["seeds"], before)
@@ -291,11 +303,13 @@ class Store:
             text = self.storage.content(before["sha256"]).decode("utf-8", "surrogateescape")
             if "\0" in text:
                 raise GenerationError(f"{path} is not a text file; edit it by hand")
-            mode, owner = before["mode"], rights.Actor(before["uid"], before["gid"])
-        edited = self._edit_on_start_script(entry, text) if entry.get("on_start") else edits.edited(text, entry)
+            mode, owner = before["mode"], privileges.Actor(before["uid"], before["gid"])
+        edited = (
+            self._edit_on_start_script(entry, text) if entry.get("on_start") else text_edits.apply_edit(text, entry)
+        )
         return self._file_state(path, edited.encode("utf-8", "surrogateescape"), mode, owner)
 
-    def _with_seeds(self, path: str, seeds: t.Sequence[str], before: State) -> State:
+    def _with_seeds(self, path: str, seeds: t.Sequence[str], before: PathState) -> PathState:
         """Return the state of a source file with `seeds` at the front of its seed lists.
 
         A file that can't be edited stays unchanged, because the seeds are on the command line as well.
@@ -313,13 +327,13 @@ class Store:
             return before
         if edited == source:
             return before
-        owner = rights.Actor(before["uid"], before["gid"])
+        owner = privileges.Actor(before["uid"], before["gid"])
         return {**self._file_state(path, edited, before["mode"], owner), "seeds": True}
 
-    def _edit_on_start_script(self, entry: Entry, text: str) -> str:
+    def _edit_on_start_script(self, entry: FileEntry, text: str) -> str:
         scripts = script_reader(files.Files(home="/root"))
-        edited = on_start.edit(text, entry.get("block") or "", entry.get("without") or (), scripts)
-        syntax_error = checks.shell_fault(entry["path"], edited.text) if edited.text != text else None
+        edited = on_start_edit.edit(text, entry.get("block") or "", entry.get("without") or (), scripts)
+        syntax_error = preflight.check_shell_syntax(entry["path"], edited.text) if edited.text != text else None
         errors = [
             *(f"{entry['path']}, {refusal}" for refusal in edited.refusals),
             *([syntax_error] if syntax_error else []),
@@ -328,12 +342,12 @@ class Store:
             raise GenerationError(errors)
         return edited.text
 
-    def _file_state(self, path: str, content: bytes, mode: str, owner: rights.Actor) -> State:
+    def _file_state(self, path: str, content: bytes, mode: str, owner: privileges.Actor) -> PathState:
         """Return the desired state of a file. A file in a user's folder always belongs to that user."""
         if os.geteuid() == 0:
             folder_owner = files.actor_at(os.path.dirname(path))
             owner = folder_owner if folder_owner.uid else owner
-        elif owner != rights.current():
+        elif owner != privileges.current_actor():
             raise GenerationError(
                 f"{path}: only root can change its owner to {files.user_name(owner.uid)}; run as root"
             )
@@ -342,11 +356,11 @@ class Store:
     # --- results -----------------------------------------------------------------------------------------------------
 
     def _result(
-        self, before: States, after: States, generation: str | None, previous: str | None, summary: str
-    ) -> Result:
-        changed = states.changed(before, after)
+        self, before: PathStates, after: PathStates, generation: str | None, previous: str | None, summary: str
+    ) -> GenerationResult:
+        changed = path_states.changed_paths(before, after)
         actions: list[ChangedFile] = [
-            {"path": path, "action": states.action(path, before[path], after[path])} for path in before
+            {"path": path, "action": path_states.change_kind(path, before[path], after[path])} for path in before
         ]
         changes = ", ".join(f"{file['path']} ({file['action']})" for file in actions if file["action"] != "unchanged")
         return {
@@ -355,11 +369,11 @@ class Store:
             "previous": previous,
             "files": actions,
             "done": [f"{summary}: {changes}"] if changes else [],
-            "daemon_reload": states.needs_daemon_reload(changed),
-            "diff": [states.diff(path, before[path], after[path], self.storage.content) for path in changed],
+            "daemon_reload": path_states.needs_daemon_reload(changed),
+            "diff": [path_states.diff(path, before[path], after[path], self.storage.content) for path in changed],
         }
 
-    def _unchanged(self, old_history: History) -> Result:
+    def _unchanged(self, old_history: History) -> GenerationResult:
         current_record = history.current(old_history)
         generation = current_record["generation"] if current_record else None
         return self._result({}, {}, generation, generation, "")

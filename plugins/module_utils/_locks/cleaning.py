@@ -18,18 +18,18 @@ import time
 import typing as t
 
 from .._node import files
-from .._node.rights import Actor, acting_as
+from .._node.privileges import Actor, acting_as
 from . import quarantine
 from .content import CLAIM, JSON, ORCHESTRATOR_LOCK, PID, free_claim
-from .judgement import FOREIGN, FREE, HELD, STALE, Judgement, Lock, LockFile, judge
-from .observation import DEFAULT_PORT, Observer, read_file, report
+from .evaluation import FOREIGN, FREE, HELD, STALE, LockEvaluation, LockFile, LockReport, evaluate_lock
+from .scanner import DEFAULT_PORT, LockScanner, read_lock_file, to_report
 
 DEFAULT_SETTLE = 2.0
-NONE, RESET, QUARANTINED, FAILED = "none", "reset", "quarantined", "failed"
+NO_ACTION, RESET, QUARANTINED, FAILED = "none", "reset", "quarantined", "failed"
 _ATTEMPTS = 15
 
 
-class CleanedLock(Lock):
+class CleanedLock(LockReport):
     """The evaluation of a lock file, and the action that was taken."""
 
     # This is `none`, `reset` (a claim file), `quarantined` (a PID file) or `failed`.
@@ -60,30 +60,30 @@ def clean(
     """
     verdicts_to_clear = (STALE, FOREIGN) if accept_foreign else (STALE,)
     results: list[CleanedLock] = []
-    with Observer(coordination_dir, port) as scanner:
+    with LockScanner(coordination_dir, port) as scanner:
         lock_files = scanner.files(logs_dir, paths)
         if settle and any(file.format in (JSON, PID) and file.claim is None for file in lock_files):
             time.sleep(settle)
             lock_files = scanner.files(logs_dir, paths)
         context = scanner.context(lock_files)
         for file in lock_files:
-            evaluation, action, error = judge(file, context), NONE, None
+            evaluation, action, error = evaluate_lock(file, context), NO_ACTION, None
             if evaluation.verdict in verdicts_to_clear and evaluation.format in (JSON, PID):
                 try:
                     _check_folder(file)
-                    quarantine_folder = quarantine.folder(quarantine_dir, scanner.coordination_dir)
+                    quarantine_folder = quarantine.choose_folder(quarantine_dir, scanner.coordination_dir)
                     action = _action_for(file, evaluation)
                     if not check:
                         evaluation, action = _clear(file, scanner, verdicts_to_clear, quarantine_folder)
                 except OSError as exc:
                     action, error = FAILED, f"{exc.filename or file.path}: {exc.strerror}"
-            results.append({**report(file, evaluation), "action": action, "error": error})
+            results.append({**to_report(file, evaluation), "action": action, "error": error})
             if log:
                 log(results[-1])
     return results
 
 
-def _action_for(file: LockFile, evaluation: Judgement) -> str:
+def _action_for(file: LockFile, evaluation: LockEvaluation) -> str:
     return RESET if evaluation.format == JSON and file.claim and file.claim.managed_by else QUARANTINED
 
 
@@ -96,17 +96,17 @@ def _check_folder(file: LockFile) -> None:
 
 
 def _clear(
-    file: LockFile, scanner: Observer, verdicts_to_clear: t.Container[str], quarantine_folder: str
-) -> tuple[Judgement, str]:
+    file: LockFile, scanner: LockScanner, verdicts_to_clear: t.Container[str], quarantine_folder: str
+) -> tuple[LockEvaluation, str]:
     """Evaluate a lock again and clear it. Return the last evaluation and the action taken. Raises OSError."""
     for attempt in range(_ATTEMPTS):
         time.sleep(attempt * 0.002)
-        current = read_file(file.folder, file.name)
+        current = read_lock_file(file.folder, file.name)
         if current is None:
-            return Judgement(FREE, "it is gone", file.format), NONE
-        evaluation = judge(current, scanner.context([current]))
+            return LockEvaluation(FREE, "it is gone", file.format), NO_ACTION
+        evaluation = evaluate_lock(current, scanner.context([current]))
         if evaluation.verdict not in verdicts_to_clear:
-            return evaluation, NONE
+            return evaluation, NO_ACTION
         action = _action_for(current, evaluation)
         with contextlib.ExitStack() as stack:
             if (current.name != CLAIM or _block_orchestrator_start(stack, current.folder)) and _replace(
@@ -114,7 +114,7 @@ def _clear(
             ):
                 return evaluation, action
     # Only a running process keeps taking a flock or rewriting a claim. The next run evaluates the file again.
-    return evaluation._replace(verdict=HELD, reason="another process keeps changing it"), NONE
+    return evaluation._replace(verdict=HELD, reason="another process keeps changing it"), NO_ACTION
 
 
 def _block_orchestrator_start(stack: contextlib.ExitStack, folder: files.Folder) -> bool:
@@ -130,7 +130,7 @@ def _block_orchestrator_start(stack: contextlib.ExitStack, folder: files.Folder)
     return True
 
 
-def _replace(file: LockFile, evaluation: Judgement, action: str, quarantine_folder: str) -> bool:
+def _replace(file: LockFile, evaluation: LockEvaluation, action: str, quarantine_folder: str) -> bool:
     """Move a file into quarantine, and write a free claim if the action is a reset.
 
     Return False if the file changed.
@@ -139,7 +139,7 @@ def _replace(file: LockFile, evaluation: Judgement, action: str, quarantine_fold
     if hidden_name is None:
         return False
     try:
-        quarantine.keep(quarantine_folder, file, evaluation, action)
+        quarantine.save(quarantine_folder, file, evaluation, action)
     except OSError:
         _restore(file.folder, hidden_name, file.name)
         raise
@@ -147,7 +147,7 @@ def _replace(file: LockFile, evaluation: Judgement, action: str, quarantine_fold
         # Until now the claim file was missing, which counts as free. The new file appears atomically, because a
         # starting orchestrator writes into whatever file it finds. If one has written a claim in the meantime, that
         # claim stays.
-        temporary_name, owner = files.hidden_name(file.name), Actor(file.status.st_uid, file.status.st_gid)
+        temporary_name, owner = files.random_hidden_name(file.name), Actor(file.status.st_uid, file.status.st_gid)
         files.create(file.folder, temporary_name, free_claim(time.time()), file.status.st_mode & 0o777, owner)
         _restore(file.folder, temporary_name, file.name)
     _unlink(file.folder, hidden_name)
@@ -159,13 +159,13 @@ def _move_aside(file: LockFile) -> str | None:
 
     If it is no longer the file that was evaluated, put it back and return None.
     """
-    folder, hidden_name = file.folder, files.hidden_name(file.name)
+    folder, hidden_name = file.folder, files.random_hidden_name(file.name)
     with acting_as(folder.actor):
         try:
             os.rename(file.name, hidden_name, src_dir_fd=folder.descriptor, dst_dir_fd=folder.descriptor)
         except FileNotFoundError:
             return None
-    moved = read_file(folder, hidden_name, file.format)
+    moved = read_lock_file(folder, hidden_name, file.format)
     if moved and moved.version == file.version:
         return hidden_name
     _restore(folder, hidden_name, file.name)

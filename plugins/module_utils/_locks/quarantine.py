@@ -13,27 +13,27 @@ import stat
 import time
 
 from .._node import files
-from .._node.rights import acting_as
-from .judgement import Judgement, LockFile
+from .._node.privileges import acting_as
+from .evaluation import LockEvaluation, LockFile
 
-DEFAULT = "/var/lib/ringrift-p2p/quarantine"
+DEFAULT_FOLDER = "/var/lib/ringrift-p2p/quarantine"
 # This is the format of the records, which only people read.
 FORMAT = 1
 
 
-def folder(path: str | None, coordination_dir: str | None) -> str:
+def choose_folder(path: str | None, coordination_dir: str | None) -> str:
     """Return the quarantine folder: `path`, else the system folder, else a subfolder of `coordination_dir`.
 
     Raises OSError if the permissions show that the folder can't be used.
     """
     if path is None and coordination_dir:
         with contextlib.suppress(OSError):
-            return folder(DEFAULT, None)
+            return choose_folder(DEFAULT_FOLDER, None)
         path = os.path.join(coordination_dir, "quarantine")
-    path = existing = path or DEFAULT
+    path = existing = path or DEFAULT_FOLDER
     while not os.path.lexists(existing) and existing != "/":
         existing = os.path.dirname(existing)
-    with files.opened_folder(existing) as opened:
+    with files.open_folder(existing) as opened:
         if existing == path and os.fstat(opened.descriptor).st_mode & stat.S_IWOTH:
             raise PermissionError(errno.EPERM, "the quarantine can't be used, because it is world-writable", path)
         check_writable(opened)
@@ -47,7 +47,7 @@ def check_writable(open_folder: files.Folder) -> None:
             raise PermissionError(errno.EACCES, "the folder can't be written", open_folder.path)
 
 
-def keep(path: str, file: LockFile, evaluation: Judgement, action: str) -> None:
+def save(path: str, file: LockFile, evaluation: LockEvaluation, action: str) -> None:
     """Save a file's content in the quarantine folder `path`, with a record of why it was cleared. Raises OSError."""
     now = time.gmtime()
     path = os.path.join(path, time.strftime("%Y-%m-%d", now))
@@ -65,6 +65,6 @@ def keep(path: str, file: LockFile, evaluation: Judgement, action: str) -> None:
         "gid": file.status.st_gid,
         "mtime": file.status.st_mtime,
     }
-    with files.opened_folder(path) as today:
+    with files.open_folder(path) as today:
         files.create(today, f"{name}.record.json", json.dumps(record, indent=2).encode("ascii"), 0o600)
         files.create(today, name, file.data, 0o600)

@@ -10,7 +10,7 @@ import ipaddress
 import re
 
 PUBLIC = "public"
-OVERLAY = "overlay"
+TAILSCALE = "overlay"
 PRIVATE = "private"
 LOOPBACK = "loopback"
 GATEWAY = "gateway"
@@ -21,7 +21,7 @@ INVALID = "invalid"
 _NETWORKS = tuple(
     (kind, ipaddress.ip_network(network))
     for kind, networks in (
-        (OVERLAY, "100.64.0.0/10 fd7a:115c:a1e0::/48"),
+        (TAILSCALE, "100.64.0.0/10 fd7a:115c:a1e0::/48"),
         (LOOPBACK, "127.0.0.0/8 ::1/128"),
         (PRIVATE, "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 169.254.0.0/16 fc00::/7 fe80::/10 ff00::/8 ::/128"),
         (INVALID, "0.0.0.0/8 224.0.0.0/3"),
@@ -68,7 +68,7 @@ def kind(host: str) -> str:
     if lowered.rstrip(".") == "localhost" or lowered.rstrip(".").endswith(".localhost"):
         return LOOPBACK
     if lowered.rstrip(".").endswith(".ts.net"):
-        return OVERLAY
+        return TAILSCALE
     if _GATEWAY_NAME.search(host):
         return GATEWAY
     if "." not in host.rstrip(".") or _PRIVATE_NAME.search(host):
@@ -76,7 +76,7 @@ def kind(host: str) -> str:
     return PUBLIC
 
 
-def split(target: str) -> tuple[str | None, str, int | None]:
+def split_ssh_target(target: str) -> tuple[str | None, str, int | None]:
     """Split `[user@]host[:port]` into `(user, host, port)`, and remove the brackets of an IPv6 address."""
     user, at, rest = target.rpartition("@")
     port = None
@@ -132,15 +132,15 @@ def is_public(host: str) -> bool:
     return kind(host) == PUBLIC
 
 
-def is_number(host: str) -> bool:
+def is_ip_address(host: str) -> bool:
     """Return whether a host is an IP address rather than a name."""
     with contextlib.suppress(ValueError):
         return bool(ipaddress.ip_address(host))
     return False
 
 
-def is_overlay(address: str) -> bool:
+def is_tailscale(address: str) -> bool:
     """Return whether a host, or the host of `host:port`, is a Tailscale address or name."""
     with contextlib.suppress(ValueError):
         address = split_host_port(address)[0]
-    return kind(address) == OVERLAY
+    return kind(address) == TAILSCALE

@@ -9,10 +9,10 @@ import os
 import re
 import typing as t
 
+from .privileges import Actor, command_as_user
 from .procfs import Process, unit_of
-from .rights import Actor, demoted
 
-SERVICE = "ringrift-p2p"
+SERVICE_NAME = "ringrift-p2p"
 ORCHESTRATOR = "orchestrator"
 MANAGER = "manager"
 ORCHESTRATOR_SCRIPTS = r"p2p_orchestrator(\.py)?"
@@ -111,7 +111,7 @@ def kind_of(argv: t.Sequence[str] | None, executable: str | None = None, cgroup:
     if re.fullmatch(MANAGER_SCRIPTS, name) and (interpreter or name.startswith("ringrift-")):
         return MANAGER
     # A process that has changed its title can still be recognized by its executable and its cgroup.
-    if interpreter == "python" and script is None and len(argv) == 1 and unit_of(cgroup) == f"{SERVICE}.service":
+    if interpreter == "python" and script is None and len(argv) == 1 and unit_of(cgroup) == f"{SERVICE_NAME}.service":
         return ORCHESTRATOR
     return None
 
@@ -122,7 +122,7 @@ def is_keeper(process: Process) -> bool:
     return interpreter == "python" and (script or "").endswith("/ringrift/keeper")
 
 
-def kind(process: Process) -> str | None:
+def kind_of_process(process: Process) -> str | None:
     """Classify a process with `kind_of`."""
     return kind_of(process.argv, process.executable, process.cgroup)
 
@@ -142,7 +142,7 @@ def program_name(argv: t.Sequence[str] | None, executable: str | None = None) ->
     return "".join(character if character.isprintable() else "?" for character in name)[:80]
 
 
-class Done(t.NamedTuple):
+class CommandResult(t.NamedTuple):
     """The exit status, standard output and standard error of a command."""
 
     status: int
@@ -157,13 +157,13 @@ def run(
     environment: t.Mapping[str, str] | None = None,
     actor: Actor | None = None,
     input_text: str | None = None,
-) -> Done:
+) -> CommandResult:
     """Run a command without a shell, as `actor` if one is given. Raises OSError and TimeoutError."""
     import subprocess  # This is slow to import, and the lock guard does not need it.
 
     try:
         completed = subprocess.run(
-            demoted(argv, actor) if actor else list(argv),
+            command_as_user(argv, actor) if actor else list(argv),
             stdin=subprocess.DEVNULL if input_text is None else None,
             input=input_text,
             capture_output=True,
@@ -176,4 +176,4 @@ def run(
         )
     except subprocess.TimeoutExpired as exc:
         raise TimeoutError(f"{argv[0]}: no answer within {timeout:g} s") from exc
-    return Done(completed.returncode, completed.stdout, completed.stderr)
+    return CommandResult(completed.returncode, completed.stdout, completed.stderr)

@@ -21,24 +21,34 @@ import stat
 import time
 import typing as t
 
-from .places import (
-    CAREFULLY,
-    FOLDER,
+from .privileges import Actor, acting_as
+from .records import empty_record
+from .safe_paths import (
+    FOLDER_FLAGS,
+    SAFE_OPEN_FLAGS,
     Folder,
     actor_at,
+    lstat,
+    open_folder,
     open_in,
     open_regular,
-    opened_folder,
-    resolved,
-    status,
-    target_of,
+    read_link,
+    resolve_path,
 )
-from .records import unknown
-from .rights import Actor, acting_as
 from .users import group_name, ids_of, user_name
 
 # Callers use these names of other modules through this one.
-__all__ = ["CAREFULLY", "Folder", "actor_at", "ids_of", "open_in", "opened_folder", "status", "target_of", "user_name"]
+__all__ = [
+    "SAFE_OPEN_FLAGS",
+    "Folder",
+    "actor_at",
+    "ids_of",
+    "lstat",
+    "open_folder",
+    "open_in",
+    "read_link",
+    "user_name",
+]
 
 TEXT_LIMIT = 1024 * 1024
 DIGEST_LIMIT = 512 * 1024 * 1024
@@ -102,7 +112,7 @@ def _digest(descriptor: int, path: str) -> str:
 # --- writing ---------------------------------------------------------------------------------------------------------
 
 
-def hidden_name(name: str) -> str:
+def random_hidden_name(name: str) -> str:
     """Return a random hidden file name that no glob pattern for `name` matches."""
     return f".{name}.{os.urandom(8).hex()}"
 
@@ -152,24 +162,24 @@ def write(path: str, content: bytes, mode: int | None = None, owner: Actor | Non
     symbolic link at `path` is replaced, not followed.
     """
     parent, name = os.path.split(os.path.abspath(path))
-    with opened_folder(parent) as folder:
+    with open_folder(parent) as folder:
         if mode is None or owner is None:
             with acting_as(folder.actor), contextlib.suppress(FileNotFoundError):
                 existing = os.stat(name, dir_fd=folder.descriptor, follow_symlinks=False)
                 mode = stat.S_IMODE(existing.st_mode) if mode is None and stat.S_ISREG(existing.st_mode) else mode
                 owner = Actor(existing.st_uid, existing.st_gid) if owner is None else owner
-        temporary_name = hidden_name(name)
+        temporary_name = random_hidden_name(name)
         create(folder, temporary_name, content, 0o644 if mode is None else mode, owner)
-        land(folder, temporary_name, name)
+        rename_into_place(folder, temporary_name, name)
 
 
-def link(path: str, target: str) -> None:
+def write_link(path: str, target: str) -> None:
     """Replace `path` atomically with a symbolic link to `target`. Raises OSError."""
     parent, name = os.path.split(os.path.abspath(path))
-    with opened_folder(parent) as folder:
-        temporary_name = hidden_name(name)
+    with open_folder(parent) as folder:
+        temporary_name = random_hidden_name(name)
         create_link(folder, temporary_name, target)
-        land(folder, temporary_name, name)
+        rename_into_place(folder, temporary_name, name)
 
 
 def create_link(folder: Folder, name: str, target: str) -> None:
@@ -178,7 +188,7 @@ def create_link(folder: Folder, name: str, target: str) -> None:
         os.symlink(target, name, dir_fd=folder.descriptor)
 
 
-def land(folder: Folder, temporary_name: str, name: str) -> None:
+def rename_into_place(folder: Folder, temporary_name: str, name: str) -> None:
     """Rename a temporary file to `name` and sync the folder. Removes the file if the rename fails. Raises OSError."""
     with acting_as(folder.actor):
         try:
@@ -192,7 +202,7 @@ def land(folder: Folder, temporary_name: str, name: str) -> None:
 def remove(path: str) -> bool:
     """Remove a file or a link, but never a folder, and return whether it existed. Raises OSError."""
     parent, name = os.path.split(os.path.abspath(path))
-    with opened_folder(parent) as folder, acting_as(folder.actor):
+    with open_folder(parent) as folder, acting_as(folder.actor):
         try:
             os.unlink(name, dir_fd=folder.descriptor)
         except FileNotFoundError:
@@ -204,7 +214,7 @@ def remove(path: str) -> bool:
 def remove_empty_folder(path: str) -> bool:
     """Remove a folder if it is empty, and return whether it was removed. Raises OSError."""
     parent, name = os.path.split(os.path.abspath(path))
-    with opened_folder(parent) as folder, acting_as(folder.actor):
+    with open_folder(parent) as folder, acting_as(folder.actor):
         try:
             os.rmdir(name, dir_fd=folder.descriptor)
         except OSError as exc:
@@ -228,7 +238,7 @@ def make_folders(path: str, mode: int = 0o755, owner: Actor | None = None) -> li
     created = []
     for missing_path in reversed(missing):
         parent, name = os.path.split(missing_path)
-        with opened_folder(parent) as folder:
+        with open_folder(parent) as folder:
             try:
                 os.close(create_folder(folder, name, mode, owner))
             except FileExistsError:
@@ -247,7 +257,7 @@ def create_folder(folder: Folder, name: str, mode: int = 0o755, owner: Actor | N
     """
     with acting_as(folder.actor):
         os.mkdir(name, 0o700, dir_fd=folder.descriptor)
-        descriptor = os.open(name, FOLDER, dir_fd=folder.descriptor)
+        descriptor = os.open(name, FOLDER_FLAGS, dir_fd=folder.descriptor)
         try:
             if os.geteuid() == 0 and os.fstat(descriptor).st_uid != folder.actor.uid:
                 raise PermissionError(
@@ -269,7 +279,7 @@ def locked(path: str) -> t.Iterator[None]:
     Raises BlockingIOError if another process holds the lock, and OSError for other failures.
     """
     parent, name = os.path.split(os.path.abspath(path))
-    with opened_folder(parent) as folder, acting_as(folder.actor):
+    with open_folder(parent) as folder, acting_as(folder.actor):
         flags = os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC
         descriptor = os.open(name, flags, 0o600, dir_fd=folder.descriptor)
     try:
@@ -324,7 +334,7 @@ class Files:
     def _status(self, path: str) -> os.stat_result | None:
         """Return the `stat` result of a path. Each link is followed with the permissions of its owner."""
         try:
-            with resolved(self.real(path)) as location, acting_as(location[0].actor):
+            with resolve_path(self.real(path)) as location, acting_as(location[0].actor):
                 folder, name = location
                 return os.stat(name, dir_fd=folder.descriptor, follow_symlinks=False)
         except (OSError, ValueError):
@@ -371,7 +381,7 @@ class Files:
     def contents(self, paths: t.Iterable[str], limit: int) -> t.Iterator[tuple[str, bytes]]:
         """Yield the path and the first `limit` bytes of each file. Consecutive files of a folder share one lookup."""
         for parent, group in itertools.groupby(paths, os.path.dirname):
-            with contextlib.suppress(OSError, ValueError), opened_folder(self.real(parent)) as folder:
+            with contextlib.suppress(OSError, ValueError), open_folder(self.real(parent)) as folder:
                 for path in group:
                     try:
                         with os.fdopen(open_in(folder, os.path.basename(path)), "rb") as stream:
@@ -407,7 +417,7 @@ class Files:
     def names(self, path: str) -> list[str]:
         """List the names in a folder, sorted. Bytes that are not UTF-8 are escaped."""
         try:
-            with opened_folder(self.real(path)) as folder, acting_as(folder.actor):
+            with open_folder(self.real(path)) as folder, acting_as(folder.actor):
                 entries = os.listdir(folder.descriptor)
         except (OSError, ValueError):
             return []
@@ -436,7 +446,7 @@ class Files:
         Links are not followed, and folders in `skip` are not entered.
         """
         listings: list[tuple[str, list[str]]] = []
-        with contextlib.suppress(OSError), opened_folder(self.real(path)) as folder, acting_as(folder.actor):
+        with contextlib.suppress(OSError), open_folder(self.real(path)) as folder, acting_as(folder.actor):
             # The walk uses descriptors, so that nobody can swap a folder while it runs.
             for subfolder, folders, names, _descriptor in os.fwalk(".", dir_fd=folder.descriptor):
                 folders[:] = [name for name in folders if name not in skip]
@@ -453,7 +463,7 @@ class Files:
         """
         digests: dict[str, str | None] = {}
         deadline = time.monotonic() + seconds
-        with contextlib.suppress(OSError), opened_folder(self.real(path)) as folder, acting_as(folder.actor):
+        with contextlib.suppress(OSError), open_folder(self.real(path)) as folder, acting_as(folder.actor):
             folder_ctime = os.fstat(folder.descriptor).st_ctime_ns
             for subfolder, _folders, members, descriptor in os.fwalk(".", dir_fd=folder.descriptor):
                 for name in (member for member in members if os.path.join(subfolder[2:], member) in names):
@@ -465,7 +475,7 @@ class Files:
                         if stat.S_ISREG(metadata.st_mode) and metadata.st_ctime_ns < folder_ctime:
                             digests[relative_path] = None
                             continue
-                        file_descriptor = os.open(name, os.O_RDONLY | CAREFULLY, dir_fd=descriptor)
+                        file_descriptor = os.open(name, os.O_RDONLY | SAFE_OPEN_FLAGS, dir_fd=descriptor)
                         digests[relative_path] = _digest(file_descriptor, relative_path)
         if time.monotonic() > deadline:
             raise TimeoutError(f"the files of {path} could not be compared within {seconds:g} s")
@@ -475,7 +485,7 @@ class Files:
         """Return the metadata and the digest of a file. Links are followed. A folder or a device has no digest."""
         metadata = self._status(path)
         if metadata is None:
-            return unknown(FileState)
+            return empty_record(FileState)
         digest = None
         if stat.S_ISREG(metadata.st_mode):
             with contextlib.suppress(OSError):

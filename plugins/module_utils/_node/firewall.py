@@ -18,24 +18,24 @@ import typing as t
 
 from . import command
 
-RULES = "/etc/ringrift/firewall.nft"
-MEMBERS = "/etc/ringrift/firewall-members.nft"
+RULES_FILE = "/etc/ringrift/firewall.nft"
+MEMBERS_FILE = "/etc/ringrift/firewall-members.nft"
 NFT = "/usr/sbin/nft"
 TABLE = "inet ringrift_p2p"
 # The rules apply while this set contains an element. The element can have a timeout.
-SWITCH = "armed"
-TRIAL = 1800
+ACTIVATION_SET = "armed"
+TRIAL_SECONDS = 1800
 _NFT_TIMEOUT = 3.0
 
 
-def in_force() -> bool | None:
+def is_active() -> bool | None:
     """Return whether the rules are active, or None if nftables is not installed. Raises OSError and TimeoutError."""
     if not os.access(NFT, os.X_OK):
         return None
     return "elements" in (_list_activation_set() or "")
 
 
-def closing_chains() -> list[str]:
+def default_drop_chains() -> list[str]:
     """Return the input chains whose policy is to drop, such as ufw's `ip filter INPUT`.
 
     Raises OSError and TimeoutError.
@@ -55,11 +55,11 @@ def _list_activation_set() -> str | None:
     """Return what nft lists for the activation set, or None if the rules are not loaded."""
     if not os.access(NFT, os.X_OK):
         return None
-    result = command.run([NFT, "list", "set", *TABLE.split(), SWITCH], _NFT_TIMEOUT)
+    result = command.run([NFT, "list", "set", *TABLE.split(), ACTIVATION_SET], _NFT_TIMEOUT)
     return result.output if result.status == 0 else None
 
 
-def hold(seconds: int | None = None) -> None:
+def activate(seconds: int | None = None) -> None:
     """Activate the loaded rules for `seconds`, or permanently. Raises OSError and TimeoutError.
 
     It is an error if the rules file exists but systemd has not loaded it, because the ports are then open to everyone.
@@ -67,21 +67,21 @@ def hold(seconds: int | None = None) -> None:
     if not os.access(NFT, os.X_OK):
         return
     element = f"tcp timeout {seconds}s" if seconds else "tcp"
-    error = _run_nft(f"flush set {TABLE} {SWITCH}; add element {TABLE} {SWITCH} {{ {element} }}")
-    if error and os.path.exists(RULES):
+    error = _run_nft(f"flush set {TABLE} {ACTIVATION_SET}; add element {TABLE} {ACTIVATION_SET} {{ {element} }}")
+    if error and os.path.exists(RULES_FILE):
         raise OSError(errno.ENOENT, error)
 
 
-def follow(paths: t.Collection[str]) -> str | None:
+def apply_changed_files(paths: t.Collection[str]) -> str | None:
     """Update the loaded table after the files in `paths` were written or removed. Return an error message, or None.
 
     New members are allowed immediately. All other changes wait for the next start, so that nobody is cut off; until
     then they are only checked with this node's nft. Raises OSError and TimeoutError.
     """
-    if not {RULES, MEMBERS}.intersection(paths):
+    if not {RULES_FILE, MEMBERS_FILE}.intersection(paths):
         return None
-    if os.path.exists(RULES):
-        return _run_nft("--check", "-f", RULES) or (None if _list_activation_set() is None else _allow_members())
+    if os.path.exists(RULES_FILE):
+        return _run_nft("--check", "-f", RULES_FILE) or (None if _list_activation_set() is None else _allow_members())
     return None if _list_activation_set() is None else _run_nft("delete", "table", *TABLE.split())
 
 
@@ -93,19 +93,19 @@ def _allow_members() -> str | None:
     """
     import ipaddress
 
-    with open(MEMBERS, encoding="utf-8") as stream:
-        members = _networks(stream.read())
+    with open(MEMBERS_FILE, encoding="utf-8") as stream:
+        members = _parse_networks(stream.read())
     commands = []
     for version in (4, 6):
         set_name = f"{TABLE} members{version}"
-        loaded = _networks(command.run([NFT, "list", "set", *set_name.split()], _NFT_TIMEOUT).output)
+        loaded = _parse_networks(command.run([NFT, "list", "set", *set_name.split()], _NFT_TIMEOUT).output)
         merged = ipaddress.collapse_addresses(network for network in (*loaded, *members) if network.version == version)
         elements = ", ".join(map(str, merged))
         commands += [f"flush set {set_name}", *([f"add element {set_name} {{ {elements} }}"] if elements else [])]
     return _run_nft("-f", "-", stdin="\n".join(commands))
 
 
-def _networks(text: str) -> list[t.Any]:
+def _parse_networks(text: str) -> list[t.Any]:
     """Return all networks, addresses and address ranges in a text in nft's syntax, as networks."""
     import ipaddress
 

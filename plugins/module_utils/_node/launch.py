@@ -173,7 +173,7 @@ def _find_program(launch: Launch, directory: str) -> tuple[str, str] | None:
     return (executable, executable) if executable else None
 
 
-def obstacle(launch: Launch) -> str | None:
+def why_not_restartable(launch: Launch) -> str | None:
     """Return why a launch can't be repeated, or None if it can."""
     argv = arguments(launch)
     if not argv:
@@ -194,7 +194,7 @@ def start(launch: Launch) -> None:
     directory = _working_directory(launch) if arguments(launch) else None
     program = _find_program(launch, directory) if directory else None
     if program is None:
-        raise OSError(errno.ENOENT, obstacle(launch))
+        raise OSError(errno.ENOENT, why_not_restartable(launch))
     outputs = launch.get("outputs", [os.devnull, os.devnull])
     if None in outputs:
         with contextlib.suppress(OSError):

@@ -40,7 +40,7 @@ def has_nvidia(files: Files) -> bool:
     )
 
 
-def nvidia_attached(files: Files) -> int:
+def count_attached_gpus(files: Files) -> int:
     """Count the GPUs that the kernel has bound to NVIDIA's driver.
 
     The result is 0 in a container, because a container would see the GPUs of its host.

@@ -20,7 +20,7 @@ import time
 import typing as t
 from stat import S_ISDIR
 
-from . import rights
+from . import privileges
 
 # This is the largest possible PID (PID_MAX_LIMIT on Linux).
 PID_LIMIT = 4194304
@@ -43,7 +43,7 @@ class Stat(t.NamedTuple):
     start_ticks: int
 
     @property
-    def ended(self) -> bool:
+    def exited(self) -> bool:
         """Whether the process has exited."""
         return _has_exited(self.state, self.threads)
 
@@ -69,7 +69,7 @@ class Process(t.NamedTuple):
     pid_namespace: str | None
 
     @property
-    def ended(self) -> bool:
+    def exited(self) -> bool:
         """Whether the process has exited."""
         return _has_exited(self.state, self.threads)
 
@@ -157,7 +157,7 @@ def _read_as_owner(read: t.Callable[[str], _Value], path: str) -> _Value | None:
         return None
     try:
         owner = os.stat(os.path.dirname(path))
-        with rights.acting_as(rights.Actor(owner.st_uid, owner.st_gid)):
+        with privileges.acting_as(privileges.Actor(owner.st_uid, owner.st_gid)):
             return read(path)
     except OSError:
         return None
@@ -235,10 +235,10 @@ def start_ticks(pid: int, procfs: str = "/proc") -> int | None:
     The PID and the start time together identify a process.
     """
     status = stat(pid, procfs)
-    return None if status is None or status.ended else status.start_ticks
+    return None if status is None or status.exited else status.start_ticks
 
 
-def started_at(ticks: int) -> float:
+def ticks_to_epoch_seconds(ticks: int) -> float:
     """Convert clock ticks since boot to epoch seconds."""
     return time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
 
@@ -304,7 +304,7 @@ def process(pid: int, procfs: str = "/proc") -> Process | None:
             pid=pid,
             **before._asdict(),
             thread_of=int(thread_group.group(1)) if thread_group and int(thread_group.group(1)) != pid else None,
-            started_at=started_at(before.start_ticks),
+            started_at=ticks_to_epoch_seconds(before.start_ticks),
             uid=uid,
             argv=None if command_line is None else parse_arguments(command_line),
             executable=_read_link(f"{folder}/exe"),
@@ -318,7 +318,7 @@ def process(pid: int, procfs: str = "/proc") -> Process | None:
     return None
 
 
-def units(procfs: str = "/proc") -> set[str | None]:
+def running_units(procfs: str = "/proc") -> set[str | None]:
     """Return the systemd units that have a running process, whatever state systemd reports for them."""
     return {
         unit_of((_read_or_none(f"{procfs}/{pid}/cgroup") or b"").decode("utf-8", "replace")) for pid in pids(procfs)
@@ -358,7 +358,7 @@ def pid_namespace(procfs: str = "/proc") -> str | None:
     return _read_link(f"{procfs}/self/ns/pid")
 
 
-def listening(port: int) -> list[str]:
+def listening_sockets(port: int) -> list[str]:
     """List the sockets (`socket:[inode]`) that listen on a TCP port in this network namespace."""
     sockets = []
     for table in ("tcp", "tcp6"):
@@ -402,7 +402,7 @@ def open_pidfd(pid: int) -> int:
         raise ProcessLookupError(errno.ESRCH, os.strerror(errno.ESRCH)) from None
 
 
-def send(pidfd: int, signal_number: int) -> None:
+def send_signal(pidfd: int, signal_number: int) -> None:
     """Send a signal to the process behind a descriptor from `open_pidfd`. Raises OSError."""
     if _is_folder(pidfd):
         if not _is_running(pidfd):
@@ -420,7 +420,7 @@ def send(pidfd: int, signal_number: int) -> None:
         )
 
 
-def exited(pidfd: int, timeout: float) -> bool:
+def wait_for_exit(pidfd: int, timeout: float) -> bool:
     """Wait up to `timeout` seconds for a process to exit, and return whether it has."""
     if _is_folder(pidfd):
         deadline = time.monotonic() + timeout
@@ -462,7 +462,7 @@ def _open_process(pid: int, ticks: int) -> t.Iterator[int]:
         os.close(pidfd)
 
 
-def end(
+def terminate(
     pid: int, ticks: int, is_expected: t.Callable[[], bool], stop_timeout: float, kill_timeout: float
 ) -> tuple[str | None, str | None]:
     """Terminate the process with this PID and start time: send SIGTERM, and SIGKILL after `stop_timeout`.
@@ -477,9 +477,9 @@ def end(
             if not is_expected():
                 return None, "the process now runs a different program"
             for name, timeout in (("TERM", stop_timeout), ("KILL", kill_timeout)):
-                send(pidfd, getattr(signal, f"SIG{name}"))
+                send_signal(pidfd, getattr(signal, f"SIG{name}"))
                 last_signal = name
-                if exited(pidfd, timeout):
+                if wait_for_exit(pidfd, timeout):
                     return last_signal, None
     except ProcessLookupError:
         return last_signal, None
@@ -490,7 +490,7 @@ def signal_process(pid: int, ticks: int, signal_number: int) -> bool:
     """Send a signal to the process with this PID and start time, and return whether it existed. Raises OSError."""
     try:
         with _open_process(pid, ticks) as pidfd:
-            send(pidfd, signal_number)
+            send_signal(pidfd, signal_number)
     except ProcessLookupError:
         return False
     return True

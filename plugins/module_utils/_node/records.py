@@ -11,7 +11,7 @@ import typing as t
 _Record = t.TypeVar("_Record")
 
 
-def unknown(record_type: t.Callable[..., _Record]) -> _Record:
+def empty_record(record_type: t.Callable[..., _Record]) -> _Record:
     """Return an instance of a TypedDict in which every value is empty.
 
     A value is None if its type allows that, and otherwise False, 0, or an empty string or collection. A `Literal` has
@@ -32,4 +32,6 @@ def _empty_value(hint: str, namespace: t.Mapping[str, t.Any]) -> object:
         return []
     if hint.startswith("dict["):
         return {}
-    return unknown(namespace[hint]) if hint in namespace else {"bool": False, "int": 0, "float": 0.0, "str": ""}[hint]
+    return (
+        empty_record(namespace[hint]) if hint in namespace else {"bool": False, "int": 0, "float": 0.0, "str": ""}[hint]
+    )

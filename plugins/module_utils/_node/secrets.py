@@ -26,7 +26,7 @@ VARIABLES_FILE = "/etc/ringrift/secrets.conf"
 MASK = "********"
 
 # Only the values of these environment variables are shown.
-SHOWN_NAMES = frozenset(
+ALLOWED_VARIABLES = frozenset(
     """
     COORDINATOR_URL HOME LANG LC_ALL LOGNAME NODE_ID P2P_PEERS P2P_SEEDS PATH PEER_LIST PYTHONPATH
     PYTHONUNBUFFERED RINGRIFT_CONSENSUS_MODE RINGRIFT_ENV RINGRIFT_HOME RINGRIFT_HOST RINGRIFT_IS_COORDINATOR
@@ -93,22 +93,22 @@ def is_secret(name: str, value: str) -> bool:
     return is_secret_name(name) or bool(_SECRET_FORMAT.search(value) or _URL_CREDENTIALS.search(value))
 
 
-def is_shown(name: str, value: str) -> bool:
+def may_show(name: str, value: str) -> bool:
     """Return whether the value of a variable may be shown: it is not a secret, and is on the allow-list or a path."""
-    return not is_secret(name, value) and (name in SHOWN_NAMES or bool(_PATH_NAME.search(name)))
+    return not is_secret(name, value) and (name in ALLOWED_VARIABLES or bool(_PATH_NAME.search(name)))
 
 
-def environment(values: t.Mapping[str, str]) -> dict[str, str]:
+def mask_environment(values: t.Mapping[str, str]) -> dict[str, str]:
     """Mask an environment for display. Only empty values and those that `may_show` accepts remain."""
-    return {name: value if not value or is_shown(name, value) else MASK for name, value in values.items()}
+    return {name: value if not value or may_show(name, value) else MASK for name, value in values.items()}
 
 
-def without_secrets(values: t.Mapping[str, str]) -> dict[str, str]:
+def mask_secret_variables(values: t.Mapping[str, str]) -> dict[str, str]:
     """Mask only the secrets in an environment. Use this to copy settings, and `mask_environment` to show them."""
     return {name: MASK if value and is_secret(name, value) else value for name, value in values.items()}
 
 
-def text(content: str) -> str:
+def mask_text(content: str) -> str:
     """Mask the secrets in a text."""
     content = _SECRET_FORMAT.sub(MASK, content)
     content = _URL_CREDENTIALS.sub(lambda match: f"{match['scheme']}{match['user']}:{MASK}@", content)
@@ -120,20 +120,20 @@ def text(content: str) -> str:
     return content
 
 
-def end_of_text(content: str) -> str:
+def mask_tail(content: str) -> str:
     """Mask the secrets in the end of a text, such as the last lines of a log, which may start inside a PEM block."""
     partial_pem = _PARTIAL_PEM.match(content)
-    return text(MASK + content[partial_pem.end() :] if partial_pem else content)
+    return mask_text(MASK + content[partial_pem.end() :] if partial_pem else content)
 
 
-def data(value: t.Any) -> t.Any:
+def mask_data(value: t.Any) -> t.Any:
     """Mask the secrets in structured data, such as an HTTP response or the content of a lock file."""
     if isinstance(value, str):
-        return text(value)
+        return mask_text(value)
     if isinstance(value, dict):
-        return {text(str(name)): _mask_entry(str(name), element) for name, element in value.items()}
+        return {mask_text(str(name)): _mask_entry(str(name), element) for name, element in value.items()}
     if isinstance(value, (list, tuple)):
-        return [data(element) for element in value]
+        return [mask_data(element) for element in value]
     return value
 
 
@@ -141,8 +141,8 @@ def _mask_entry(name: str, value: t.Any) -> t.Any:
     if value and not isinstance(value, bool) and is_secret_name(name):
         return MASK
     if isinstance(value, dict) and name.lower() in _ENVIRONMENT_NAMES:
-        return environment({str(key): text(str(variable_value)) for key, variable_value in value.items()})
-    return data(value)
+        return mask_environment({str(key): mask_text(str(variable_value)) for key, variable_value in value.items()})
+    return mask_data(value)
 
 
 def _ends_with_secret_name(prefix: str) -> bool:
@@ -174,14 +174,14 @@ def _quoted_mask(value: str) -> str:
     return f"{quote}{MASK}{quote}"
 
 
-def assignments(content: str) -> str:
+def mask_assignments(content: str) -> str:
     """Mask a file of assignments, such as `.env`, a unit or `node.conf`.
 
     Variables, which are written in capitals, are masked according to the allow-list. The rest is masked as ordinary
     text, because other names are part of the file's syntax: `ExecStart=` in a unit, `command=` in supervisord's
     configuration, or a shell script's local variables.
     """
-    return "\n".join(_mask_line(line) for line in text(content).split("\n"))
+    return "\n".join(_mask_line(line) for line in mask_text(content).split("\n"))
 
 
 _VARIABLE = re.compile(
@@ -200,11 +200,11 @@ def _mask_line(line: str) -> str:
 
 
 def _mask_variable(match: re.Match[str]) -> str:
-    is_visible = not match["value"].strip("\"' ") or is_shown(match["name"], match["value"])
+    is_visible = not match["value"].strip("\"' ") or may_show(match["name"], match["value"])
     return f"{match['before']}{match['name']}={match['value'] if is_visible else MASK}"
 
 
-def arguments(argv: t.Sequence[str]) -> list[str]:
+def mask_arguments(argv: t.Sequence[str]) -> list[str]:
     """Mask the secrets in a command line, and make it valid Unicode."""
     masked: list[str] = []
     for previous, argument in zip(["", *argv], argv):
@@ -218,11 +218,11 @@ def arguments(argv: t.Sequence[str]) -> list[str]:
             argument = MASK
         elif equals and _ends_with_secret_name(name):
             argument = f"{name}={MASK}"
-        masked.append(text(argument.encode("utf-8", "replace").decode("utf-8")))
+        masked.append(mask_text(argument.encode("utf-8", "replace").decode("utf-8")))
     return masked
 
 
-def values_in(variables: t.Mapping[str, str], argv: t.Sequence[str] = ()) -> set[str]:
+def find_secret_values(variables: t.Mapping[str, str], argv: t.Sequence[str] = ()) -> set[str]:
     """Return the secret values in variables and a command line, so that they can be masked wherever else they occur."""
     candidates = {value for name, value in variables.items() if is_secret(name, value)}
     for previous, argument in zip(["", *argv], argv):
@@ -234,7 +234,7 @@ def values_in(variables: t.Mapping[str, str], argv: t.Sequence[str] = ()) -> set
     return {value for value in candidates if len(value) >= _MIN_SECRET_LENGTH and not _PATH_VALUE.fullmatch(value)}
 
 
-def spellings(values: t.Collection[str]) -> set[str]:
+def with_encodings(values: t.Collection[str]) -> set[str]:
     """Return the secrets in every encoding in which a text may contain them: plain, JSON, URL and base64."""
     encoded = set(values)
     for value in values:

@@ -28,7 +28,7 @@ from collections import deque
 HEADER = "X-RingRift-Signature"
 VERSION = "1"
 # A request may be this many seconds early or late.
-WINDOW = 30.0
+TIME_TOLERANCE = 30.0
 # These limit the number of remembered nonces per sender, and the number of senders.
 MAX_NONCES = 4096
 MAX_SENDERS = 4096
@@ -104,12 +104,12 @@ def peer(health: t.Any, now: float) -> Peer | None:
     return Peer(name, life, [key_id for key_id in key_ids if isinstance(key_id, str)], clock - now)
 
 
-def choose(own_keys: t.Sequence[Key], peer_key_ids: t.Sequence[str]) -> Key:
+def choose_key(own_keys: t.Sequence[Key], peer_key_ids: t.Sequence[str]) -> Key:
     """Return the first local key that the peer knows. If it knows none, return the first key, which it will refuse."""
     return next((key for key in own_keys if key.id in peer_key_ids), own_keys[0])
 
 
-class Request(t.NamedTuple):
+class SignedRequest(t.NamedTuple):
     """The header of a signed request, and the values that are needed to verify the response."""
 
     header: str
@@ -126,9 +126,9 @@ class Request(t.NamedTuple):
 
 def sign(
     own_keys: t.Sequence[Key], sender: str, addressee: Peer, method: str, path: str, body: bytes, now: float
-) -> Request:
+) -> SignedRequest:
     """Sign a request. `path` includes the query, and `now` must come from the clock that was passed to `peer`."""
-    key, nonce = choose(own_keys, addressee.keys), secrets.token_hex(12)
+    key, nonce = choose_key(own_keys, addressee.keys), secrets.token_hex(12)
     fields = [
         VERSION,
         key.id,
@@ -140,7 +140,7 @@ def sign(
         digest(body),
     ]
     fields.append(_mac(key.secret, "request", method, path, *fields))
-    return Request(" ".join(fields), key, (sender, addressee.name), nonce)
+    return SignedRequest(" ".join(fields), key, (sender, addressee.name), nonce)
 
 
 def _response_header(key: Key, nonce: str, names: tuple[str, str], status: int, body: bytes) -> str:
@@ -183,13 +183,13 @@ class Receiver:
         return signature
 
     def _check_and_record_nonce(self, signature: Signature, now: float) -> None:
-        if abs(int(signature.time) / 1000 - now) > WINDOW:
+        if abs(int(signature.time) / 1000 - now) > TIME_TOLERANCE:
             raise Refused("out_of_time")
         if signature.sender not in self._seen and len(self._seen) >= MAX_SENDERS:
             raise Refused("too_many_senders")
         nonces, order = self._seen.setdefault(signature.sender, (set(), deque()))
         # A nonce can stay valid for twice the window after its arrival.
-        while order and order[0][0] < now - 2 * WINDOW:
+        while order and order[0][0] < now - 2 * TIME_TOLERANCE:
             nonces.discard(order.popleft()[1])
         if signature.nonce in nonces:
             raise Refused("replayed")

@@ -9,7 +9,7 @@ import grp
 import pwd
 import typing as t
 
-from .rights import Actor, current
+from .privileges import Actor, current_actor
 
 
 def user_name(uid: int) -> str:
@@ -31,7 +31,7 @@ def _name(lookup: t.Callable[[int], t.Any], number: int) -> str:
 
 def ids_of(owner: str | int | None, group: str | int | None = None) -> Actor:
     """Look up the IDs of a user and a group. The group defaults to the user's primary group. Raises LookupError."""
-    uid, gid = current()
+    uid, gid = current_actor()
     if owner is not None:
         try:
             account = pwd.getpwuid(int(owner)) if str(owner).isdigit() else pwd.getpwnam(str(owner))

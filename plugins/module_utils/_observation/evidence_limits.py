@@ -6,6 +6,6 @@
 from __future__ import annotations
 
 # This is the maximum size of all texts together, in bytes of JSON.
-LIMIT = 5_000_000
+MAX_EVIDENCE_BYTES = 5_000_000
 # At most this many missing parts are reported.
-MISSING = 100
+MAX_MISSING_PARTS = 100

@@ -14,16 +14,16 @@ import time
 import typing as t
 
 from .._node import command, machine
-from .._node.records import unknown
+from .._node.records import empty_record
 from . import host
-from .node import LOCAL_LIMIT, Node
-from .shapes import Gpu, Gpus
+from .observed_node import PROBE_TIMEOUT, ObservedNode
+from .schema import Gpu, Gpus
 
 # The temperature is queried because a hung GPU reports its error in that field.
 FIELDS = ("index", "name", "memory.used", "temperature.gpu", "gpu_recovery_action")
 # These fields decide whether CUDA can start. They are a separate query, so that its failure can't hide the first
 # result.
-DETAILS = (
+DETAIL_FIELDS = (
     "index",
     "driver_version",
     "compute_cap",
@@ -33,8 +33,8 @@ DETAILS = (
     "mig.mode.current",
 )
 # A process that hangs in the driver may survive being killed, so the timeout of the whole probe is slightly longer.
-SECONDS = LOCAL_LIMIT - 1.0
-ERROR_LENGTH = 300
+QUERY_TIMEOUT = PROBE_TIMEOUT - 1.0
+MAX_ERROR_LENGTH = 300
 # A driver rejects the whole query if it does not know one of the fields.
 _UNKNOWN_FIELD = re.compile(r'Field "([^"]+)" is not a valid field')
 _LOST = re.compile(r"device handle for|gpu is lost|fallen off the bus", re.IGNORECASE)
@@ -44,10 +44,10 @@ _ERROR_VALUE = re.compile(r"\[(GPU is lost|GPU requires reset|Unknown Error)\]|(
 
 def without_gpus(present: bool, error: str | None = None) -> Gpus:
     """Return a result that lists no GPU."""
-    return {**unknown(Gpus), "present": present, "error": error}
+    return {**empty_record(Gpus), "present": present, "error": error}
 
 
-def begin(node: Node) -> None:
+def start_probe(node: ObservedNode) -> None:
     """Start querying the driver in the background, if there is a GPU. `network.collect_results` waits for it."""
     if "gpus" not in node.requested_probes:
         return
@@ -57,7 +57,7 @@ def begin(node: Node) -> None:
     on_timeout: Gpus | None = without_gpus(True, _timeout_message())
 
     def query() -> None:
-        node.observation["gpus"] = node.run_with_timeout("gpus", lambda: look(node), on_timeout, LOCAL_LIMIT)
+        node.observation["gpus"] = node.run_with_timeout("gpus", lambda: query_gpus(node), on_timeout, PROBE_TIMEOUT)
         # The result of the probe already contains the error.
         node.errors.pop("gpus", None)
 
@@ -65,23 +65,23 @@ def begin(node: Node) -> None:
 
 
 def _timeout_message() -> str:
-    return f"no answer within {LOCAL_LIMIT:g} s"
+    return f"no answer within {PROBE_TIMEOUT:g} s"
 
 
-def look(node: Node) -> Gpus | None:
+def query_gpus(node: ObservedNode) -> Gpus | None:
     """Return what the driver reports about the GPUs, or None if it can't be queried. Raises TimeoutError.
 
     This creates no CUDA context, so running jobs are not disturbed.
     """
-    program = host.program(node, "nvidia-smi")
+    program = host.find_program(node, "nvidia-smi")
     if not program:
         if node.files.exists("/proc/driver/nvidia/version"):
             # Some containers only get the files that CUDA needs, without `nvidia-smi`.
             return None
         return without_gpus(True, "no driver is installed")
-    deadline = time.monotonic() + SECONDS
+    deadline = time.monotonic() + QUERY_TIMEOUT
 
-    def run(*arguments: str) -> command.Done:
+    def run(*arguments: str) -> command.CommandResult:
         return command.run([node.files.real(program), *arguments], max(0.1, deadline - time.monotonic()))
 
     rows, messages = _query(run, FIELDS)
@@ -95,14 +95,14 @@ def look(node: Node) -> Gpus | None:
     return {
         "present": True,
         "found": gpus,
-        "error": error.strip()[:ERROR_LENGTH] if error else None,
-        "lost": max(lost, machine.nvidia_attached(node.files) - len(gpus) if gpus else 0),
+        "error": error.strip()[:MAX_ERROR_LENGTH] if error else None,
+        "lost": max(lost, machine.count_attached_gpus(node.files) - len(gpus) if gpus else 0),
         "compat_driver": _compat_driver(node),
     }
 
 
 def _query(
-    run: t.Callable[..., command.Done], requested_fields: t.Sequence[str]
+    run: t.Callable[..., command.CommandResult], requested_fields: t.Sequence[str]
 ) -> tuple[list[dict[str, str]], list[str]]:
     """Return the fields that the driver supports for each GPU, and all other lines that it printed."""
     fields = list(requested_fields)
@@ -141,7 +141,7 @@ def _parse_gpu(row: t.Mapping[str, str]) -> Gpu:
     error = _ERROR_VALUE.search(", ".join(row.values()))
     needs_reset = error and "reset" in error[0].lower()
     return {
-        **unknown(Gpu),
+        **empty_record(Gpu),
         "index": int(row["index"]),
         "name": row["name"],
         "used_mib": int(row["memory.used"]) if row["memory.used"].isdecimal() else None,
@@ -150,8 +150,8 @@ def _parse_gpu(row: t.Mapping[str, str]) -> Gpu:
     }
 
 
-def _add_details(run: t.Callable[..., command.Done], gpus: t.Sequence[Gpu]) -> None:
-    rows = {int(row["index"]): row for row in _query(run, DETAILS)[0]} if gpus else {}
+def _add_details(run: t.Callable[..., command.CommandResult], gpus: t.Sequence[Gpu]) -> None:
+    rows = {int(row["index"]): row for row in _query(run, DETAIL_FIELDS)[0]} if gpus else {}
     uses_mig = [index for index, row in rows.items() if row.get("mig.mode.current") == "Enabled"]
     instances = parse_mig_instances(run("-L").output) if uses_mig else {}
     for gpu in gpus:
@@ -168,6 +168,6 @@ def parse_mig_instances(output: str) -> dict[int, int]:
     return {int(index): len(re.findall(r"^\s+MIG ", lines, re.MULTILINE)) for index, lines in blocks}
 
 
-def _compat_driver(node: Node) -> str | None:
+def _compat_driver(node: ObservedNode) -> str | None:
     patterns = ("/usr/local/cuda*/compat/libcuda.so.*.*", "/usr/local/cuda*/compat/lib*/libcuda.so.*.*")
     return max((path.rpartition(".so.")[2] for pattern in patterns for path in node.files.glob(pattern)), default=None)

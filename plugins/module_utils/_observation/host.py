@@ -16,18 +16,18 @@ import time
 
 from .._cluster import pause as pauses
 from .._node import command, machine, procfs
-from .._node.records import unknown
+from .._node.records import empty_record
 from . import killed_jobs
-from .node import Node
-from .shapes import Disk, MappedPort, Overlay, Resources, Tools
+from .observed_node import ObservedNode
+from .schema import Disk, MappedPort, Resources, TailscaleStatus, Tools
 
 PROGRAM_FOLDERS = ("/usr/local/bin", "/usr/bin", "/bin", "/usr/local/sbin", "/usr/sbin", "/sbin", "/snap/bin")
 # The orchestrator writes to these subfolders, which may be separate mounts.
-DATA = ("data", "logs", "p2p_state")
+DATA_FOLDERS = ("data", "logs", "p2p_state")
 TAILSCALE_TIMEOUT = 3.0
 KERNEL_LOG_LIMIT = 4 * 1024 * 1024
 # OOM kills that are older than this many seconds are not reported.
-KILLS_WITHIN = 86400.0
+OOM_KILL_MAX_AGE = 86400.0
 _KILLED = re.compile(r"[Oo]ut of memory: Killed process (\d+) \(([^)]*)\)")
 
 
@@ -48,7 +48,7 @@ def parse_if_inet6(text: str) -> list[str]:
     )
 
 
-def parse_tailscale(output: str) -> Overlay:
+def parse_tailscale(output: str) -> TailscaleStatus:
     """Parse the output of `tailscale status --json`. Raises ValueError."""
     status = json.loads(output)
     if not isinstance(status, dict):
@@ -76,28 +76,28 @@ def _epoch_seconds(timestamp: object) -> float | None:
     return None
 
 
-def addresses(node: Node) -> list[str]:
+def addresses(node: ObservedNode) -> list[str]:
     """Return the IP addresses of the node."""
     trie = node.files.text("/proc/net/fib_trie", 4 * 1024 * 1024) or ""
     return parse_fib_trie(trie) + parse_if_inet6(node.files.text("/proc/net/if_inet6") or "")
 
 
-def pause(node: Node) -> pauses.Pause | None:
+def pause(node: ObservedNode) -> pauses.Pause | None:
     """Return the pause that is set on this node, or None if runs are not paused."""
-    content = node.files.text(pauses.PATH, pauses.LIMIT)
+    content = node.files.text(pauses.PATH, pauses.MAX_FILE_SIZE)
     return None if content is None else pauses.parse(content)
 
 
-def disk(node: Node) -> Disk:
+def disk(node: ObservedNode) -> Disk:
     """Return the usage of the fullest file system that holds the orchestrator's code or data."""
     path = node.path or node.files.expand(str(node.parameters.get("path") or "/"))
     while path not in ("", "/") and not node.files.exists(path):
         path = path.rpartition("/")[0]
-    folders = [path or "/", *(folder for name in DATA if node.files.exists(folder := f"{path}/{name}"))]
+    folders = [path or "/", *(folder for name in DATA_FOLDERS if node.files.exists(folder := f"{path}/{name}"))]
     return max((_usage(node, folder) for folder in folders), key=lambda usage: usage["used_percent"] or 0.0)
 
 
-def _usage(node: Node, path: str) -> Disk:
+def _usage(node: ObservedNode, path: str) -> Disk:
     """Return the usage of a folder's file system. As in `df`, `used_percent` excludes the space reserved for root."""
     real_path = node.files.real(path)
     total, used, free = shutil.disk_usage(real_path)
@@ -120,7 +120,7 @@ def load_per_core() -> float:
     return round(os.getloadavg()[0] / (os.cpu_count() or 1), 1)
 
 
-def resources(node: Node) -> Resources:
+def resources(node: ObservedNode) -> Resources:
     """Probe the resources that a process can run out of: memory, file descriptors and PIDs."""
     # No process has the PID 0.
     pid = node.main["pid"] if node.main else 0
@@ -131,19 +131,19 @@ def resources(node: Node) -> Resources:
         # A count of 0 means that the descriptors can't be read.
         "descriptors": len(procfs.open_files(pid, node.procfs)) or None,
         "descriptors_limit": int(limit.group(1)) if limit else None,
-        "zombies": sum(state.ended and state.state == "Z" for state in states if state),
+        "zombies": sum(state.exited and state.state == "Z" for state in states if state),
         "load_per_core": load_per_core(),
         "killed_jobs": killed_jobs.recent(node),
     }
 
 
-def memory_kills(node: Node) -> list[str]:
+def memory_kills(node: ObservedNode) -> list[str]:
     """Return the OOM kills of the last day from the kernel log, and the count that the cgroup reports."""
     kills = []
     now = time.clock_gettime(time.CLOCK_BOOTTIME)
     for since_boot, message in kernel_log(node):
         kill = _KILLED.search(message)
-        if kill and now - since_boot <= KILLS_WITHIN:
+        if kill and now - since_boot <= OOM_KILL_MAX_AGE:
             kills.append(f"{kill[2]} (pid {kill[1]}) was killed {(now - since_boot) / 3600:.1f} h ago")
     cgroup = str(node.main.get("cgroup") or "") if node.main else ""
     for cgroup_folder in dict.fromkeys((f"/sys/fs/cgroup{cgroup}", "/sys/fs/cgroup")):
@@ -153,7 +153,7 @@ def memory_kills(node: Node) -> list[str]:
     return kills
 
 
-def kernel_log(node: Node) -> list[tuple[float, str]]:
+def kernel_log(node: ObservedNode) -> list[tuple[float, str]]:
     """Return the kernel log as `(seconds since boot, message)` pairs, or an empty list if it can't be read.
 
     The list is also empty in a container, where the log is about the processes of other tenants.
@@ -180,28 +180,28 @@ def kernel_log(node: Node) -> list[tuple[float, str]]:
     return records
 
 
-def program(node: Node, name: str) -> str | None:
+def find_program(node: ObservedNode, name: str) -> str | None:
     """Return the path of a program, or None if it is not installed."""
     return next(
         (f"{folder}/{name}" for folder in PROGRAM_FOLDERS if node.files.is_executable(f"{folder}/{name}")), None
     )
 
 
-def tools(node: Node) -> Tools:
+def tools(node: ObservedNode) -> Tools:
     """Check which of the programs that the orchestrator or a repair needs are installed."""
     return {
-        "lsof": program(node, "lsof") is not None,
-        "git": program(node, "git") is not None,
-        "tailscale": program(node, "tailscale") is not None,
+        "lsof": find_program(node, "lsof") is not None,
+        "git": find_program(node, "git") is not None,
+        "tailscale": find_program(node, "tailscale") is not None,
     }
 
 
-def overlay(node: Node) -> Overlay:
+def tailscale_status(node: ObservedNode) -> TailscaleStatus:
     """Probe whether the Tailscale daemon is running, and what it reports."""
-    client = program(node, "tailscale")
+    client = find_program(node, "tailscale")
     daemon = "tailscaled" in node.programs
     if not (client and daemon):
-        return {**unknown(Overlay), "installed": client is not None or daemon, "daemon": daemon}
+        return {**empty_record(TailscaleStatus), "installed": client is not None or daemon, "daemon": daemon}
     # `tailscale status` exits with 1 if it is stopped or logged out, but still prints its state.
     argv = [node.files.real(client), *_socket_option(node), "status", "--json", "--peers=false"]
     status = command.run(argv, TAILSCALE_TIMEOUT)
@@ -210,7 +210,7 @@ def overlay(node: Node) -> Overlay:
     return parse_tailscale(status.output)
 
 
-def _socket_option(node: Node) -> list[str]:
+def _socket_option(node: ObservedNode) -> list[str]:
     """Return the option with which the client reaches a daemon that was started with `--socket`."""
     for pid in procfs.pids(node.procfs):
         if procfs.command_name(pid, node.procfs) == "tailscaled":
@@ -220,7 +220,7 @@ def _socket_option(node: Node) -> list[str]:
     return []
 
 
-def mapped_port(node: Node) -> MappedPort:
+def mapped_port(node: ObservedNode) -> MappedPort:
     """Return the public port that the provider maps to the orchestrator's. Vast and RunPod set it in a variable."""
     for source, environment in (
         ("the container's environment", procfs.environment(1, node.procfs)),

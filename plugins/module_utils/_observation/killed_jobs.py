@@ -11,22 +11,22 @@ import time
 
 from .._node import command, procfs, secrets
 from .._release import installed
-from .node import Node
+from .observed_node import ObservedNode
 
-MARKER = "Killed orphan"
+KILL_MESSAGE = "Killed orphan"
 # Kills that are older than this many seconds are not reported.
-WITHIN = 86400
+MAX_AGE = 86400
 # This many bytes at the end of a log file are searched.
 LOG_BYTES = 2 * 1024 * 1024
 JOURNAL_TIMEOUT = 3.0
-REPORTED = 5
+MAX_REPORTED_LINES = 5
 _USUAL_LOGS = ("logs/p2p_orchestrator.log", "logs/p2p.log")
 _TIMESTAMP = re.compile(r"(\d{4})-(\d\d)-(\d\d)[ T](\d\d):(\d\d):(\d\d)")
 
 
-def recent(node: Node) -> list[str]:
+def recent(node: ObservedNode) -> list[str]:
     """Return the latest log lines about killed jobs. Only RingRift's own orchestrator has such a cleaner."""
-    if installed.kind(node.files, node.folder) != "field":
+    if installed.orchestrator_kind(node.files, node.folder) != "field":
         return []
     outputs = (
         [node.files.link(f"/proc/{node.main['pid']}/fd/{descriptor}") for descriptor in (1, 2)] if node.main else []
@@ -34,11 +34,11 @@ def recent(node: Node) -> list[str]:
     outputs += [mechanism.log_file for mechanism in node.startup.mechanisms]
     outputs += [f"{node.path}/{name}" for name in _USUAL_LOGS]
     paths = [path for path in dict.fromkeys(outputs) if path and path.startswith("/") and node.files.is_file(path)]
-    lines = [line for path in paths for line in node.files.tail(path, LOG_BYTES, LOG_BYTES) if MARKER in line]
+    lines = [line for path in paths for line in node.files.tail(path, LOG_BYTES, LOG_BYTES) if KILL_MESSAGE in line]
     lines = [line for line in lines if _is_recent(line)]
     if node.systemd and not lines:
         lines = _from_journal(node)
-    return [secrets.text(line)[:300] for line in dict.fromkeys(lines)][-REPORTED:]
+    return [secrets.mask_text(line)[:300] for line in dict.fromkeys(lines)][-MAX_REPORTED_LINES:]
 
 
 def _is_recent(line: str) -> bool:
@@ -47,13 +47,20 @@ def _is_recent(line: str) -> bool:
     with contextlib.suppress(OverflowError, ValueError):
         if match:
             year, month, day, hour, minute, second = map(int, match.groups())
-            return time.time() - time.mktime((year, month, day, hour, minute, second, 0, 0, -1)) <= WITHIN
+            return time.time() - time.mktime((year, month, day, hour, minute, second, 0, 0, -1)) <= MAX_AGE
     return True
 
 
-def _from_journal(node: Node) -> list[str]:
+def _from_journal(node: ObservedNode) -> list[str]:
     unit = (procfs.unit_of(node.main.get("cgroup")) if node.main else None) or node.service
-    options = [f"--unit={unit}", f"--since=-{WITHIN}s", f"--grep={MARKER}", "--output=cat", "--no-pager", "--quiet"]
+    options = [
+        f"--unit={unit}",
+        f"--since=-{MAX_AGE}s",
+        f"--grep={KILL_MESSAGE}",
+        "--output=cat",
+        "--no-pager",
+        "--quiet",
+    ]
     try:
         output = command.run(["journalctl", *options], JOURNAL_TIMEOUT).output
     except TimeoutError as exc:
@@ -61,4 +68,4 @@ def _from_journal(node: Node) -> list[str]:
         return []
     except OSError:
         return []
-    return [line for line in output.splitlines() if MARKER in line]
+    return [line for line in output.splitlines() if KILL_MESSAGE in line]

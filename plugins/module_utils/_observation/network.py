@@ -12,21 +12,21 @@ import typing as t
 from .._node import address
 from .._service import job_processes
 from . import host, port_owner, process
-from .node import Node
+from .observed_node import ObservedNode
 
 if t.TYPE_CHECKING:
-    from .._cluster.probe import NodeReport, Watch
+    from .._cluster.probe import NodeReport, ObserverWatch
 
 _HOSTS_WITH_LOOPBACK = ("0.0.0.0", "::", "*", "localhost", None)
 
 
-def own_address(node: Node) -> str:
+def own_address(node: ObservedNode) -> str:
     """Return the address at which this node queries its own orchestrator."""
     host = process.options(node).get("host") if node.main else None
     return address.join_host_port("127.0.0.1" if host in _HOSTS_WITH_LOOPBACK else str(host), node.port)
 
 
-def begin(node: Node) -> None:
+def start_probes(node: ObservedNode) -> None:
     """Start querying the local orchestrator, other nodes and the candidates in the background."""
     from .._cluster import probe
 
@@ -42,19 +42,19 @@ def begin(node: Node) -> None:
         expected = node.parameters.get("expected") or []
         uptime = time.time() - node.main["started_at"] if node.main else 0.0
         watchers = node.parameters.get("watch") or []
-        new_watch = functools.partial(probe.Watch, group=probe.Together(), max_seconds=max_seconds)
+        new_watch = functools.partial(probe.ObserverWatch, group=probe.WatchGroup(), max_seconds=max_seconds)
         watch = new_watch(node.node_id, expected, window, watchers, uptime, host.load_per_core())
         start_query("view", timeout, probe.sample_view, own_address(node), watch)
         for name, addresses in (node.parameters.get("others") or {}).items():
             start_query(f"other {name}", timeout, _sample_other_node, addresses, new_watch(str(name), expected, window))
     candidates = node.parameters.get("candidates")
     if "candidates" in node.requested_probes and candidates:
-        on_tailscale = any(address.is_overlay(local_address) for local_address in host.addresses(node))
+        on_tailscale = any(address.is_tailscale(local_address) for local_address in host.addresses(node))
         # On a busy machine, the probes take longer than their own timeouts.
-        start_query("candidates", 3 * probe.CANDIDATES_LIMIT, probe.try_candidates, candidates, on_tailscale)
+        start_query("candidates", 3 * probe.CANDIDATES_TOTAL_TIMEOUT, probe.probe_candidates, candidates, on_tailscale)
 
 
-def _sample_other_node(addresses: t.Sequence[str], watch: Watch) -> NodeReport | None:
+def _sample_other_node(addresses: t.Sequence[str], watch: ObserverWatch) -> NodeReport | None:
     """Sample another node over the window, at the first of its addresses that accepts a connection.
 
     The result is None if none does, and the node did not respond to the samples either.
@@ -62,7 +62,7 @@ def _sample_other_node(addresses: t.Sequence[str], watch: Watch) -> NodeReport |
     from .._cluster import http, probe
 
     reachable = next(
-        (candidate for candidate in addresses if http.tcp(candidate, probe.CANDIDATES_TIMEOUT).opened), None
+        (candidate for candidate in addresses if http.try_connect(candidate, probe.CANDIDATES_TIMEOUT).opened), None
     )
     if reachable:
         # RingRift's orchestrator does not report its uptime in /status.
@@ -72,7 +72,7 @@ def _sample_other_node(addresses: t.Sequence[str], watch: Watch) -> NodeReport |
     return report if reachable or report.view["answers"] else None
 
 
-def receive(node: Node) -> None:
+def collect_results(node: ObservedNode) -> None:
     """Wait until every background query has finished or timed out, and add the results to the observation."""
     for thread in node.background_threads:
         thread.join()
@@ -110,7 +110,7 @@ def _health_fields(health: t.Mapping[str, object]) -> dict[str, object]:
     return {**fields, "signs": "signing" in health}
 
 
-def jobs(node: Node) -> dict[str, int]:
+def jobs(node: ObservedNode) -> dict[str, int]:
     """Count the running jobs that a restart of the node's orchestrator might kill."""
     counts = {"training": 0, "selfplay": 0}
     if (node.observation["orchestrator"] or {}).get("kind") == "embedded":

@@ -8,8 +8,8 @@ from __future__ import annotations
 import os
 
 from .._node import procfs, secrets
-from .node import Node
-from .shapes import PortOwner
+from .observed_node import ObservedNode
+from .schema import PortOwner
 
 # A socket on one of these local addresses (all addresses, or 127.0.0.1) keeps the orchestrator from listening. They are
 # written as in /proc/net/tcp and tcp6.
@@ -18,7 +18,7 @@ _LISTENING = "0A"
 SHOWN_ARGUMENTS = 4
 
 
-def find(node: Node) -> PortOwner | None:
+def find(node: ObservedNode) -> PortOwner | None:
     """Return the process that holds the port. None if there is none, it is hidden, or an orchestrator holds it too."""
     sockets = _listening_sockets(node)
     if not sockets or "processes" in node.errors:
@@ -29,12 +29,12 @@ def find(node: Node) -> PortOwner | None:
     # An orchestrator may have started since the processes were listed.
     if process is None or any(argument.endswith("p2p_orchestrator.py") for argument in process.argv or ()):
         return None
-    argv = secrets.arguments(process.argv or [procfs.command_name(process.pid, node.procfs)])
+    argv = secrets.mask_arguments(process.argv or [procfs.command_name(process.pid, node.procfs)])
     command = " ".join([os.path.basename(argv[0]), *argv[1:SHOWN_ARGUMENTS]])[:200]
     return {"port": node.port, "pid": process.pid, "command": command, "unit": procfs.unit_of(process.cgroup)}
 
 
-def _listening_sockets(node: Node) -> set[str]:
+def _listening_sockets(node: ObservedNode) -> set[str]:
     conflicting = {f"{address}:{node.port:04X}" for address in _CONFLICTING}
     sockets = set()
     for table in ("tcp", "tcp6"):

@@ -11,15 +11,15 @@ import typing as t
 
 from .._node import procfs, secrets
 from .._node.files import user_name
-from .._node.records import unknown
-from .._service import processes, reported
-from .._service.processes import Process, ShownProcess
-from .._starts import identity as identities
+from .._node.records import empty_record
+from .._service import processes, service_status
+from .._service.processes import Process, PublicProcess
 from .._starts import invocation
-from .._starts.actions import start_of
-from .._starts.environment import as_environment, parse_dotenv
-from .node import Node
-from .shapes import Identity, Running, Token
+from .._starts import node_name as identities
+from .._starts.command_actions import parse_start_command
+from .._starts.environment_files import as_environment, parse_dotenv
+from .observed_node import ObservedNode
+from .schema import Identity, RunningOrchestrator, Token
 
 TOKEN_VARIABLE = "RINGRIFT_CLUSTER_AUTH_TOKEN"
 GENERATION_VARIABLE = "RINGRIFT_P2P_GENERATION"
@@ -40,17 +40,17 @@ def main_process(candidates: t.Sequence[Process], port: int, pid_namespace: str 
     ]
 
     def rank(process: Process) -> tuple[bool, bool, float]:
-        own_port = invocation.options(process["argv"])["port"] or invocation.DEFAULT_PORT
+        own_port = invocation.parse_options(process["argv"])["port"] or invocation.DEFAULT_PORT
         return not process["service"], own_port != port, process["started_at"]
 
     return min(top_level, key=rank, default=None)
 
 
-def shown_environment(environment: t.Mapping[str, str]) -> dict[str, str]:
+def reported_environment(environment: t.Mapping[str, str]) -> dict[str, str]:
     """Return the variables that concern the orchestrator, with secrets masked."""
     other_names = ("PYTHONPATH", "PEER_LIST", "COORDINATOR_URL", "NODE_ID")
     names = [name for name in environment if name.startswith(("RINGRIFT_", "P2P_")) or name in other_names]
-    return secrets.without_secrets({name: environment[name] for name in names})
+    return secrets.mask_secret_variables({name: environment[name] for name in names})
 
 
 def fingerprint(token: str | None) -> str | None:
@@ -61,7 +61,7 @@ def fingerprint(token: str | None) -> str | None:
 # --- facts that other probes need -----------------------------------------------------------------------------------
 
 
-def read_daemons(node: Node) -> None:
+def read_daemons(node: ObservedNode) -> None:
     """Find the running supervisords and their configuration files, and check whether cron is running."""
     for pid in procfs.pids(node.procfs):
         name = procfs.command_name(pid, node.procfs)
@@ -70,13 +70,13 @@ def read_daemons(node: Node) -> None:
             node.cron_runs = True
         elif name == "supervisord" or name.startswith("python"):
             argv = procfs.arguments(pid, node.procfs) or []
-            configurations = reported.supervisord_configurations(argv, node.files.link(f"/proc/{pid}/cwd"))
+            configurations = service_status.supervisord_configurations(argv, node.files.link(f"/proc/{pid}/cwd"))
             configurations = [node.files.expand(path) for path in configurations]
             if configurations:
                 node.supervisords[next(filter(node.files.exists, configurations), configurations[-1])] = pid
 
 
-def read_processes(node: Node) -> None:
+def read_processes(node: ObservedNode) -> None:
     """Find the processes of orchestrators and managers, and the node's own orchestrator among them."""
     node.processes = processes.scan(node.procfs, node.service)
     node.main = main_process(node.processes, node.port, procfs.pid_namespace(node.procfs))
@@ -87,20 +87,20 @@ def read_processes(node: Node) -> None:
         node.register_secrets(node.environment, node.arguments)
 
 
-def options(node: Node) -> invocation.Options:
+def options(node: ObservedNode) -> invocation.OrchestratorOptions:
     """Return the options of the running orchestrator, or those of its next start if none is running."""
     if node.main:
-        start = start_of(node.arguments)
-        return invocation.options(start.arguments if start else node.arguments)
-    return invocation.options(node.start.arguments)
+        start = parse_start_command(node.arguments)
+        return invocation.parse_options(start.arguments if start else node.arguments)
+    return invocation.parse_options(node.start.arguments)
 
 
-def environment(node: Node) -> dict[str, str]:
+def environment(node: ObservedNode) -> dict[str, str]:
     """Return the environment of the running orchestrator, or that of its next start if none is running."""
     return node.environment if node.main else dict(node.start.environment)
 
 
-def token_of(node: Node) -> str | None:
+def read_token(node: ObservedNode) -> str | None:
     """Return the token that the orchestrator uses. If none is running, `token_file` is the fallback."""
     command_options, variables = options(node), environment(node)
     token = command_options.get("auth_token") or variables.get(TOKEN_VARIABLE)
@@ -116,7 +116,7 @@ def token_of(node: Node) -> str | None:
     return token
 
 
-def _first_line(node: Node, path: str) -> str:
+def _first_line(node: ObservedNode, path: str) -> str:
     """Return the first line of a token file. During a token rotation, the file has a second line."""
     return ((node.files.text(path, 65536) or "").strip().splitlines() or [""])[0]
 
@@ -124,30 +124,30 @@ def _first_line(node: Node, path: str) -> str:
 # --- probes ---------------------------------------------------------------------------------------------------------
 
 
-def token(node: Node) -> Token:
+def token(node: ObservedNode) -> Token:
     """Report whether a token is configured, and its fingerprint."""
-    value = token_of(node)
+    value = read_token(node)
     return {"configured": bool(value), "fingerprint": fingerprint(value)}
 
 
-def running(node: Node) -> Running:
+def running(node: ObservedNode) -> RunningOrchestrator:
     """Report how the running orchestrator was started."""
     if not node.main:
-        return unknown(Running)
+        return empty_record(RunningOrchestrator)
     uid = node.main.get("uid")
     return {
         "pid": node.main["pid"],
         "generation": node.environment.get(GENERATION_VARIABLE),
         "started_at": node.main.get("started_at"),
-        "argv": secrets.arguments(node.arguments),
-        "environment": shown_environment(node.environment),
+        "argv": secrets.mask_arguments(node.arguments),
+        "environment": reported_environment(node.environment),
         "user": None if uid is None else user_name(uid),
         "directory": node.main.get("cwd"),
         "ringrift_path": options(node).get("ringrift_path"),
     }
 
 
-def shown_processes(node: Node) -> list[dict[str, t.Any]]:
+def reported_processes(node: ObservedNode) -> list[dict[str, t.Any]]:
     """Report the processes of orchestrators and managers. Children of the service's process belong to the service."""
     service_pid = node.observation["service"]["pid"]
     parents = {process["pid"]: process["ppid"] for process in node.processes}
@@ -158,11 +158,11 @@ def shown_processes(node: Node) -> list[dict[str, t.Any]]:
             in_service = pid == service_pid
             pid = parents[pid]
         facts: dict[str, t.Any] = {**process, "service": in_service}
-        entries.append({name: facts[name] for name in ShownProcess.__annotations__})
+        entries.append({name: facts[name] for name in PublicProcess.__annotations__})
     return entries
 
 
-def identity(node: Node) -> Identity:
+def identity(node: ObservedNode) -> Identity:
     """Report the name that the orchestrator uses in the cluster, and the sources that disagree with it."""
     default = as_environment(parse_dotenv(node.files.text("/etc/default/ringrift-p2p", 65536) or ""))
     sources: list[tuple[str, str, str | None]] = [
@@ -177,7 +177,7 @@ def identity(node: Node) -> Identity:
         sources.append(("environment", f"RINGRIFT_NODE_ID of {location}", node.environment.get("RINGRIFT_NODE_ID")))
     if node.next_start["location"]:
         location = node.next_start["location"]
-        configured_name = invocation.options(node.start.arguments)["node_id"]
+        configured_name = invocation.parse_options(node.start.arguments)["node_id"]
         sources.append(("command_line", f"--node-id in {location}", _literal(configured_name)))
         variable = _literal(node.start.environment.get("RINGRIFT_NODE_ID"))
         sources.append(("environment", f"RINGRIFT_NODE_ID in {location}", variable))

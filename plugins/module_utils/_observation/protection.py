@@ -11,25 +11,25 @@ import typing as t
 
 from .._node import secrets
 from .._service import keeper
-from .node import Node
-from .shapes import Hang, Protection
+from .observed_node import ObservedNode
+from .schema import Hang, Protection
 
 # The keeper writes this below the orchestrator's working directory.
 INCIDENT_FILE = "logs/keeper_incident.json"
 
 
-def protection(node: Node) -> Protection:
+def protection(node: ObservedNode) -> Protection:
     """Return which of the keeper's processes run, and the last hang."""
     limit = re.search(r"(?m)^KEEPER_HANG_SECONDS=(\d+)$", node.files.text("/etc/ringrift/start") or "")
     return {
         "hang_seconds": int(limit[1]) if limit else None,
-        "keeper": bool(keeper.named(keeper.MAIN, node.procfs)),
-        "watcher": bool(keeper.named(keeper.WATCHER, node.procfs)),
+        "keeper": bool(keeper.processes_named(keeper.MAIN, node.procfs)),
+        "watcher": bool(keeper.processes_named(keeper.WATCHER, node.procfs)),
         "last_hang": _last_hang(node),
     }
 
 
-def _last_hang(node: Node) -> Hang | None:
+def _last_hang(node: ObservedNode) -> Hang | None:
     folders = (node.main.get("cwd") if node.main else None, node.folder, node.path)
     texts = (node.files.text(f"{folder}/{INCIDENT_FILE}", 65536) for folder in folders if folder)
     try:
@@ -37,9 +37,9 @@ def _last_hang(node: Node) -> Hang | None:
         return {
             "time": float(stored["time"]),
             "state": str(stored["state"])[:1],
-            "wait_channel": secrets.text(str(stored["wait_channel"]))[:80],
+            "wait_channel": secrets.mask_text(str(stored["wait_channel"]))[:80],
             "silent_seconds": int(stored["silent_seconds"]),
-            "log": [secrets.text(str(line))[:300] for line in stored["log"]][-20:],
+            "log": [secrets.mask_text(str(line))[:300] for line in stored["log"]][-20:],
         }
     except (ValueError, KeyError, TypeError, OverflowError):
         return None

@@ -11,33 +11,43 @@ import sys
 import time
 import typing as t
 
-from .._generation import written as generations
-from .._node import hosts_text, secrets
+from .._generation import managed_files as generations
+from .._node import hosts_digest, secrets
 from .._node.files import FileState
-from .._node.records import unknown
+from .._node.records import empty_record
 from .._node.users import user_name
 from .._release import installed as releases
-from .._release.rules import ReleaseError
-from .._starts import invocation, our_options
-from .._starts.environment import as_environment, is_true, parse_environment_file
-from .._starts.script import join_path
+from .._release.layout import ReleaseError
+from .._starts import invocation, managed_options
+from .._starts.environment_files import as_environment, is_true, parse_environment_file
+from .._starts.shell_parser import join_path
 from .._starts.systemd import parse_unit
 from . import process
-from .node import Node
-from .shapes import HostsFile, Imports, Modes, Offered, Python, Seeds, SelfUpdate, Software, Written
+from .observed_node import ObservedNode
+from .schema import (
+    HostsFile,
+    Imports,
+    Modes,
+    PythonInterpreter,
+    RemoteRevision,
+    Seeds,
+    SelfUpdate,
+    Software,
+    WrittenFiles,
+)
 
 if t.TYPE_CHECKING:
     from .._release.seeds import SeedList
 
 HOSTS_FILE = "config/distributed_hosts.yaml"
-LASTING_PYTHON = "/usr/bin/python3"
+STABLE_PYTHON_PATH = "/usr/bin/python3"
 # These managed files start the lock guard, and the pattern finds the Python interpreter that they use.
 _LOCK_GUARD_CALLERS = ("/etc/systemd/system/ringrift-p2p-lock-guard.service", "/etc/ringrift/start")
 _LOCK_GUARD_PYTHON = re.compile(r"(\S+) -I /etc/ringrift/lock_guard\.pyz")
 _VARIABLE_DEFAULT = r"""(?:get|getenv)\(\s*["']%s["']\s*,\s*["']([^"']*)["']"""
 _MODE_FILES = ("app/p2p/constants.py", "scripts/p2p/constants.py", releases.SCRIPT)
 # On a busy machine, the imports of RingRift's orchestrator take at most this many seconds.
-LONGEST_IMPORTS = 60.0
+MAX_IMPORT_SECONDS = 60.0
 # This matches the last line of a traceback.
 _EXCEPTION = re.compile(r"(\w+(?:Error|Exception|Exit|Interrupt)): (.*)")
 # These settings of the managed unit depend on options of the role.
@@ -59,26 +69,26 @@ def effective_seeds(
         if name in read_names:
             addresses += invocation.split_addresses(environment.get(name, ""))
     addresses += [entry for literal in literals if literal["in_effect"] for entry in literal["entries"]]
-    return list(dict.fromkeys(invocation.normal_address(address) for address in addresses))
+    return list(dict.fromkeys(invocation.normalize_address(address) for address in addresses))
 
 
-def orchestrator(node: Node) -> Software:
+def orchestrator(node: ObservedNode) -> Software:
     """Report which orchestrator is installed."""
-    kind = releases.kind(node.files, node.folder)
+    kind = releases.orchestrator_kind(node.files, node.folder)
     configured_path = node.parameters.get("path")
     result: Software = {
-        **unknown(Software),
+        **empty_record(Software),
         "path": node.path or (node.files.expand(str(configured_path)) if configured_path else None),
         "folder": node.folder,
         "present": kind is not None,
         "kind": t.cast('t.Literal["embedded", "field"] | None', kind),
-        "release": releases.release(node.files, node.path) if node.path else None,
+        "release": releases.linked_release(node.files, node.path) if node.path else None,
         "self_updating": [
-            {"location": update["location"], "line": update["line"], "command": secrets.text(update["command"])}
+            {"location": update["location"], "line": update["line"], "command": secrets.mask_text(update["command"])}
             for update in [*node.startup.self_updates, *_auto_update_settings(node)]
         ],
         "interpreter": interpreter(node),
-        "imports": {**unknown(Imports), "pythonpath": process.environment(node).get("PYTHONPATH")},
+        "imports": {**empty_record(Imports), "pythonpath": process.environment(node).get("PYTHONPATH")},
     }
     if not (kind and node.path and node.folder):
         return result
@@ -97,16 +107,16 @@ def orchestrator(node: Node) -> Software:
 def _add_changes(result: Software, changes: list[str] | None) -> None:
     if changes is not None:
         result["dirty"] = bool(changes)
-        result["changes"] = changes[: releases.SHOWN_CHANGES]
+        result["changes"] = changes[: releases.MAX_REPORTED_CHANGES]
 
 
-def _add_revision(result: Software, node: Node, folder: str) -> None:
+def _add_revision(result: Software, node: ObservedNode, folder: str) -> None:
     """Add the revision, its commit time, and the files that were changed on the node."""
     from .._release.checkout import Checkout, work_tree
 
     try:
         if folder != node.path:
-            result["revision"] = releases.manifest(node.files, folder).get("revision")
+            result["revision"] = releases.read_manifest(node.files, folder).get("revision")
             _add_changes(result, releases.files_changed_in_release(node.files, folder))
             return
         if work_tree(node.files, folder):
@@ -120,7 +130,7 @@ def _add_revision(result: Software, node: Node, folder: str) -> None:
         node.errors["orchestrator"] = str(exc)
 
 
-def offered(node: Node) -> Offered | None:
+def remote_revision(node: ObservedNode) -> RemoteRevision | None:
     """Report the commit that the requested name has on the checkout's remote, or why it can't be determined."""
     name = node.parameters.get("revision")
     if not name:
@@ -134,7 +144,7 @@ def offered(node: Node) -> Offered | None:
         return {"name": str(name), "reference": None, "revision": None, "error": str(exc)}
 
 
-def modes(node: Node, folder: str) -> Modes:
+def modes(node: ObservedNode, folder: str) -> Modes:
     """Return the active consensus and membership settings, from the environment or the defaults in the source."""
     environment = process.environment(node)
     sources = [node.files.text(f"{folder}/{name}") or "" for name in _MODE_FILES]
@@ -151,7 +161,7 @@ def modes(node: Node, folder: str) -> Modes:
     }
 
 
-def _auto_update_settings(node: Node) -> list[SelfUpdate]:
+def _auto_update_settings(node: ObservedNode) -> list[SelfUpdate]:
     name = invocation.UPDATE_VARIABLE
     environments = [
         (mechanism.location, mechanism.environment) for mechanism in node.startup.mechanisms if mechanism.active
@@ -164,7 +174,7 @@ def _auto_update_settings(node: Node) -> list[SelfUpdate]:
     ]
 
 
-def interpreter(node: Node) -> str | None:
+def interpreter(node: ObservedNode) -> str | None:
     """Return the interpreter that runs the orchestrator, or that would start it."""
     candidates: list[str | None] = []
     mechanisms = [(mechanism.start, mechanism.environment) for mechanism in node.startup.mechanisms if mechanism.start]
@@ -177,7 +187,7 @@ def interpreter(node: Node) -> str | None:
     )
 
 
-def _running_interpreters(node: Node) -> list[str | None]:
+def _running_interpreters(node: ObservedNode) -> list[str | None]:
     """Return the possible paths of the running orchestrator's interpreter, most likely first.
 
     /proc/PID/exe comes last, because it resolves the symbolic link that defines a virtual environment.
@@ -194,7 +204,7 @@ def _running_interpreters(node: Node) -> list[str | None]:
     return [*map(os.path.normpath, paths), f"{venv}/bin/python" if venv else None, node.main.get("executable")]
 
 
-def import_paths(node: Node) -> releases.ImportPaths:
+def import_paths(node: ObservedNode) -> releases.ImportPaths:
     """Return where the orchestrator finds packages besides those of its interpreter, now or after its next start."""
     if node.main:
         user, directory = user_name(node.main.get("uid") or 0), node.main.get("cwd")
@@ -203,7 +213,7 @@ def import_paths(node: Node) -> releases.ImportPaths:
     return releases.import_paths(process.environment(node), node.arguments, directory, node.files.home_of(user))
 
 
-def _add_packages(result: Software, node: Node, folder: str, interpreter: str) -> None:
+def _add_packages(result: Software, node: ObservedNode, folder: str, interpreter: str) -> None:
     environment = process.environment(node)
     try:
         pythonpath = environment.get("PYTHONPATH")
@@ -216,7 +226,7 @@ def _add_packages(result: Software, node: Node, folder: str, interpreter: str) -
     result["installer"] = releases.installer(node.files, packages)
 
 
-def imports(node: Node) -> dict[str, t.Any]:
+def imports(node: ObservedNode) -> dict[str, t.Any]:
     """Report whether the imports worked at the last start, based on the last exception in the log."""
     log = node.observation["service"].get("log") or []
     errors = [match for match in map(_EXCEPTION.match, log) if match]
@@ -224,7 +234,7 @@ def imports(node: Node) -> dict[str, t.Any]:
     if node.main:
         # In a crash loop, each new process looks healthy until it reaches the failing import.
         age = time.time() - (node.main.get("started_at") or 0.0)
-        if node.observation["health"] is not None or age > LONGEST_IMPORTS or len(failed) < 2:
+        if node.observation["health"] is not None or age > MAX_IMPORT_SECONDS or len(failed) < 2:
             return {"ok": True}
     if not failed or errors[-1] is not failed[-1]:
         return {}
@@ -238,7 +248,7 @@ def imports(node: Node) -> dict[str, t.Any]:
     }
 
 
-def _state_of_own_module(node: Node, name: str) -> str | None:
+def _state_of_own_module(node: ObservedNode, name: str) -> str | None:
     """Return `there` if a module of the orchestrator's code exists, `gone` if only its package does, else None."""
 
     def exists(path: str) -> bool:
@@ -249,7 +259,7 @@ def _state_of_own_module(node: Node, name: str) -> str | None:
     return "there" if exists(name.replace(".", "/")) else "gone"
 
 
-def seeds(node: Node) -> Seeds:
+def seeds(node: ObservedNode) -> Seeds:
     """Report the seeds on the command line, in the environment and in the source, and which of them are used."""
     from .._release import seeds as seed_lists
 
@@ -257,7 +267,7 @@ def seeds(node: Node) -> Seeds:
     command_line = list(process.options(node)["peers"])
     literals: list[SeedList] = []
     read_names: set[str] = set()
-    if node.folder and releases.kind(node.files, node.folder):
+    if node.folder and releases.orchestrator_kind(node.files, node.folder):
         literals, read_names = seed_lists.read(node.files, node.folder, environment)
     seed_variables = {name: environment[name] for name in invocation.SEED_VARIABLES if environment.get(name)}
     return {
@@ -268,9 +278,9 @@ def seeds(node: Node) -> Seeds:
     }
 
 
-def python(node: Node) -> Python:
+def python(node: ObservedNode) -> PythonInterpreter:
     """Report the Python interpreter that runs this module. Ansible versions discover it under different paths."""
-    executable = sys.executable or LASTING_PYTHON
+    executable = sys.executable or STABLE_PYTHON_PATH
 
     def is_same(name: str) -> bool:
         # A virtual environment may link to the same executable, but has different packages.
@@ -283,12 +293,12 @@ def python(node: Node) -> Python:
     ]
     return {
         "version": sys.version.split()[0],
-        "executable": LASTING_PYTHON if is_same(LASTING_PYTHON) else executable,
+        "executable": STABLE_PYTHON_PATH if is_same(STABLE_PYTHON_PATH) else executable,
         "in_use": next(filter(is_same, paths_in_use), None),
     }
 
 
-def hosts_file(node: Node) -> HostsFile:
+def hosts_file(node: ObservedNode) -> HostsFile:
     """Report the hosts file that the orchestrator reads.
 
     It is searched for below `--ringrift-path` first, and then below the orchestrator's code, because that option may be
@@ -307,42 +317,42 @@ def hosts_file(node: Node) -> HostsFile:
     states = {candidate: node.files.describe(candidate) for candidate in candidates}
     # All candidates are reported, because a run manages the one below the code even if the orchestrator reads another.
     node.observation["files"].update(states)
-    state = states[path] if path else unknown(FileState)
+    state = states[path] if path else empty_record(FileState)
     text = node.files.text(path) if path else None
     return {
         "path": path,
         "sha256": state["sha256"],
-        "own_sha256": None if text is None else hosts_text.digest_for(node.node_id, text),
-        "preferred_leader": hosts_text.preferred_leader(text or ""),
+        "own_sha256": None if text is None else hosts_digest.digest_for(node.node_id, text),
+        "preferred_leader": hosts_digest.preferred_leader(text or ""),
         "exists": state["exists"],
         "modified": state["modified"],
         "looked_at": candidates,
     }
 
 
-def described_files(node: Node) -> dict[str, FileState]:
+def file_states(node: ObservedNode) -> dict[str, FileState]:
     """Report the current state of the managed files. The digest of the original command never leaves the node."""
     states = {str(path): node.files.describe(str(path)) for path in node.parameters.get("files") or []}
-    if generations.COMMAND in states:
-        states[generations.COMMAND]["sha256"] = None
+    if generations.COMMAND_FILE in states:
+        states[generations.COMMAND_FILE]["sha256"] = None
     return states
 
 
-def own_settings(node: Node) -> dict[str, str]:
+def managed_variables(node: ObservedNode) -> dict[str, str]:
     """Return the variables that the collection has added to the node's original startup configuration."""
     return as_environment(parse_environment_file(node.files.text(generations.SETTINGS) or ""))
 
 
-def written(node: Node) -> Written:
+def written_files(node: ObservedNode) -> WrittenFiles:
     """Report the newest generation, the digest that it recorded for each file, and the settings of the managed unit.
 
     From this, the controller can see whether somebody else has changed the files, whichever release wrote them.
     """
     try:
-        generation, path_states = generations.written(node.files.real(generations.STATE_FOLDER))
+        generation, path_states = generations.read_current_generation(node.files.real(generations.STATE_FOLDER))
     except PermissionError:
         # Only root can read the folder.
-        return unknown(Written)
+        return empty_record(WrittenFiles)
     requested = [str(path) for path in node.parameters.get("files") or []]
     unit_path = f"/etc/systemd/system/{node.service}.service"
     texts = [node.files.text(path) or "" for path in (unit_path, f"{unit_path}.d/{generations.DROP_IN}")]
@@ -352,12 +362,12 @@ def written(node: Node) -> Written:
         "files": {
             path: path_states[path].get("sha256")
             for path in requested
-            if path in path_states and path != generations.COMMAND
+            if path in path_states and path != generations.COMMAND_FILE
         },
         "unit": {
             directive.key: directive.value for directive in directives if directive.key in UNIT_SETTINGS and generation
         },
-        "environment": {**secrets.without_secrets(own_settings(node))},
+        "environment": {**secrets.mask_secret_variables(managed_variables(node))},
         "command_has_our_options": generations.NODE_CONF in path_states
-        and our_options.in_saved_command(node.files.text(generations.COMMAND) or "") is not None,
+        and managed_options.find_in_saved_command(node.files.text(generations.COMMAND_FILE) or "") is not None,
     }

@@ -19,14 +19,14 @@ import typing as t
 
 from .._node import command, secrets
 from .._node.files import Files
-from .._node.rights import acting_as
+from .._node.privileges import acting_as
 from . import installed
-from .rules import ReleaseError
+from .layout import ReleaseError
 
-FETCH_SECONDS = 600.0
-GIT_SECONDS = 120.0
+FETCH_TIMEOUT = 600.0
+GIT_TIMEOUT = 120.0
 # This timeout is for commands that only read a few lines.
-PROBE_SECONDS = 5.0
+SHORT_GIT_TIMEOUT = 5.0
 _GIT_SETTINGS = (
     "safe.directory=*",
     "core.fsmonitor=false",
@@ -40,14 +40,14 @@ _COMMIT = re.compile(r"[0-9a-f]{40}([0-9a-f]{24})?\Z")
 _BRANCH_PREFIX = "refs/heads/"
 
 
-class Position(t.TypedDict):
+class HeadPosition(t.TypedDict):
     """The checked-out commit and branch. `branch` is None if HEAD is detached."""
 
     revision: str
     branch: str | None
 
 
-class Resolved(t.TypedDict):
+class ResolvedRevision(t.TypedDict):
     """A commit, and the remote branch or tag that points to it. `reference` is None if a commit ID was given."""
 
     reference: str | None
@@ -75,10 +75,10 @@ class Checkout:
         except PermissionError as exc:
             raise ReleaseError(str(exc)) from exc
 
-    def git(self, *arguments: str, timeout: float = GIT_SECONDS, environment: t.Mapping[str, str] | None = None) -> str:
+    def git(self, *arguments: str, timeout: float = GIT_TIMEOUT, environment: t.Mapping[str, str] | None = None) -> str:
         """Run a git command without hooks, and return its output. `environment` is added to git's usual environment."""
         options = [argument for setting in _GIT_SETTINGS for argument in ("-c", setting)]
-        variables = {**installed.quiet_environment(), **_GIT_ENVIRONMENT, **(environment or {})}
+        variables = {**installed.clean_environment(), **_GIT_ENVIRONMENT, **(environment or {})}
         with contextlib.suppress(KeyError):
             variables["HOME"] = pwd.getpwuid(self.actor.uid or os.geteuid()).pw_dir
         argv = ["git", *options, "-C", self.files.real(self.tree), *arguments]
@@ -95,22 +95,22 @@ class Checkout:
             # Anything that git prints after an empty line is general advice.
             errors = result.errors.strip().partition("\n\n")[0]
             lines = [line.strip() for line in errors.splitlines()] if errors else [f"status {result.status}"]
-            raise ReleaseError(f"{self.tree}: git {arguments[0]}: {secrets.text(' / '.join(lines[-4:]))}")
+            raise ReleaseError(f"{self.tree}: git {arguments[0]}: {secrets.mask_text(' / '.join(lines[-4:]))}")
         return result.output.strip()
 
-    def position(self) -> Position:
+    def position(self) -> HeadPosition:
         """Return the checked-out commit and branch."""
         name = self.git("rev-parse", "--abbrev-ref", "HEAD")
         return {"revision": self.git("rev-parse", "HEAD"), "branch": None if name == "HEAD" else name}
 
     def commit(self) -> tuple[str, float]:
         """Return the current commit and its time in epoch seconds."""
-        revision, seconds = self.git("log", "-1", "--format=%H %ct", timeout=PROBE_SECONDS).split()
+        revision, seconds = self.git("log", "-1", "--format=%H %ct", timeout=SHORT_GIT_TIMEOUT).split()
         return revision, float(seconds)
 
     def revision_at(self, moment: float) -> str | None:
         """Return the commit that was checked out at `moment`, or None if git's reflog does not go back that far."""
-        reflog = self.git("log", "--walk-reflogs", "--date=unix", "--format=%gd %H", "HEAD", timeout=PROBE_SECONDS)
+        reflog = self.git("log", "--walk-reflogs", "--date=unix", "--format=%gd %H", "HEAD", timeout=SHORT_GIT_TIMEOUT)
         for line in reflog.splitlines():
             # The lines are sorted newest first, and begin with a selector such as `HEAD@{1767225600}`.
             selector, revision = line.split()
@@ -130,7 +130,7 @@ class Checkout:
             return self.git("config", f"branch.{branch}.remote")
         return "origin"
 
-    def resolve(self, name: str) -> Resolved:
+    def resolve(self, name: str) -> ResolvedRevision:
         """Resolve a branch or tag to its commit on the remote. A full commit ID is returned unchanged."""
         if _COMMIT.match(name):
             return {"reference": None, "revision": name}
@@ -166,7 +166,7 @@ class Checkout:
         edited_files = self.changed_files()[0]
         if edited_files:
             raise ReleaseError(
-                f"{self.tree} has local changes ({', '.join(edited_files[: installed.SHOWN_CHANGES])}). "
+                f"{self.tree} has local changes ({', '.join(edited_files[: installed.MAX_REPORTED_CHANGES])}). "
                 "Commit and push them, or discard them with git restore, then repeat the run"
             )
         with acting_as(self.actor):
@@ -209,7 +209,7 @@ class Checkout:
         try:
             # Fetch even if the commit exists. A partial clone downloads a commit on demand, but does not update its
             # branch.
-            self.git("fetch", "--quiet", "--no-auto-gc", *arguments, timeout=FETCH_SECONDS, environment=environment)
+            self.git("fetch", "--quiet", "--no-auto-gc", *arguments, timeout=FETCH_TIMEOUT, environment=environment)
         except ReleaseError as exc:
             error = exc
         try:

@@ -12,10 +12,10 @@ import stat
 import typing as t
 
 from .._node import files
-from .._node.rights import Actor, acting_as
-from .installed import manifest
-from .requirements import Checked, check_interpreter
-from .rules import SCRIPT, LauncherAction, ReleaseError, launcher_action, removable
+from .._node.privileges import Actor, acting_as
+from .installed import read_manifest
+from .layout import SCRIPT, LauncherAction, ReleaseError, launcher_action, releases_to_remove
+from .requirements import RequirementsReport, check_interpreter
 from .unpack import as_root, is_complete, remove_tree, unpack
 
 
@@ -29,7 +29,7 @@ class _RequiredOptions(t.TypedDict):
     keep: int
 
 
-class Options(_RequiredOptions, total=False):
+class InstallOptions(_RequiredOptions, total=False):
     """The options of the module `orchestrator_release`."""
 
     shared: t.Sequence[str]
@@ -46,13 +46,13 @@ class _RequiredResultKeys(t.TypedDict):
     diff: dict[str, str]
 
 
-class Result(_RequiredResultKeys, total=False):
+class InstallResult(_RequiredResultKeys, total=False):
     """The result of the module `orchestrator_release`."""
 
-    requirements: Checked
+    requirements: RequirementsReport
 
 
-def install(options: Options, owner: Actor, check_mode: bool) -> Result:
+def install(options: InstallOptions, owner: Actor, check_mode: bool) -> InstallResult:
     """Install a release. Raises OSError, or ReleaseError before the current release is touched."""
     root, release = options["root"], options["release"]
     path, launcher = os.path.join(root, "releases", release), os.path.join(root, SCRIPT)
@@ -64,7 +64,7 @@ def install(options: Options, owner: Actor, check_mode: bool) -> Result:
             f"{launcher} was not written by this collection, so it is not replaced; "
             "use orchestrator_source: present to run what is installed"
         )
-    installed = manifest(files.Files(), path).get("release") == release
+    installed = read_manifest(files.Files(), path).get("release") == release
     if installed and options["archive"]:
         # Earlier releases of the collection did not sync the unpacked files, so they may be incomplete.
         installed = is_complete(options["archive"], path)
@@ -99,7 +99,7 @@ def install(options: Options, owner: Actor, check_mode: bool) -> Result:
         _remove_old(root, options["keep"], {release, before})
     lines = "".join(f"{line}\n" for line in done)
     diff = {"before": f"current release: {before or 'none'}\n", "after": f"current release: {after or 'none'}\n{lines}"}
-    result: Result = {
+    result: InstallResult = {
         "changed": bool(done),
         "release": release,
         "path": path,
@@ -115,7 +115,7 @@ def install(options: Options, owner: Actor, check_mode: bool) -> Result:
 def current_release(root: str) -> str | None:
     """Return the release that the `current` link points to, or None if there is no such link."""
     try:
-        return os.path.basename(os.path.normpath(files.target_of(os.path.join(root, "current"))))
+        return os.path.basename(os.path.normpath(files.read_link(os.path.join(root, "current"))))
     except OSError:
         return None
 
@@ -124,9 +124,9 @@ def _switch(root: str, release: str) -> None:
     """Point the `current` link to a release. Raises ReleaseError if `current` is not a link."""
     link = os.path.join(root, "current")
     with contextlib.suppress(FileNotFoundError):
-        if not stat.S_ISLNK(files.status(link).st_mode):
+        if not stat.S_ISLNK(files.lstat(link).st_mode):
             raise ReleaseError(f"{link} is not a link; move it away, then repeat the run")
-    files.link(link, f"releases/{release}")
+    files.write_link(link, f"releases/{release}")
 
 
 def _read_launcher(launcher: str) -> str | None:
@@ -146,9 +146,9 @@ def _remove_old(root: str, keep: int, in_use: t.Container[str | None]) -> None:
 
     They are removed by descriptor, because a release in a user's folder may belong to root.
     """
-    with files.opened_folder(os.path.join(root, "releases")) as folder:
+    with files.open_folder(os.path.join(root, "releases")) as folder:
         with acting_as(folder.actor):
             names = [name for name in os.listdir(folder.descriptor) if re.match(r"[0-9a-f]{8,64}\Z", name)]
             releases = [(name, os.stat(name, dir_fd=folder.descriptor).st_mtime) for name in names]
-        for name in removable(releases, keep, in_use):
+        for name in releases_to_remove(releases, keep, in_use):
             remove_tree(as_root(folder), name)

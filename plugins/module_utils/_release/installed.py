@@ -13,10 +13,10 @@ import typing as t
 
 from .._node import command
 from .._node.files import Files, user_name
-from .._node.rights import ROOT, Actor
-from .._starts import activation
-from .._starts.script import join_path
-from .rules import MARKER, SCRIPT
+from .._node.privileges import ROOT, Actor
+from .._starts import venv_activation
+from .._starts.shell_parser import join_path
+from .layout import LAUNCHER_MARKER, SCRIPT
 
 # These folders are only tried if neither the hosts file nor a start command gives the path.
 USUAL_FOLDERS = (
@@ -29,12 +29,12 @@ USUAL_FOLDERS = (
 INTERPRETER_TIMEOUT = 15.0
 # This timeout is for git commands that query the remote.
 REMOTE_TIMEOUT = 15.0
-MANIFEST = "RELEASE.json"
-DIGESTS = "FILES.json"
+MANIFEST_FILE = "RELEASE.json"
+DIGESTS_FILE = "FILES.json"
 MANIFEST_LIMIT = 32 * 1024 * 1024
 DIGEST_TIMEOUT = 5.0
 # At most this many changed files are listed.
-SHOWN_CHANGES = 20
+MAX_REPORTED_CHANGES = 20
 # These match code that notifies systemd directly, and imports of packages that do so.
 _NOTIFIES = re.compile(rb"NOTIFY_SOCKET|libsystemd")
 _NOTIFYING_PACKAGE = re.compile(rb"^\s*(?:from|import)\s+(\w*(?:sd_?notify|systemd)\w*)", re.MULTILINE)
@@ -166,9 +166,9 @@ def locate(files: Files, configured_path: str | None, hints: t.Sequence[str | No
     return None
 
 
-def manifest(files: Files, folder: str) -> dict[str, t.Any]:
+def read_manifest(files: Files, folder: str) -> dict[str, t.Any]:
     """Return the content of a release's `RELEASE.json`, or an empty dict if the folder is not a release."""
-    content = _parse_object(files.text(f"{folder}/{MANIFEST}", MANIFEST_LIMIT))
+    content = _parse_object(files.text(f"{folder}/{MANIFEST_FILE}", MANIFEST_LIMIT))
     return content if isinstance(content.get("release"), str) else {}
 
 
@@ -183,17 +183,17 @@ def _parse_object(text: str | None) -> dict[str, t.Any]:
 def root_of(files: Files, folder: str) -> str:
     """Return `<path>` for the release folders `<path>/current` and `<path>/releases/ID`, and any other unchanged."""
     match = re.fullmatch(r"(.*)/(current|releases/[^/]+)", folder, re.DOTALL)
-    return match[1] if match and manifest(files, folder) else folder
+    return match[1] if match and read_manifest(files, folder) else folder
 
 
-def folder_in_force(files: Files, path: str, started: t.Iterable[str | None]) -> str:
+def active_folder(files: Files, path: str, started: t.Iterable[str | None]) -> str:
     """Return the folder that the orchestrator runs from: `path`, or `<path>/current` for a source release.
 
     `started` lists the folders that it was started from, in order of precedence. If there are none, `path` is used if
     it contains an orchestrator.
     """
     current = path + "/current"
-    if manifest(files, current).get("kind") != "source":
+    if read_manifest(files, current).get("kind") != "source":
         return path
     for folder in started:
         if folder:
@@ -202,15 +202,15 @@ def folder_in_force(files: Files, path: str, started: t.Iterable[str | None]) ->
     return path if files.is_file(path + "/" + SCRIPT) else current
 
 
-def kind(files: Files, path: str | None) -> str | None:
+def orchestrator_kind(files: Files, path: str | None) -> str | None:
     """Return `embedded` for this collection's orchestrator, `field` for any other, or None if there is none."""
     head = files.text(f"{path}/{SCRIPT}", 16384) if path else None
     if head is None:
         return None
-    return "embedded" if MARKER in head.splitlines() else "field"
+    return "embedded" if LAUNCHER_MARKER in head.splitlines() else "field"
 
 
-def release(files: Files, path: str) -> str | None:
+def linked_release(files: Files, path: str) -> str | None:
     """Return the release that the `current` link points to, or None if there is no such link."""
     target = files.link(path + "/current")
     return target.rstrip("/").rpartition("/")[2] if target else None
@@ -236,7 +236,7 @@ def actor_for(files: Files, *paths: str) -> Actor:
     return next(iter(users.values()), ROOT)
 
 
-def quiet_environment() -> dict[str, str]:
+def clean_environment() -> dict[str, str]:
     """Return an environment for git and a node's interpreter, without the variables that change what they load."""
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("GIT_", "PYTHON"))}
     return {**environment, "LC_ALL": "C", "HOME": "/nonexistent"}
@@ -248,12 +248,12 @@ def files_changed_in_release(files: Files, folder: str) -> list[str] | None:
     The digests are in `FILES.json` for the embedded orchestrator, and in `RELEASE.json` for the operator's code. Raises
     TimeoutError.
     """
-    text = files.text(f"{folder}/{DIGESTS}", MANIFEST_LIMIT)
+    text = files.text(f"{folder}/{DIGESTS_FILE}", MANIFEST_LIMIT)
     digests: object = _parse_object(text)
     if text is not None and not digests:
         # Without a readable list, no other file can be checked.
-        return [DIGESTS]
-    digests = digests or manifest(files, folder).get("files")
+        return [DIGESTS_FILE]
+    digests = digests or read_manifest(files, folder).get("files")
     if not isinstance(digests, dict):
         return None
     # Each value is `[sha256, executable]` or just the digest.
@@ -276,7 +276,7 @@ def interpreter(
     3. `candidates`: those from the start mechanisms.
     4. A virtual environment beside the orchestrator, then the system's Python.
     """
-    preferred = [*running, *activation.interpreters(venv_activate, path), *candidates]
+    preferred = [*running, *venv_activation.candidate_interpreters(venv_activate, path), *candidates]
     if path:
         preferred += [f"{path}/{folder}/bin/{name}" for folder in _VENV_FOLDERS for name in ("python", "python3")]
     for candidate in (*preferred, *(f"{folder}/python3" for folder in _PROGRAM_FOLDERS)):
@@ -311,9 +311,9 @@ def engine_versions(
 
 def _run_interpreter(
     files: Files, path: str, executable: str, pythonpath: str | None, arguments: t.Sequence[str]
-) -> command.Done:
+) -> command.CommandResult:
     """Run code with the orchestrator's interpreter. `arguments` is the code followed by its arguments."""
-    environment = quiet_environment()
+    environment = clean_environment()
     if pythonpath:
         environment["PYTHONPATH"] = pythonpath
     argv = [files.real(executable), "-B", "-c", *arguments]
@@ -373,7 +373,7 @@ def can_notify(
     from . import seeds
 
     packages: set[str] = set()
-    for folder in (f"{path}/{name}" for name in (*seeds.FOLDERS, seeds.EMBEDDED_PACKAGE)):
+    for folder in (f"{path}/{name}" for name in (*seeds.SOURCE_FOLDERS, seeds.EMBEDDED_PACKAGE)):
         for _name, source in seeds.python_sources(files, folder):
             if _NOTIFIES.search(source):
                 return True

@@ -13,9 +13,9 @@ import re
 import typing as t
 
 # This is the index that https://pytorch.org/get-started/locally/ recommends for Linux on aarch64.
-BUILD = "cu128"
+DEFAULT_BUILD = "cu128"
 INDEXES = "https://download.pytorch.org/whl"
-INDEX = f"{INDEXES}/{BUILD}"
+INDEX = f"{INDEXES}/{DEFAULT_BUILD}"
 
 Version = t.Tuple[int, ...]
 
@@ -53,13 +53,13 @@ class Hardware(t.NamedTuple):
     capability: Version = ()
 
 
-def numbers(text: str | None) -> Version:
+def parse_version(text: str | None) -> Version:
     """Return the first three numbers of a version such as `2.5.1.post108` or `2.9.1+cpu`."""
     match = re.match(r"[0-9]{1,6}(\.[0-9]{1,6}){0,2}", text or "")
     return tuple(map(int, match[0].split("."))) if match else ()
 
 
-def dotted(version: Version) -> str:
+def format_version(version: Version) -> str:
     """Return a version as text."""
     return ".".join(map(str, version))
 
@@ -76,14 +76,16 @@ def missing_kernels(release: Version, cuda: Version, hardware: Hardware) -> str 
         return None
     needed = next((version for capability, version in MINIMUM_CUDA if hardware.capability >= capability), ())
     if cuda < needed:
-        return f"compute capability {dotted(hardware.capability)} needs a build for CUDA {dotted(needed)} or later"
+        capability = format_version(hardware.capability)
+        return f"compute capability {capability} needs a build for CUDA {format_version(needed)} or later"
     oldest: Version = ()
     if cuda >= (13, 0) or (cuda >= (12, 8) and release >= (2, 11)):
         oldest = (7, 5)
     elif cuda >= (12, 8):
         oldest = (7, 0)
     if hardware.capability < oldest:
-        return f"this build needs compute capability {dotted(oldest)}, but the GPU has {dotted(hardware.capability)}"
+        capability = format_version(hardware.capability)
+        return f"this build needs compute capability {format_version(oldest)}, but the GPU has {capability}"
     return None
 
 
@@ -93,17 +95,20 @@ def matching_build(version: str, machine: str, gpus: t.Sequence[Hardware]) -> li
     The release stays the same if possible. The requirement names the build, because pip and uv would otherwise regard
     an installed one of the same release, such as conda's, as sufficient.
     """
-    current = (*numbers(version), 0, 0, 0)[:3]
+    current = (*parse_version(version), 0, 0, 0)[:3]
     candidates = []
     for build in BUILDS:
-        release = min(max(current, numbers(build.first)), numbers(build.last) or max(current, numbers(build.first)))
+        release = min(
+            max(current, parse_version(build.first)),
+            parse_version(build.last) or max(current, parse_version(build.first)),
+        )
         unsuitable = any(required_driver(build.cuda, gpu) or missing_kernels(release, build.cuda, gpu) for gpu in gpus)
         if not unsuitable and (build.on_arm or machine != "aarch64"):
             candidates.append((release, f"cu{build.cuda[0]}{build.cuda[1]}"))
     if not candidates:
         return None
     release, name = min(candidates, key=lambda candidate: [abs(new - old) for new, old in zip(candidate[0], current)])
-    return [f"torch=={dotted(release)}+{name}", "--index-url", f"{INDEXES}/{name}"]
+    return [f"torch=={format_version(release)}+{name}", "--index-url", f"{INDEXES}/{name}"]
 
 
 def pip_options(machine: str, has_gpu: bool) -> list[str]:

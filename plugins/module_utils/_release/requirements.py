@@ -18,9 +18,9 @@ import typing as t
 
 from .._node import command, machine
 from .._node.files import Files
-from .._starts.script import Read
+from .._starts.shell_parser import ReadFile
 from . import installed, pytorch, requirements_program
-from .rules import PIP, ReleaseError
+from .layout import PIP, ReleaseError
 
 _INCLUDE = re.compile(r"^(?:-r\s*|--requirement[\s=]\s*)(.+)$")
 # These pip options do not refer to a package.
@@ -30,7 +30,7 @@ _OPTION = re.compile(
 )
 
 
-class Checked(t.TypedDict):
+class RequirementsReport(t.TypedDict):
     """The files that were read, and the lines that can't be checked."""
 
     checked: list[str]
@@ -51,7 +51,7 @@ def _lines(text: str) -> t.Iterator[tuple[int, str]]:
             yield start, line
 
 
-def read(names: t.Iterable[str], read_file: Read) -> tuple[dict[str, str], list[str], list[str]]:
+def read_requirements(names: t.Iterable[str], read_file: ReadFile) -> tuple[dict[str, str], list[str], list[str]]:
     """Return the requirements by `file:line`, the files that were read, and the lines that include an unreadable file.
 
     `read_file` returns the text of a file in the release, or None. The files in `names` may be missing.
@@ -85,7 +85,7 @@ def without_password(text: str) -> str:
     return re.sub(r"(\w+://)[^/@\s]+@", r"\1", text)
 
 
-def read_answer(lines: t.Sequence[str], status: int, output: str, errors: str) -> tuple[list[str], list[str]]:
+def parse_program_output(lines: t.Sequence[str], status: int, output: str, errors: str) -> tuple[list[str], list[str]]:
     """Parse the output of `requirements_program.py` into unmet requirements and lines that can't be checked.
 
     Raises ValueError with the reason if the program printed no result.
@@ -105,8 +105,8 @@ def read_answer(lines: t.Sequence[str], status: int, output: str, errors: str) -
 
 
 def check_interpreter(
-    path: str, executable: str, names: t.Iterable[str], revision: str | None = None, read_file: Read | None = None
-) -> Checked:
+    path: str, executable: str, names: t.Iterable[str], revision: str | None = None, read_file: ReadFile | None = None
+) -> RequirementsReport:
     """Check that the interpreter satisfies the requirements files of the code in `path`.
 
     With `revision`, the code at that commit of a checkout is checked, and `read_file` reads its files (see
@@ -114,7 +114,7 @@ def check_interpreter(
     fails.
     """
     files = Files("/")
-    requirements, checked, unread = read(names, read_file or (lambda name: files.text(f"{path}/{name}")))
+    requirements, checked, unread = read_requirements(names, read_file or (lambda name: files.text(f"{path}/{name}")))
     if not requirements:
         return {"checked": checked, "unread": unread}
     # pkgutil can also read the program from Ansible's zip archive, which contains it because this module imports it.
@@ -125,8 +125,8 @@ def check_interpreter(
     try:
         actor = installed.actor_for(files, path, executable)
         # The working directory is "/", so that Python has nothing to import from it.
-        result = command.run(argv, installed.INTERPRETER_TIMEOUT, "/", installed.quiet_environment(), actor, program)
-        unmet, uncheckable = read_answer(lines, result.status, result.output, result.errors)
+        result = command.run(argv, installed.INTERPRETER_TIMEOUT, "/", installed.clean_environment(), actor, program)
+        unmet, uncheckable = parse_program_output(lines, result.status, result.output, result.errors)
     except (OSError, ValueError) as exc:
         raise ReleaseError(
             f"{path} can't be checked with {executable}: {exc}; choose another interpreter with orchestrator_python"

@@ -15,7 +15,7 @@ import sys
 import typing as t
 
 
-class Answer(t.TypedDict):
+class RequirementStatus(t.TypedDict):
     """The status of one requirement. `has` is the installed version, and `met` is whether it is acceptable."""
 
     name: str
@@ -23,7 +23,7 @@ class Answer(t.TypedDict):
     met: bool
 
 
-def installed(canonical: t.Callable[[str], str]) -> dict[str, str]:
+def installed_versions(canonical: t.Callable[[str], str]) -> dict[str, str]:
     """Return the version of each package that the interpreter has."""
     from importlib import metadata
 
@@ -37,7 +37,7 @@ def installed(canonical: t.Callable[[str], str]) -> dict[str, str]:
     return versions
 
 
-def compare(lines: list[str]) -> list[Answer | None]:
+def compare(lines: list[str]) -> list[RequirementStatus | None]:
     """Return the status of each requirement."""
     try:
         from packaging import requirements, utils, version
@@ -46,9 +46,9 @@ def compare(lines: list[str]) -> list[Answer | None]:
             from pip._vendor.packaging import requirements, utils, version  # type: ignore[no-redef]
         except ImportError:
             return [None] * len(lines)
-    packages = installed(utils.canonicalize_name)
+    packages = installed_versions(utils.canonicalize_name)
 
-    def compare_one(line: str) -> Answer | None:
+    def compare_one(line: str) -> RequirementStatus | None:
         try:
             requirement = requirements.Requirement(line)
             installed_version = packages.get(utils.canonicalize_name(requirement.name))

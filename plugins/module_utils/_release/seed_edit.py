@@ -12,22 +12,22 @@ from __future__ import annotations
 import re
 import typing as t
 
-from .rules import SEEDS_VARIABLE
-from .seed_literals import NEWLINE, Container, Literal, SeedLiteralsError, decode, find, find_in
+from .layout import SEEDS_VARIABLE
+from .seed_literals import NEWLINE, ListSpan, SeedLiteral, SeedLiteralsError, decode, find, find_in
 
 _COMMENT = re.compile(r"[ \t\f]*#[^\r\n]*")
 _SEED = re.compile(r"(?:[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\]):([0-9]{1,5})\Z")
 
 
-class Edited(t.NamedTuple):
+class EditedSource(t.NamedTuple):
     """The edited source, with its literals before and after the edit."""
 
     source: bytes
-    before: list[Literal]
-    after: list[Literal]
+    before: list[SeedLiteral]
+    after: list[SeedLiteral]
 
 
-def seed_faults(seeds: t.Sequence[str]) -> list[str]:
+def validate_seeds(seeds: t.Sequence[str]) -> list[str]:
     """Validate seeds, and return one message for each error."""
     errors = [] if seeds else ["seeds: give at least one; without seeds, the orchestrator finds no peers"]
     for index, seed in enumerate(seeds):
@@ -39,7 +39,7 @@ def seed_faults(seeds: t.Sequence[str]) -> list[str]:
     return errors
 
 
-def list_lines(source: bytes) -> str:
+def format_seed_lists(source: bytes) -> str:
     """Format the seed lists in a source file for a diff, one per line."""
     literals = find(source, SEEDS_VARIABLE)
     return "".join(f"{SEEDS_VARIABLE}: {', '.join(literal.entries)}\n" for literal in literals if literal.container)
@@ -66,7 +66,9 @@ def with_seeds(entries: t.Sequence[str], seeds: t.Sequence[str], exclusive: bool
     return [*seeds, *(entry for entry in entries if entry not in seeds and not exclusive)]
 
 
-def edit(source: bytes, seeds: t.Sequence[str], variable: str = SEEDS_VARIABLE, exclusive: bool = False) -> Edited:
+def edit(
+    source: bytes, seeds: t.Sequence[str], variable: str = SEEDS_VARIABLE, exclusive: bool = False
+) -> EditedSource:
     """Put `seeds` first in every editable list of `variable`. With `exclusive`, remove all other entries.
 
     `seeds` must have passed `validate_seeds`. Raises SeedLiteralsError.
@@ -91,10 +93,10 @@ def edit(source: bytes, seeds: t.Sequence[str], variable: str = SEEDS_VARIABLE, 
     if [(literal.refusal, literal.entries) for literal in after] != expected:
         lines = ", ".join(str(literal.line) for literal in before if literal.container)
         raise SeedLiteralsError(f"line {lines}: its layout can't be edited safely; put each entry on its own line")
-    return Edited(edited.encode(encoding), before, after)
+    return EditedSource(edited.encode(encoding), before, after)
 
 
-def _new_content(text: str, container: Container, seeds: t.Sequence[str], exclusive: bool) -> str:
+def _new_content(text: str, container: ListSpan, seeds: t.Sequence[str], exclusive: bool) -> str:
     """Return the new text between the brackets. Comments are kept even if their entry is removed."""
     items = container.items
     others = [] if exclusive else [item for item in items if item.value not in seeds]
@@ -131,7 +133,7 @@ def _new_content(text: str, container: Container, seeds: t.Sequence[str], exclus
     return newline.group().join([trailing_comments[0], *(inner + line for line in lines), outer])
 
 
-def _indentation(text: str, container: Container) -> tuple[str, str]:
+def _indentation(text: str, container: ListSpan) -> tuple[str, str]:
     """Return the indentation of the entries and that of the closing bracket."""
     outer = _indentation_at(text, container.start)
     first = next((item.start for item in container.items if NEWLINE.search(text, container.start, item.start)), None)

@@ -19,7 +19,7 @@ class SeedLiteralsError(ValueError):
     """The source is not valid Python. The message gives the location and the reason."""
 
 
-class Item(t.NamedTuple):
+class ListEntry(t.NamedTuple):
     """An entry of a literal, with its offsets in the text."""
 
     value: str
@@ -27,16 +27,16 @@ class Item(t.NamedTuple):
     end: int
 
 
-class Container(t.NamedTuple):
+class ListSpan(t.NamedTuple):
     """A list or tuple. `start` and `end` are the offsets of its content, without the brackets."""
 
     start: int
     end: int
-    items: list[Item]
+    items: list[ListEntry]
     is_tuple: bool
 
 
-class Literal(t.NamedTuple):
+class SeedLiteral(t.NamedTuple):
     """An assignment to the variable. Line and column start at 1. `refusal` is the reason if it can't be edited."""
 
     line: int
@@ -45,7 +45,7 @@ class Literal(t.NamedTuple):
     annotated: bool
     entries: list[str]
     refusal: str | None
-    container: Container | None
+    container: ListSpan | None
 
 
 def decode(source: bytes) -> tuple[str, str]:
@@ -68,7 +68,7 @@ class _AssignmentFinder(ast.NodeVisitor):
         self._line_starts = [0] + [match.end() for match in NEWLINE.finditer(text)]
         self._variable = variable
         self._scope: list[str] = []
-        self.literals: list[Literal] = []
+        self.literals: list[SeedLiteral] = []
 
     def _is_variable(self, node: ast.AST) -> bool:
         return isinstance(node, ast.Name) and node.id == self._variable
@@ -120,19 +120,19 @@ class _AssignmentFinder(ast.NodeVisitor):
             values = [entry.value for entry in node.elts if isinstance(entry, ast.Constant)]
             texts = [value for value in values if isinstance(value, str)]
             if len(texts) == len(node.elts):
-                items = [Item(text, *self._span(entry)) for text, entry in zip(texts, node.elts)]
-                container = Container(start + 1, end - 1, items, isinstance(node, ast.Tuple))
+                items = [ListEntry(text, *self._span(entry)) for text, entry in zip(texts, node.elts)]
+                container = ListSpan(start + 1, end - 1, items, isinstance(node, ast.Tuple))
                 self._add(node, annotated, container)
                 return
         self._add(node, annotated, refusal="not a plain list of strings")
 
     def _add(
-        self, node: ast.expr, annotated: bool = False, container: Container | None = None, refusal: str | None = None
+        self, node: ast.expr, annotated: bool = False, container: ListSpan | None = None, refusal: str | None = None
     ) -> None:
         column = self._span(node)[0] - self._line_starts[node.lineno - 1] + 1
         entries = [item.value for item in container.items] if container else []
         self.literals.append(
-            Literal(node.lineno, column, ".".join(self._scope), annotated, entries, refusal, container)
+            SeedLiteral(node.lineno, column, ".".join(self._scope), annotated, entries, refusal, container)
         )
 
     def _span(self, node: ast.expr | ast.stmt) -> tuple[int, int]:
@@ -147,7 +147,7 @@ class _AssignmentFinder(ast.NodeVisitor):
         return start + len(self._text[start : start + column].encode("utf-8")[:column].decode("utf-8"))
 
 
-def parse(text: str, variable: str) -> tuple[ast.Module, list[Literal]]:
+def parse(text: str, variable: str) -> tuple[ast.Module, list[SeedLiteral]]:
     """Return the syntax tree and every assignment to `variable`. Raises SeedLiteralsError."""
     finder = _AssignmentFinder(text, variable)
     try:
@@ -160,11 +160,11 @@ def parse(text: str, variable: str) -> tuple[ast.Module, list[Literal]]:
     return tree, sorted(finder.literals, key=lambda literal: (literal.line, literal.column))
 
 
-def find_in(text: str, variable: str) -> list[Literal]:
+def find_in(text: str, variable: str) -> list[SeedLiteral]:
     """Return every assignment to `variable` in a text. Raises SeedLiteralsError if it can't be parsed."""
     return parse(text, variable)[1]
 
 
-def find(source: bytes, variable: str) -> list[Literal]:
+def find(source: bytes, variable: str) -> list[SeedLiteral]:
     """Return every assignment to `variable` in the bytes of a file. Raises SeedLiteralsError."""
     return find_in(decode(source)[0], variable)

@@ -12,12 +12,12 @@ import typing as t
 
 from .._node.files import Files
 from .._starts import invocation
-from .rules import SEEDS_VARIABLE
+from .layout import SEEDS_VARIABLE
 
 if t.TYPE_CHECKING:
     from . import seed_literals
 
-FOLDERS = ("scripts", "app")
+SOURCE_FOLDERS = ("scripts", "app")
 EMBEDDED_PACKAGE = "current/ringrift_p2p"
 _SKIPPED_FOLDERS = frozenset(("__pycache__", "tests", "test", "node_modules", "venv", ".venv", ".git", "site-packages"))
 MAXIMUM_FILES = 6000
@@ -36,10 +36,10 @@ class SeedList(t.TypedDict):
     refusal: str | None
 
 
-class Source(t.NamedTuple):
+class SourceAnalysis(t.NamedTuple):
     """What one Python file does with the seeds variable."""
 
-    literals: list[seed_literals.Literal]
+    literals: list[seed_literals.SeedLiteral]
     # This is true if the file reads the variable.
     uses: bool = False
     # The variable may be imported from these modules.
@@ -75,7 +75,7 @@ def find_lists(texts: t.Mapping[str, bytes], environment: t.Mapping[str, str]) -
     return seed_lists, {name for path in used for name in sources[path].names}
 
 
-def _analyze_source(text: bytes) -> Source:
+def _analyze_source(text: bytes) -> SourceAnalysis:
     # Imported here, because it is large and rarely needed.
     from . import seed_literals
 
@@ -83,7 +83,7 @@ def _analyze_source(text: bytes) -> Source:
         tree, literals = seed_literals.parse(seed_literals.decode(text)[0], SEEDS_VARIABLE)
     except seed_literals.SeedLiteralsError as exc:
         refusal = f"Python {sys.version.split()[0]} can't parse this file: {exc}"
-        return Source([seed_literals.Literal(0, 0, "", False, [], refusal, None)])
+        return SourceAnalysis([seed_literals.SeedLiteral(0, 0, "", False, [], refusal, None)])
     imports: list[str] = []
     local_names, modules, names = {SEEDS_VARIABLE}, set(), set()
     loads: list[ast.Name | ast.Attribute] = []
@@ -101,10 +101,10 @@ def _analyze_source(text: bytes) -> Source:
     # The variable may be read as an attribute, such as `constants.BOOTSTRAP_SEEDS`, of any imported module.
     by_module = any(isinstance(node, ast.Attribute) and node.attr == SEEDS_VARIABLE for node in loads)
     uses = by_module or any(isinstance(node, ast.Name) and node.id in local_names for node in loads)
-    return Source(literals, uses, [*imports, *(modules if by_module else ())], names)
+    return SourceAnalysis(literals, uses, [*imports, *(modules if by_module else ())], names)
 
 
-def _used_files(sources: t.Mapping[str, Source]) -> set[str]:
+def _used_files(sources: t.Mapping[str, SourceAnalysis]) -> set[str]:
     """Return the files whose value is used, either by the file itself or by others that import it, even indirectly."""
     paths_by_module: dict[str, list[str]] = {}
     for path in sources:
@@ -126,7 +126,7 @@ def _used_files(sources: t.Mapping[str, Source]) -> set[str]:
 
 def read(files: Files, path: str, environment: t.Mapping[str, str]) -> tuple[list[SeedList], set[str]]:
     """Apply `find_lists` to the source below an orchestrator's folder."""
-    sources = (source for folder in FOLDERS for source in python_sources(files, f"{path}/{folder}"))
+    sources = (source for folder in SOURCE_FOLDERS for source in python_sources(files, f"{path}/{folder}"))
     texts = {name: data for name, data in sources if SEEDS_VARIABLE.encode() in data}
     # Every release of the embedded orchestrator reads its environment in this file.
     text = files.text(f"{path}/{EMBEDDED_PACKAGE}/configuration.py") or ""

@@ -18,9 +18,9 @@ import typing as t
 
 from .._node import files
 from .._node.files import Folder
-from .._node.rights import ROOT, Actor, acting_as, current
-from .installed import manifest
-from .rules import LARGEST_RELEASE, MOST_MEMBERS, ReleaseError
+from .._node.privileges import ROOT, Actor, acting_as, current_actor
+from .installed import read_manifest
+from .layout import MAX_ARCHIVE_MEMBERS, MAX_RELEASE_BYTES, ReleaseError
 
 
 def unpack(archive: str, sha256: str, root: str, release: str, owner: Actor, shared: t.Sequence[str]) -> None:
@@ -66,8 +66,8 @@ def _check_members(members: t.Sequence[tarfile.TarInfo]) -> None:
             errors.append(f"{name} is neither a file nor a folder")
         elif not name or posixpath.isabs(name) or "\\" in name or "\0" in name or ".." in name.split("/"):
             errors.append(f"{name or '(empty name)'} is outside the release")
-    if len(members) > MOST_MEMBERS or sum(member.size for member in members) > LARGEST_RELEASE:
-        errors.append(f"it has more than {MOST_MEMBERS} members or {LARGEST_RELEASE} bytes")
+    if len(members) > MAX_ARCHIVE_MEMBERS or sum(member.size for member in members) > MAX_RELEASE_BYTES:
+        errors.append(f"it has more than {MAX_ARCHIVE_MEMBERS} members or {MAX_RELEASE_BYTES} bytes")
     if errors:
         raise ReleaseError(f"the archive is not unpacked: {'; '.join(errors[:10])}")
 
@@ -76,7 +76,7 @@ def _check_members(members: t.Sequence[tarfile.TarInfo]) -> None:
 def _open_releases_folder(root: str, owner: Actor) -> t.Iterator[Folder]:
     path = os.path.join(root, "releases")
     files.make_folders(path, owner=owner)
-    with files.opened_folder(path) as releases_folder:
+    with files.open_folder(path) as releases_folder:
         yield as_root(releases_folder) if owner == ROOT else releases_folder
 
 
@@ -90,11 +90,11 @@ def as_root(folder: Folder) -> Folder:
 @contextlib.contextmanager
 def _staging_folder(releases_folder: Folder, release: str, owner: Actor) -> t.Iterator[tuple[str, Folder]]:
     """Create a temporary folder and yield its name and the folder. It is removed afterwards unless it was renamed."""
-    temporary = files.hidden_name(release)
+    temporary = files.random_hidden_name(release)
     descriptor = files.create_folder(releases_folder, temporary, 0o755, owner)
     try:
         metadata = os.fstat(descriptor)
-        actor = Actor(metadata.st_uid, metadata.st_gid) if os.geteuid() == 0 else current()
+        actor = Actor(metadata.st_uid, metadata.st_gid) if os.geteuid() == 0 else current_actor()
         yield temporary, Folder(descriptor, os.path.join(releases_folder.path, temporary), actor)
     finally:
         os.close(descriptor)
@@ -150,13 +150,13 @@ def is_complete(archive: str, path: str) -> bool:
     except (tarfile.TarError, EOFError, OSError) as exc:
         raise ReleaseError(f"the archive can't be read: {exc}; repeat the run") from exc
     try:
-        return all(files.status(os.path.join(path, name)).st_size for name in names)
+        return all(files.lstat(os.path.join(path, name)).st_size for name in names)
     except OSError:
         return False
 
 
 def _check_name(folder: Folder, release: str) -> None:
-    actual_release = manifest(files.Files(), folder.path).get("release")
+    actual_release = read_manifest(files.Files(), folder.path).get("release")
     if actual_release != release:
         raise ReleaseError(
             f"the archive contains release {actual_release or 'without a name'}, not {release}; "

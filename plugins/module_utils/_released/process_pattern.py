@@ -25,4 +25,4 @@ def use(pattern: str | None) -> None:
     if pattern is not None:
         command.ORCHESTRATOR_SCRIPTS = pattern
         # The name may be any, so no process is passed over for its words.
-        processes.MENTION = re.compile("")
+        processes.COMMAND_LINE_PATTERN = re.compile("")

@@ -8,19 +8,19 @@ from __future__ import annotations
 import typing as t
 
 from .._node import command, procfs
-from .._starts.rivals import Rival
+from .._starts.watchdog_detection import Watchdog
 from . import job_processes
 
 
 class ProcessTable:
     """A snapshot of the processes of this node."""
 
-    def __init__(self, procfs_at: str = "/proc") -> None:
-        processes = (procfs.process(pid, procfs_at) for pid in procfs.pids(procfs_at))
-        self._processes = {process.pid: process for process in processes if process and not process.ended}
-        self._procfs_at = procfs_at
+    def __init__(self, proc_root: str = "/proc") -> None:
+        processes = (procfs.process(pid, proc_root) for pid in procfs.pids(proc_root))
+        self._processes = {process.pid: process for process in processes if process and not process.exited}
+        self._procfs_at = proc_root
         self._orchestrators = self._with_descendants(
-            pid for pid, process in self._processes.items() if command.kind(process) == command.ORCHESTRATOR
+            pid for pid, process in self._processes.items() if command.kind_of_process(process) == command.ORCHESTRATOR
         )
         self._jobs = self._with_descendants(
             pid
@@ -46,7 +46,7 @@ class ProcessTable:
         """Return the PIDs of the job processes in a unit."""
         return sorted(self._members(unit) & self._jobs)
 
-    def dependents(self, watchdog: Rival) -> str | None:
+    def dependents(self, watchdog: Watchdog) -> str | None:
         """Return what depends on a watchdog, for a message, or None if nothing does.
 
         A process depends on its ancestors, on its unit, and on whoever reads its output.

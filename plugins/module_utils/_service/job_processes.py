@@ -56,29 +56,29 @@ def _kind_in(text: str) -> str | None:
     return next((kind for word, kind in KINDS if word in text.lower()), None)
 
 
-def running(orchestrators: t.Collection[int], procfs_at: str = "/proc") -> list[Job]:
+def running(orchestrators: t.Collection[int], proc_root: str = "/proc") -> list[Job]:
     """Return the jobs of these orchestrators, and orphaned jobs: children of PID 1, the keeper or an orphaned shell."""
-    ancestors = set(procfs.ancestry(procfs_at))
+    ancestors = set(procfs.ancestry(proc_root))
     candidates: dict[int, tuple[procfs.Process, str]] = {}
-    for pid in procfs.pids(procfs_at):
+    for pid in procfs.pids(proc_root):
         # Read only the command line first, because it rules out nearly all processes.
-        argv = procfs.arguments(pid, procfs_at)
-        process = procfs.process(pid, procfs_at) if argv and pid not in ancestors and _kind_in(" ".join(argv)) else None
-        kind = kind_of(process.argv or [], process.executable) if process and not process.ended else None
+        argv = procfs.arguments(pid, proc_root)
+        process = procfs.process(pid, proc_root) if argv and pid not in ancestors and _kind_in(" ".join(argv)) else None
+        kind = kind_of(process.argv or [], process.executable) if process and not process.exited else None
         if process and kind:
             candidates[pid] = process, kind
     jobs = []
     for pid, (process, kind) in candidates.items():
-        adopter = _adopter(process, procfs_at)
-        if process.ppid not in candidates and (adopter or _is_descendant(process.ppid, orchestrators, procfs_at)):
+        adopter = _adopter(process, proc_root)
+        if process.ppid not in candidates and (adopter or _is_descendant(process.ppid, orchestrators, proc_root)):
             jobs.append(Job(pid, process.start_ticks, kind, adopter == 1))
     return jobs
 
 
-def _adopter(process: procfs.Process | None, procfs_at: str) -> int | None:
+def _adopter(process: procfs.Process | None, proc_root: str) -> int | None:
     """Return the PID of init or the keeper if it has adopted the process or the shells around it."""
     while process and process.ppid > 1:
-        process = procfs.process(process.ppid, procfs_at)
+        process = procfs.process(process.ppid, proc_root)
         if process and command.is_keeper(process):
             return process.pid
         if process and not command.is_shell(process.executable or ""):
@@ -86,10 +86,10 @@ def _adopter(process: procfs.Process | None, procfs_at: str) -> int | None:
     return 1 if process and process.ppid == 1 else None
 
 
-def _is_descendant(pid: int, ancestors: t.Collection[int], procfs_at: str) -> bool:
+def _is_descendant(pid: int, ancestors: t.Collection[int], proc_root: str) -> bool:
     """Return whether a process is one of `ancestors`, or was started by one of them."""
     while pid > 1 and pid not in ancestors:
-        process = procfs.stat(pid, procfs_at)
+        process = procfs.stat(pid, proc_root)
         pid = process.ppid if process else 0
     return pid in ancestors
 

@@ -15,7 +15,7 @@ from .._node import command, procfs
 # `can_reload` needs these properties from `systemctl show`.
 PROPERTIES = ("MainPID", "FragmentPath", "DropInPaths", "EnvironmentFiles", "ExecStart")
 # After a restart, RingRift's software forgets its jobs of this kind, and kills those older than 15 minutes.
-ENDED_LATER = "selfplay"
+KILLED_AFTER_RESTART = "selfplay"
 # The names of the keeper's processes: the keeper itself, its forks that adopt jobs, and the watcher of an orchestrator
 # that it has not started. Keepers of earlier releases have the name of their interpreter, and detect no hangs.
 MAIN, ADOPTER, WATCHER = "keeper-main", "keeper-copy", "keeper-watch"
@@ -39,26 +39,26 @@ def can_reload(unit: t.Mapping[str, str], root: str = "/") -> bool | None:
     return "/ringrift/keeper" in unit.get("ExecStart", "") and is_newer(process, files, root)
 
 
-def named(name: str, procfs_at: str = "/proc") -> list[procfs.Process]:
+def processes_named(name: str, proc_root: str = "/proc") -> list[procfs.Process]:
     """Return the keeper's running processes of one name, without those of other containers."""
-    namespace = procfs.pid_namespace(procfs_at)
-    pids = [pid for pid in procfs.pids(procfs_at) if procfs.command_name(pid, procfs_at) == name]
-    processes = filter(None, (procfs.process(pid, procfs_at) for pid in pids))
+    namespace = procfs.pid_namespace(proc_root)
+    pids = [pid for pid in procfs.pids(proc_root) if procfs.command_name(pid, proc_root) == name]
+    processes = filter(None, (procfs.process(pid, proc_root) for pid in pids))
     return [process for process in processes if command.is_keeper(process) and process.pid_namespace == namespace]
 
 
 def stop_watchers() -> None:
     """Stop the watchers, which would start the service as soon as the orchestrator has stopped."""
-    for watcher in named(WATCHER):
+    for watcher in processes_named(WATCHER):
         procfs.signal_process(watcher.pid, watcher.start_ticks, SIGKILL)
 
 
-def above(parent: int, procfs_at: str = "/proc") -> int | None:
+def keeper_pid_of(parent: int, proc_root: str = "/proc") -> int | None:
     """Return the PID of the keeper if `parent` is the keeper or one of its adopters."""
-    process = procfs.process(parent, procfs_at)
+    process = procfs.process(parent, proc_root)
     if process is None or not command.is_keeper(process):
         return None
-    return process.ppid if procfs.command_name(parent, procfs_at) == ADOPTER else parent
+    return process.ppid if procfs.command_name(parent, proc_root) == ADOPTER else parent
 
 
 def restart_orchestrator(keeper: procfs.Process | None) -> None:

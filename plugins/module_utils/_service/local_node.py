@@ -13,12 +13,12 @@ from .._cluster import http
 from .._generation.entries import GenerationError
 from .._generation.reload import reload
 from .._generation.store import Store
-from .._starts.pausing import RivalError, Rivals
-from . import here
-from .act import Parameters
+from .._starts.pausing import Rivals, WatchdogError
+from . import local_processes
 from .manager import ServiceError
 from .on_start import OnStart
-from .original import OriginalStartup
+from .operation import ServiceParameters
+from .original_startup import OriginalStartup
 from .supervisord import Supervisord
 from .systemd import Systemd
 from .voters import Clock
@@ -26,7 +26,7 @@ from .watchdogs import Watchdogs
 
 Manager = t.Union[Systemd, OnStart, Supervisord]
 # What a call on the node may raise. TimeoutError is an OSError.
-NODE_ERRORS = (ServiceError, RivalError, GenerationError, OSError)
+NODE_ERRORS = (ServiceError, WatchdogError, GenerationError, OSError)
 
 
 class LocalNode(t.NamedTuple):
@@ -37,13 +37,13 @@ class LocalNode(t.NamedTuple):
     original: OriginalStartup
     # None if the collection has never written files on this node.
     store: Store | None
-    # These have the functions of the modules `here` and `http`.
-    processes: types.ModuleType = here
+    # These have the functions of the modules `local_processes` and `http`.
+    processes: types.ModuleType = local_processes
     web: types.ModuleType = http
     clock: type[Clock] = Clock
 
 
-def local_node(parameters: Parameters) -> LocalNode:
+def local_node(parameters: ServiceParameters) -> LocalNode:
     """Return the real node. Its records are stored beside the folder of its generations."""
     name, generations = parameters["name"], parameters["state_dir"]
     folder = os.path.dirname(generations.rstrip("/"))

@@ -18,14 +18,14 @@ _ROUTINE = re.compile(
     r"|Deactivated successfully|Start request repeated|Service (hold-off|RestartSec)|Consumed |Unit process )"
     r"|(Started|Starting|Stopped|Stopping|Finished|Reloading|Reloaded|Failed to start) .*\.\Z"
 )
-Run = t.Callable[[t.Sequence[str], float], command.Done]
+Run = t.Callable[[t.Sequence[str], float], command.CommandResult]
 
 
 class ServiceError(Exception):
     """A service manager has failed. The message contains the command and its output."""
 
 
-class State(t.NamedTuple):
+class ServiceState(t.NamedTuple):
     """A service, as reported by its manager."""
 
     text: str
@@ -45,7 +45,7 @@ class State(t.NamedTuple):
     can_reload: bool | None = None
 
 
-def run(argv: t.Sequence[str], timeout: float) -> command.Done:
+def run(argv: t.Sequence[str], timeout: float) -> command.CommandResult:
     """Run a command of a service manager. Raises ServiceError if it can't be run or times out."""
     try:
         return command.run(argv, timeout)
@@ -55,15 +55,17 @@ def run(argv: t.Sequence[str], timeout: float) -> command.Done:
 
 def quoted(argv: t.Sequence[str]) -> str:
     """Format a command for a message, without secrets."""
-    return f"'{shlex.join(secrets.arguments(argv))}'"
+    return f"'{shlex.join(secrets.mask_arguments(argv))}'"
 
 
-def command_error(argv: t.Sequence[str], result: command.Done) -> ServiceError:
+def command_error(argv: t.Sequence[str], result: command.CommandResult) -> ServiceError:
     """Return the error for a failed command, with the last line that it printed."""
     lines = (result.errors or result.output).strip().splitlines()
     # The last line of systemctl only points to the journal.
     message = [line for line in lines if not line.startswith("See ")][-1:]
-    return ServiceError(f"{quoted(argv)} exited with {result.status}: {secrets.text(''.join(message)) or 'no output'}")
+    return ServiceError(
+        f"{quoted(argv)} exited with {result.status}: {secrets.mask_text(''.join(message)) or 'no output'}"
+    )
 
 
 def output_of(runner: Run, argv: t.Sequence[str], timeout: float) -> str:
@@ -74,7 +76,7 @@ def output_of(runner: Run, argv: t.Sequence[str], timeout: float) -> str:
     return result.output
 
 
-def reasons(log: t.Iterable[str]) -> list[str]:
+def exit_reasons(log: t.Iterable[str]) -> list[str]:
     """Return the log lines that may explain why a service has exited, or else those that show how it exited."""
     lines = [line for line in log if line]
     informative = [line for line in lines if not _ROUTINE.match(line)]
@@ -83,4 +85,4 @@ def reasons(log: t.Iterable[str]) -> list[str]:
 
 def last_lines(text: str) -> list[str]:
     """Return the last lines of a log, without secrets."""
-    return [secrets.text(line.rstrip()) for line in text.splitlines() if line.strip()][-LOG_LINES:]
+    return [secrets.mask_text(line.rstrip()) for line in text.splitlines() if line.strip()][-LOG_LINES:]

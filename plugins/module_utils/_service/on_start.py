@@ -11,11 +11,11 @@ from signal import SIGTERM
 
 from .._node import command, procfs, secrets
 from .._node.files import Files
-from .._starts import reader
-from . import keeper, reported
-from .manager import LOG_LINES, Run, ServiceError, State, output_of, run
+from .._starts import discovery
+from . import keeper, service_status
+from .manager import LOG_LINES, Run, ServiceError, ServiceState, output_of, run
 
-PROGRAM = reader.OUR_ON_START
+PROGRAM = discovery.MANAGED_ON_START
 LOG = "/var/log/ringrift/orchestrator.log"
 # Earlier releases ran supervisord with this configuration.
 SUPERVISORD = "/etc/ringrift/supervisord.conf"
@@ -29,22 +29,22 @@ class Processes(t.NamedTuple):
     keeper: procfs.Process | None
 
 
-def running(program: str = PROGRAM, procfs_at: str = "/proc") -> Processes:
+def running(program: str = PROGRAM, proc_root: str = "/proc") -> Processes:
     """Return the processes that `program` has started in this container."""
-    start, namespace = f"{os.path.dirname(program)}/start", procfs.pid_namespace(procfs_at)
+    start, namespace = f"{os.path.dirname(program)}/start", procfs.pid_namespace(proc_root)
     loops, keepers = [], []
-    for pid in procfs.pids(procfs_at):
+    for pid in procfs.pids(proc_root):
         # Read only the command line first, because it rules out nearly all processes.
-        argv = procfs.arguments(pid, procfs_at) or []
+        argv = procfs.arguments(pid, proc_root) or []
         is_loop = program in argv[:3] or SUPERVISORD in argv
-        process = procfs.process(pid, procfs_at) if is_loop or start in argv else None
-        if process is None or process.ended or process.pid_namespace != namespace:
+        process = procfs.process(pid, proc_root) if is_loop or start in argv else None
+        if process is None or process.exited or process.pid_namespace != namespace:
             continue
         script = command.script_of(argv, process.executable)[1]
         if command.is_keeper(process):
-            is_helper = procfs.command_name(pid, procfs_at) == keeper.ADOPTER or "--watch" in argv
+            is_helper = procfs.command_name(pid, proc_root) == keeper.ADOPTER or "--watch" in argv
             keepers += [] if is_helper else [process]
-        elif script == program or SUPERVISORD in reported.supervisord_configurations(argv, process.cwd):
+        elif script == program or SUPERVISORD in service_status.supervisord_configurations(argv, process.cwd):
             loops.append(process)
     # A second keeper exits at once, so the oldest one counts.
     return Processes(loops, min(keepers, key=lambda process: process.start_ticks, default=None))
@@ -56,10 +56,10 @@ class OnStart:
     def __init__(self, program: str = PROGRAM, runner: Run = run) -> None:
         self.program, self._run = program, runner
 
-    def state(self) -> State:
+    def state(self) -> ServiceState:
         """Return the state of the service. It is active while the loop or the keeper runs."""
         loops, keeper_process = running(self.program)
-        return State(
+        return ServiceState(
             text="kept running" if loops or keeper_process else "not started",
             active=bool(loops or keeper_process),
             pid=keeper_process.pid if keeper_process else None,
@@ -80,7 +80,7 @@ class OnStart:
         loops, keeper_process = running(self.program)
         for loop in loops:
             # Otherwise, it would start the next keeper.
-            _signal, error = procfs.end(loop.pid, loop.start_ticks, lambda: True, timeout, 5.0)
+            _signal, error = procfs.terminate(loop.pid, loop.start_ticks, lambda: True, timeout, 5.0)
             if error:
                 raise ServiceError(f"process {loop.pid} of {self.program} can't be stopped: {error}")
         if keeper_process:
@@ -97,4 +97,4 @@ class OnStart:
 
     def log(self) -> list[str]:
         """Return the last lines that the orchestrator wrote."""
-        return [secrets.text(line) for line in Files().tail(LOG, LOG_LINES)]
+        return [secrets.mask_text(line) for line in Files().tail(LOG, LOG_LINES)]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .act import Parameters
+from .operation import ServiceParameters
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "default": "ringrift-p2p"},
@@ -53,6 +53,6 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 }
 
 
-def with_defaults(**values: object) -> Parameters:
+def with_defaults(**values: object) -> ServiceParameters:
     """Return complete parameters, in which the options that are not given have their defaults."""
-    return t.cast(Parameters, {**{name: option.get("default") for name, option in ARGUMENTS.items()}, **values})
+    return t.cast(ServiceParameters, {**{name: option.get("default") for name, option in ARGUMENTS.items()}, **values})

@@ -20,10 +20,10 @@ from .._node import command, procfs, secrets
 # RingRift's software was measured to take 15 s to stop.
 DEFAULT_STOP_TIMEOUT = 30.0
 KILL_TIMEOUT = 5.0
-MENTION = re.compile(r"p2p[_-]|master_loop|node_resilience|ringrift")
+COMMAND_LINE_PATTERN = re.compile(r"p2p[_-]|master_loop|node_resilience|ringrift")
 
 
-class ShownProcess(t.TypedDict):
+class PublicProcess(t.TypedDict):
     """A process of an orchestrator or a manager, without secrets. A field that can't be read is None."""
 
     pid: int
@@ -42,7 +42,7 @@ class ShownProcess(t.TypedDict):
     service: bool
 
 
-class Process(ShownProcess):
+class Process(PublicProcess):
     """A process with the additional fields that are only used on the node."""
 
     holds_lock: bool
@@ -72,7 +72,7 @@ class Choice(t.TypedDict):
     refused: list[Refused]
 
 
-class Ended(t.TypedDict):
+class Termination(t.TypedDict):
     """The result of stopping a process."""
 
     pid: int
@@ -87,10 +87,10 @@ class Ended(t.TypedDict):
 # --- decisions -------------------------------------------------------------------------------------------------------
 
 
-def shown_environment(environment: t.Mapping[str, str]) -> dict[str, str]:
+def public_environment(environment: t.Mapping[str, str]) -> dict[str, str]:
     """Return the variables of a process that concern the orchestrator, without secrets."""
     names = [name for name in environment if name.startswith(("RINGRIFT_", "P2P_")) or name == "PYTHONPATH"]
-    return secrets.environment({name: environment[name] for name in names})
+    return secrets.mask_environment({name: environment[name] for name in names})
 
 
 def families(processes: t.Iterable[Process]) -> list[Family]:
@@ -148,30 +148,30 @@ def identity_problem(process: Process, own_namespace: str | None) -> str | None:
 # --- reading ---------------------------------------------------------------------------------------------------------
 
 
-def scan(procfs_at: str = "/proc", service: str = command.SERVICE) -> list[Process]:
+def scan(proc_root: str = "/proc", service: str = command.SERVICE_NAME) -> list[Process]:
     """Return the processes of orchestrators and managers by PID, except zombies, this process and its ancestors."""
-    ancestors = set(procfs.ancestry(procfs_at))
+    ancestors = set(procfs.ancestry(proc_root))
     matches = []
-    for pid in procfs.pids(procfs_at):
+    for pid in procfs.pids(proc_root):
         # Read only the command line first, because it rules out nearly all processes.
-        argv = procfs.arguments(pid, procfs_at)
-        if argv and pid not in ancestors and any(MENTION.search(word) for word in argv):
-            process = read_process(pid, procfs_at, service)
+        argv = procfs.arguments(pid, proc_root)
+        if argv and pid not in ancestors and any(COMMAND_LINE_PATTERN.search(word) for word in argv):
+            process = read_process(pid, proc_root, service)
             if process is not None and process["kind"]:
                 matches.append(process)
     return matches
 
 
-def read_process(pid: int, procfs_at: str = "/proc", service: str = command.SERVICE) -> Process | None:
+def read_process(pid: int, proc_root: str = "/proc", service: str = command.SERVICE_NAME) -> Process | None:
     """Return a process of any kind, or None if it doesn't run."""
-    process = procfs.process(pid, procfs_at)
-    if process is None or process.thread_of or process.ended or process.state == "Z":
+    process = procfs.process(pid, proc_root)
+    if process is None or process.thread_of or process.exited or process.state == "Z":
         return None
-    environment = procfs.environment(pid, procfs_at)
+    environment = procfs.environment(pid, proc_root)
     cgroup = procfs.parse_cgroup(process.cgroup)
-    open_names = (os.path.basename(path) for path in procfs.open_files(pid, procfs_at))
-    kind = command.kind(process)
-    parent = procfs.process(process.ppid, procfs_at)
+    open_names = (os.path.basename(path) for path in procfs.open_files(pid, proc_root))
+    kind = command.kind_of_process(process)
+    parent = procfs.process(process.ppid, proc_root)
     parent_script = command.script_of(parent.argv, parent.executable)[1] if parent else None
     # supervisord sets this variable for its children. Grandchildren inherit it, so check the parent, too.
     by_supervisord = os.path.basename(parent_script or "") in ("supervisord", "supervisord.py")
@@ -181,8 +181,8 @@ def read_process(pid: int, procfs_at: str = "/proc", service: str = command.SERV
         "ppid": process.ppid,
         "started_at": process.started_at,
         "start_ticks": process.start_ticks,
-        "argv": secrets.arguments(process.argv or []),
-        "environment": shown_environment(environment),
+        "argv": secrets.mask_arguments(process.argv or []),
+        "environment": public_environment(environment),
         "cgroup": cgroup,
         "cwd": process.cwd,
         "executable": process.executable,
@@ -200,7 +200,9 @@ def read_process(pid: int, procfs_at: str = "/proc", service: str = command.SERV
 # --- stopping --------------------------------------------------------------------------------------------------------
 
 
-def end(process: Process, stop_timeout: float = DEFAULT_STOP_TIMEOUT, kill_timeout: float = KILL_TIMEOUT) -> Ended:
+def terminate(
+    process: Process, stop_timeout: float = DEFAULT_STOP_TIMEOUT, kill_timeout: float = KILL_TIMEOUT
+) -> Termination:
     """Stop a process, first with SIGTERM, then with SIGKILL. Do nothing if its PID has been reused."""
     pid, start, signal = process["pid"], time.monotonic(), None
 
@@ -209,7 +211,7 @@ def end(process: Process, stop_timeout: float = DEFAULT_STOP_TIMEOUT, kill_timeo
         return current is None or current["kind"] == process["kind"]
 
     try:
-        signal, error = procfs.end(pid, process["start_ticks"], is_same_kind, stop_timeout, kill_timeout)
+        signal, error = procfs.terminate(pid, process["start_ticks"], is_same_kind, stop_timeout, kill_timeout)
     except OSError as exc:
         error = f"can't stop it: {exc.strerror}"
     return {
@@ -224,7 +226,7 @@ def end(process: Process, stop_timeout: float = DEFAULT_STOP_TIMEOUT, kill_timeo
 def wait_for_port(port: int, timeout: float) -> bool:
     """Wait until nothing listens on a TCP port. Return False after a timeout."""
     deadline = time.monotonic() + timeout
-    while procfs.listening(port):
+    while procfs.listening_sockets(port):
         if time.monotonic() >= deadline:
             return False
         time.sleep(0.1)

@@ -12,16 +12,16 @@ import time
 import typing as t
 
 from .._node import launch
-from . import here, keeper, on_start
-from .act import Parameters
+from . import keeper, local_processes, on_start
 from .local_node import LocalNode
 from .manager import ServiceError
+from .operation import ServiceParameters
 
 KEEPER, START = "/etc/ringrift/keeper", "/etc/ringrift/start"
 START_TIMEOUT = 30.0
 
 
-def takeover_command(parameters: Parameters, service_is_active: bool) -> list[str]:
+def takeover_command(parameters: ServiceParameters, service_is_active: bool) -> list[str]:
     """Return the command that starts the service. Empty if its manager restarts it anyway."""
     if parameters["manager"] == "supervisord":
         # supervisord only uses its new configuration after this, and may have given up on the program.
@@ -35,23 +35,25 @@ def takeover_command(parameters: Parameters, service_is_active: bool) -> list[st
     )
 
 
-def protect(parameters: Parameters, local: LocalNode, check_mode: bool) -> list[str]:
+def protect(parameters: ServiceParameters, local: LocalNode, check_mode: bool) -> list[str]:
     """Start the watcher unless the node has one or a keeper. Return what was done. Raises NODE_ERRORS."""
-    if keeper.named(keeper.MAIN) or keeper.named(keeper.WATCHER):
+    if keeper.processes_named(keeper.MAIN) or keeper.processes_named(keeper.WATCHER):
         return []
     messages = ["started a watcher, which restarts the orchestrator after a crash or a hang"]
     if check_mode:
         return messages
     state = local.manager.state()
-    running: t.Sequence[here.Orchestrator] = local.processes.orchestrators(parameters["port"], parameters["name"])
-    stray_pids = here.roots(here.strays(running, state.pid))
+    running: t.Sequence[local_processes.Orchestrator] = local.processes.orchestrators(
+        parameters["port"], parameters["name"]
+    )
+    stray_pids = local_processes.roots(local_processes.strays(running, state.pid))
     is_original = bool(running) and not any(local.processes.generation_of(process.pid) for process in running)
     if is_original and local.store and not local.store.has_proved_generation():
         # Once the keeper has taken over, a rollback needs this.
         local.original.record(local.original.capture(stray_pids[0]) if stray_pids else None)
     launch.start(_watcher(takeover_command(parameters, state.active)))
     deadline = time.monotonic() + START_TIMEOUT
-    while not (keeper.named(keeper.WATCHER) or keeper.named(keeper.MAIN)):
+    while not (keeper.processes_named(keeper.WATCHER) or keeper.processes_named(keeper.MAIN)):
         if time.monotonic() > deadline:
             raise ServiceError(f"the watcher did not start; see {launch.FALLBACK_LOG}")
         time.sleep(0.1)

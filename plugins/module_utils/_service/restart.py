@@ -12,14 +12,23 @@ from signal import SIGKILL, SIGTERM
 
 from .._cluster import http, lease
 from .._node import launch
-from .._starts import rivals
-from . import here, keeper
-from .act import EndedStray, Failure, Parameters, Running, describe_jobs, empty_result, plan_stop_and_start, summary
+from .._starts import watchdog_detection
+from . import keeper, local_processes
 from .job_processes import Job, count_jobs
 from .local_node import NODE_ERRORS, LocalNode
-from .manager import State
+from .manager import ServiceState
+from .operation import (
+    OrchestratorStatus,
+    ServiceParameters,
+    StepFailure,
+    StoppedStray,
+    describe_jobs,
+    empty_result,
+    plan_stop_and_start,
+    summary,
+)
 from .start_watch import StartWatch
-from .voters import RESET, Voters
+from .voters import RESET_MESSAGE, Voters
 from .watchdogs import Action, Change, Survey
 
 # Seconds between two checks of a process.
@@ -41,7 +50,7 @@ class Restart:
     # Whether a reload of the keeper may replace the stop and the start.
     may_reload = True
 
-    def __init__(self, parameters: Parameters, local: LocalNode, check_mode: bool = False) -> None:
+    def __init__(self, parameters: ServiceParameters, local: LocalNode, check_mode: bool = False) -> None:
         self.parameters, self.local, self.check_mode = parameters, local, check_mode
         self.manager, self.processes = local.manager, local.processes
         self.web, self.clock = local.web, local.clock
@@ -59,7 +68,7 @@ class Restart:
         self.signalled = self.is_stopped = False
         self.survey = Survey()
         self._pause_lines: list[str] = []
-        self.duplicates: list[here.Orchestrator] = []
+        self.duplicates: list[local_processes.Orchestrator] = []
         self.name = parameters["node_id"]
         # Only check mode may count voters that the run would have started by now.
         foreseen = parameters["foreseen"] if check_mode else ()
@@ -76,10 +85,12 @@ class Restart:
 
     # --- state ---
 
-    def inspect(self) -> tuple[State, list[here.Orchestrator], Running]:
+    def inspect(self) -> tuple[ServiceState, list[local_processes.Orchestrator], OrchestratorStatus]:
         """Return the state of the service, all orchestrators on this node, and the primary one."""
         port, service = self.parameters["port"], self.parameters["name"]
-        orchestrators: list[here.Orchestrator] = self.retrying(lambda: self.processes.orchestrators(port, service))
+        orchestrators: list[local_processes.Orchestrator] = self.retrying(
+            lambda: self.processes.orchestrators(port, service)
+        )
         state = self.retrying(self.manager.state)
         pid = state.pid or next((process.pid for process in orchestrators), None)
         if state.can_reload is not None:
@@ -88,16 +99,16 @@ class Restart:
         generation = self.processes.generation_of(pid) if pid else None
         return state, orchestrators, {"pid": pid, "state": state.text, "generation": generation}
 
-    def stop_strays(self, state: State, orchestrators: t.Sequence[here.Orchestrator]) -> bool:
+    def stop_strays(self, state: ServiceState, orchestrators: t.Sequence[local_processes.Orchestrator]) -> bool:
         """Stop orchestrators that another program, such as a watchdog, has started. Return whether there were any."""
-        return self.stop_orchestrators(here.strays(orchestrators, state.pid))
+        return self.stop_orchestrators(local_processes.strays(orchestrators, state.pid))
 
-    def stop_orchestrators(self, strays: t.Sequence[here.Orchestrator]) -> bool:
+    def stop_orchestrators(self, strays: t.Sequence[local_processes.Orchestrator]) -> bool:
         """Stop orchestrators that don't belong to the service. Return whether any of them was new."""
         known_pids = {item["pid"] for item in self.result["ended_beside"]}
         new_strays = [stray for stray in strays if stray.pid not in known_pids]
         for stray in new_strays:
-            ended: EndedStray | None = self.processes.stop_stray(stray)
+            ended: StoppedStray | None = self.processes.stop_stray(stray)
             if ended:
                 self.result["ended_beside"].append(ended)
                 line = (
@@ -112,7 +123,7 @@ class Restart:
         """Add changes of watchdogs to the result."""
         for action, watchdog in changes:
             self.result["changed"] = True
-            self.result["done"].append(f"{action.value} {rivals.describe(watchdog)}")
+            self.result["done"].append(f"{action.value} {watchdog_detection.describe(watchdog)}")
             self.result["watchdogs"].append(
                 {
                     "kind": watchdog["kind"],
@@ -139,7 +150,11 @@ class Restart:
         )
         if parameters["end_duplicates"]:
             self.duplicates = self.retrying(lambda: self.processes.duplicates(parameters["name"]))
-            if parameters["state"] != "stopped" and here.strays(orchestrators, state.pid) and self.duplicates:
+            if (
+                parameters["state"] != "stopped"
+                and local_processes.strays(orchestrators, state.pid)
+                and self.duplicates
+            ):
                 # The duplicate may be the process that holds the port, and a supervisor may start it again.
                 stop = start = True
         affects_processes = stop or start or bool(self.duplicates)
@@ -211,7 +226,7 @@ class Restart:
         """Pause watchdogs, then stop and start the orchestrator."""
         had_firewall = self.processes.has_firewall()
         self.check_startup()
-        root_pids = here.roots(self.inspect()[1])
+        root_pids = local_processes.roots(self.inspect()[1])
         self.previous = self.retrying(lambda: self.local.original.capture(root_pids[0])) if root_pids else None
         is_original = stop and self.record_original_startup()
         try:
@@ -220,7 +235,7 @@ class Restart:
                 self.stop(guarded, is_original)
             elif guarded:
                 self.result["guard_age"] = self.voters.refresh_guard()
-        except (Failure, *NODE_ERRORS):
+        except (StepFailure, *NODE_ERRORS):
             if not self.result["touched"]:
                 self.retrying(self.local.watchdogs.resume)
                 self.result["watchdogs"] = []
@@ -240,9 +255,9 @@ class Restart:
 
     # --- the startup method and watchdogs ---
 
-    def inspect_startup(self, state: State, orchestrators: t.Sequence[here.Orchestrator]) -> None:
+    def inspect_startup(self, state: ServiceState, orchestrators: t.Sequence[local_processes.Orchestrator]) -> None:
         """Find the supervisors of an orchestrator that does not belong to the service, and the other watchdogs."""
-        stray_pids = here.roots(here.strays(orchestrators, state.pid))
+        stray_pids = local_processes.roots(local_processes.strays(orchestrators, state.pid))
         with_others = self.parameters["watchdogs"] != "leave"
         pid = stray_pids[0] if stray_pids else None
         self.survey = self.retrying(lambda: self.local.watchdogs.survey(pid, with_others, not orchestrators))
@@ -250,7 +265,7 @@ class Restart:
     def check_startup(self) -> None:
         """Raise Failure if the orchestrator could not be started as it runs now, or a watchdog can't be paused."""
         if self.survey.obstacles:
-            raise Failure(
+            raise StepFailure(
                 "startup",
                 f"{self.name} is not restarted: {'; '.join(self.survey.obstacles)}. Nothing was changed on this node.",
             )
@@ -275,7 +290,9 @@ class Restart:
         try:
             self.report_watchdogs(self.local.watchdogs.pause(self.survey, self.parameters["lease"] or "manual"))
         except NODE_ERRORS as error:
-            raise Failure("startup", f"{self.name} is not restarted: a watchdog can't be paused: {error}.") from error
+            raise StepFailure(
+                "startup", f"{self.name} is not restarted: a watchdog can't be paused: {error}."
+            ) from error
         finally:
             self._pause_lines = self.result["done"][known_lines:]
 
@@ -290,7 +307,7 @@ class Restart:
     def predict(self, stop: bool, start: bool, reset: bool) -> None:
         """Fill the result in check mode."""
         if reset:
-            self.result["done"].append(RESET)
+            self.result["done"].append(RESET_MESSAGE)
         self.result["done"] += [f"stopped the duplicate orchestrator {process.pid}" for process in self.duplicates]
         if not (stop or start):
             return
@@ -342,7 +359,7 @@ class Restart:
         state, orchestrators, _current = self.inspect()
         self.inspect_startup(state, orchestrators)
         # The keeper only spares the jobs of its own child.
-        only_service = not (here.strays(orchestrators, state.pid) or self.duplicates)
+        only_service = not (local_processes.strays(orchestrators, state.pid) or self.duplicates)
         self.by_reload = self.may_reload and self.is_restart and bool(state.can_reload) and only_service
         parents = [*(process.pid for process in (*orchestrators, *self.duplicates)), *self.survey.supervisor_pids]
         self.last_jobs = (
@@ -354,9 +371,11 @@ class Restart:
         """Count the jobs that the operation would kill, now or later."""
         if not self.by_reload:
             return dict(self.result["jobs"])
-        return count_jobs(job for job in self.last_jobs if job.kind == keeper.ENDED_LATER or job.adopted_by_init)
+        return count_jobs(
+            job for job in self.last_jobs if job.kind == keeper.KILLED_AFTER_RESTART or job.adopted_by_init
+        )
 
-    def protect_jobs(self, state: State, orchestrators: t.Sequence[here.Orchestrator]) -> None:
+    def protect_jobs(self, state: ServiceState, orchestrators: t.Sequence[local_processes.Orchestrator]) -> None:
         """Move jobs out of units whose stop would kill them. Raises Failure if that isn't possible."""
         jobs = self.result["jobs"]
         try:
@@ -370,7 +389,7 @@ class Restart:
             detail = f", and they can't be moved out of it: {error}."
         if detail:
             at_risk = describe_jobs(jobs) or "what it has started"
-            raise Failure(
+            raise StepFailure(
                 "jobs",
                 f"{self.name} is not stopped: its unit would kill {at_risk} with it{detail} "
                 "Give the unit KillMode=process, as the role orchestrator does.",
@@ -386,7 +405,7 @@ class Restart:
         state, orchestrators, _current = self.inspect()
         self.protect_jobs(state, orchestrators)
         if self.by_reload and not state.can_reload:
-            raise Failure("jobs", f"{self.name} is not stopped: its unit has changed since its jobs were checked.")
+            raise StepFailure("jobs", f"{self.name} is not stopped: its unit has changed since its jobs were checked.")
         remaining = {process.pid: process.start_ticks for process in orchestrators}
         ticks = self.processes.start_ticks(state.pid) if state.pid and not self.by_reload else None
         if state.pid and ticks is not None:
@@ -430,7 +449,7 @@ class Restart:
             self.retrying(request)
         except NODE_ERRORS as error:
             if self.clock.now() - began < timeout:
-                raise Failure("stop", f"{self.name} could not be stopped: {error}") from error
+                raise StepFailure("stop", f"{self.name} could not be stopped: {error}") from error
 
     def wait_for_exit(self, remaining: dict[int, int], began: float, is_original: bool) -> None:
         """Wait until the processes have exited and the port is free. Kill them after the timeout. Raises Failure.
@@ -457,7 +476,7 @@ class Restart:
                 reason = f"process {', '.join(map(str, remaining))} is still there"
                 if not remaining:
                     reason = f"port {self.parameters['port']} is still open"
-                raise Failure("stop", f"{self.name} did not stop within {timeout:g} s: {reason}.")
+                raise StepFailure("stop", f"{self.name} did not stop within {timeout:g} s: {reason}.")
             self.clock.sleep(POLL)
 
     # --- starting ---
@@ -473,7 +492,7 @@ class Restart:
                 # It may have blocked the port or the locks, so this start doesn't count.
                 watch, needs_new_start = StartWatch(), True
                 if self.clock.now() - began > self.parameters["start_timeout"]:
-                    raise Failure("start", f"{self.name} did not come up: other orchestrators keep starting.")
+                    raise StepFailure("start", f"{self.name} did not come up: other orchestrators keep starting.")
                 self.clock.sleep(POLL)
                 continue
             if needs_new_start and not state.active:
@@ -487,13 +506,13 @@ class Restart:
                 self.result["after"] = current
                 return
             reason, timeout = (
-                watch.failure_reason(state, here.roots(orchestrators), now),
+                watch.failure_reason(state, local_processes.roots(orchestrators), now),
                 self.parameters["start_timeout"],
             )
             if reason is None and now - began > timeout:
                 reason = f"no response within {timeout:g} s ({error}; the service is {state.text})"
             if reason:
-                raise Failure("start", f"{self.name} did not come up: {reason}.")
+                raise StepFailure("start", f"{self.name} did not come up: {reason}.")
             self.clock.sleep(POLL)
 
     def start_service(self) -> None:
@@ -505,7 +524,7 @@ class Restart:
                 self.retrying(self.manager.enable)
             self.retrying(self.manager.start)
         except NODE_ERRORS as error:
-            raise Failure("start", f"{self.name} could not be started: {error}") from error
+            raise StepFailure("start", f"{self.name} could not be started: {error}") from error
 
     def health_error(self, pid: int | None) -> str | None:
         """Return why the process `pid` does not respond under the node's name, or None if it does."""
@@ -521,7 +540,7 @@ class Restart:
         expected, after = self.parameters["expected_generation"], self.result["after"]
         actual = after["generation"] if after else None
         if expected is not None and actual != expected:
-            raise Failure(
+            raise StepFailure(
                 "generation",
                 f"{self.name} runs with generation {actual} instead of {expected}: its service reads other files.",
             )
@@ -547,18 +566,18 @@ class Restart:
                         renewed = lease.new_lease(current, "renew", current["holder"], lease.node_clock(), time_to_live)
                         lease.write_lease(path, renewed)
             except (OSError, ValueError) as error:
-                raise Failure(
+                raise StepFailure(
                     "lease", f"The lease {path} of run {run_id} can't be read or renewed: {error}."
                 ) from error
             yield
 
-    def _holds_lease(self, current: lease.Stored | None) -> bool:
+    def _holds_lease(self, current: lease.AnyLease | None) -> bool:
         """Return whether there is a lease. Raises Failure if another run holds it, or if a voter has none."""
         run_id = self.parameters["lease"]
         if current is None:
             # Check mode takes no leases. The run has already checked that it could.
             if self.voters.is_voter and not self.check_mode:
-                raise Failure(
+                raise StepFailure(
                     "lease",
                     f"Run {run_id} holds no lease on the voter {self.name}; it was lost or never taken. Run again.",
                 )
@@ -566,7 +585,7 @@ class Restart:
         verdict = lease.decide(current, {"run_id": run_id}, lease.node_clock())
         # Check mode doesn't take over expired leases, so they may still be there.
         if verdict["decision"] != "renew" and not (self.check_mode and verdict["decision"] == "take_over"):
-            raise Failure(
+            raise StepFailure(
                 "lease", f"{self.name} is not changed: its lease is not held by run {run_id}; {verdict['reason']}."
             )
         return True

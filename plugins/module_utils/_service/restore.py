@@ -10,26 +10,26 @@ import typing as t
 
 from .._generation import store
 from .._node import launch
-from . import here
-from .act import Failure, Parameters, RestoredFiles
+from . import local_processes
 from .local_node import NODE_ERRORS, LocalNode
-from .manager import State
+from .manager import ServiceState
+from .operation import RestoredFiles, ServiceParameters, StepFailure
 from .restart import POLL, Restart
 
 # A step switches to another generation. Its argument is check mode, in which it only returns what it would do.
-Step = t.Callable[[bool], store.Result]
+Step = t.Callable[[bool], store.GenerationResult]
 # Seconds in which a restored supervisor or script should start an orchestrator before the recorded command is used.
 SUPERVISOR_TIMEOUT = 30.0
 # Some cron jobs only run every five minutes.
 CRON_TIMEOUT = 340.0
 
 
-def restored_files(result: store.Result) -> RestoredFiles:
+def restored_files(result: store.GenerationResult) -> RestoredFiles:
     """Return the part of a step's result that the module reports."""
     return {"changed": result["changed"], "generation": result["generation"], "previous": result["previous"]}
 
 
-def responded_before(preview: store.Result) -> bool:
+def responded_before(preview: store.GenerationResult) -> bool:
     """Return whether an orchestrator responded with the files that a step restores. If that is unknown, it did."""
     return (preview.get("situation") or {}).get("answered") is not False
 
@@ -39,11 +39,11 @@ class Restore(Restart):
 
     may_reload = False
 
-    def __init__(self, parameters: Parameters, local: LocalNode, step: Step, check_mode: bool = False) -> None:
+    def __init__(self, parameters: ServiceParameters, local: LocalNode, step: Step, check_mode: bool = False) -> None:
         super().__init__({**parameters, "enabled": False, "expected_generation": None}, local, check_mode)
         self._step = step
         # The result of the step, once it has been taken.
-        self.files: store.Result | None = None
+        self.files: store.GenerationResult | None = None
         self._must_respond = True
         self._outside_service = False
 
@@ -52,7 +52,9 @@ class Restore(Restart):
         try:
             self._must_respond = responded_before(self.retrying(lambda: self._step(True)))
         except NODE_ERRORS as error:
-            raise Failure("startup", f"{self.name} is not stopped: its files can't be restored: {error}.") from error
+            raise StepFailure(
+                "startup", f"{self.name} is not stopped: its files can't be restored: {error}."
+            ) from error
         super().run()
 
     def predict(self, stop: bool, start: bool, reset: bool) -> None:
@@ -64,7 +66,7 @@ class Restore(Restart):
         """Keep the recorded startup as it is."""
         return False
 
-    def _report_files(self, files: store.Result) -> None:
+    def _report_files(self, files: store.GenerationResult) -> None:
         self.files, self.result["restored"] = files, restored_files(files)
         self.result["done"] += files["done"]
 
@@ -73,7 +75,7 @@ class Restore(Restart):
         try:
             files = self.retrying(lambda: self._step(False))
         except NODE_ERRORS as error:
-            raise Failure("start", f"The files of {self.name} could not be restored: {error}.") from error
+            raise StepFailure("start", f"The files of {self.name} could not be restored: {error}.") from error
         self._report_files(files)
         try:
             if files["generation"] is None:
@@ -81,7 +83,7 @@ class Restore(Restart):
             else:
                 self._start_service()
         except NODE_ERRORS as error:
-            raise Failure("start", f"{self.name} could not be started as before: {error}.") from error
+            raise StepFailure("start", f"{self.name} could not be started as before: {error}.") from error
 
     def _start_service(self) -> None:
         if self._must_respond:
@@ -115,7 +117,9 @@ class Restore(Restart):
             self._wait_for_process(SUPERVISOR_TIMEOUT)
         if not self.inspect()[1]:
             # The command that ran until now is the last resort.
-            self._launch(recorded or (self.previous and launch.without_variable(self.previous, here.GENERATION)))
+            self._launch(
+                recorded or (self.previous and launch.without_variable(self.previous, local_processes.GENERATION))
+            )
         if self._must_respond:
             self._wait_for_response(began)
 
@@ -130,7 +134,7 @@ class Restore(Restart):
 
     def _launch(self, orchestrator: launch.Launch | None) -> None:
         if orchestrator is None:
-            raise Failure("start", f"{self.name} has nothing that starts its orchestrator.")
+            raise StepFailure("start", f"{self.name} has nothing that starts its orchestrator.")
         self.retrying(lambda: self.local.original.launch(orchestrator))
         self.result["done"].append("started the orchestrator with its recorded command")
 
@@ -144,7 +148,7 @@ class Restore(Restart):
         deadline = self.clock.now() + timeout
         while (error := self.voters.health()[1]) is not None:
             if self.clock.now() > deadline:
-                raise Failure("start", f"{self.name} did not respond within {timeout:g} s: {error}.")
+                raise StepFailure("start", f"{self.name} did not respond within {timeout:g} s: {error}.")
             self.clock.sleep(POLL)
         self.result["started_after"] = round(self.clock.now() - began, 3)
         self.result["after"] = self.inspect()[2]
@@ -154,7 +158,7 @@ class Restore(Restart):
         body, error = self.voters.health()
         return (error or "no response") if body is None else None
 
-    def stop_strays(self, state: State, orchestrators: t.Sequence[here.Orchestrator]) -> bool:
+    def stop_strays(self, state: ServiceState, orchestrators: t.Sequence[local_processes.Orchestrator]) -> bool:
         """Stop orchestrators beside the service's, unless the original startup method runs none in the service."""
         return not self._outside_service and super().stop_strays(state, orchestrators)
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .manager import State
+from .manager import ServiceState
 
 # If the service is inactive in this many consecutive checks, its process has exited and won't be restarted.
 MAX_INACTIVE_CHECKS = 4
@@ -26,7 +26,7 @@ class StartWatch:
         self._known_pids: set[int] = set()
         self._first_exit_at: float | None = None
 
-    def failure_reason(self, state: State, pids: t.Collection[int], now: float) -> str | None:
+    def failure_reason(self, state: ServiceState, pids: t.Collection[int], now: float) -> str | None:
         """Return why the start has failed, or None if it may still succeed. `pids` are the running orchestrators."""
         if self._restarts_before is None:
             self._restarts_before = state.restarts or 0

@@ -12,7 +12,7 @@ from .._node import command, procfs
 from .._node.files import Files
 from .._starts.supervisord import read_supervisord
 from . import keeper
-from .manager import Run, ServiceError, State, command_error, last_lines, output_of, run
+from .manager import Run, ServiceError, ServiceState, command_error, last_lines, output_of, run
 
 _STATE = re.compile(r"^(?P<name>\S+)\s+(?P<state>[A-Z]+)\s*(?P<detail>.*)$")
 
@@ -28,7 +28,7 @@ class Supervisord:
         self._start_command = list(start_command)
         self._run = runner
 
-    def _supervisorctl(self, *arguments: str, timeout: float = 30.0) -> command.Done:
+    def _supervisorctl(self, *arguments: str, timeout: float = 30.0) -> command.CommandResult:
         return self._run([*self._command, *arguments], timeout)
 
     def _control(self, *arguments: str, accept: t.Sequence[str] = (), timeout: float = 30.0) -> None:
@@ -37,19 +37,19 @@ class Supervisord:
         if (result.status or "ERROR" in output) and not any(word in output for word in accept):
             raise command_error([*self._command, *arguments], result)
 
-    def state(self) -> State:
+    def state(self) -> ServiceState:
         """Return the state of the program. `reachable` is false if supervisord doesn't respond."""
         try:
             result = self._supervisorctl("status", self.name)
         except ServiceError as error:
             # supervisord isn't installed yet.
-            result = command.Done(1, "", str(error))
+            result = command.CommandResult(1, "", str(error))
         for line in result.output.splitlines():
             match = _STATE.match(line)
             if match and match["name"].rpartition(":")[2] == self.name:
                 pid_match = re.search(r"\bpid (\d+)", match["detail"])
                 pid, state = int(pid_match[1]) if pid_match else None, match["state"]
-                return State(
+                return ServiceState(
                     text=state,
                     active=state in ("RUNNING", "STARTING", "STOPPING", "BACKOFF"),
                     restarting=state == "BACKOFF",
@@ -58,7 +58,7 @@ class Supervisord:
                     exit_status=match["detail"] if state in ("EXITED", "FATAL", "BACKOFF") else None,
                 )
         reachable = "no such process" in f"{result.output}{result.errors}"
-        return State(text="UNKNOWN" if reachable else "UNREACHABLE", reachable=reachable)
+        return ServiceState(text="UNKNOWN" if reachable else "UNREACHABLE", reachable=reachable)
 
     def _can_reload(self, pid: int) -> bool | None:
         """Return whether supervisord's files are unchanged since the keeper started, or None if `pid` is no keeper."""

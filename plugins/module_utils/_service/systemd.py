@@ -9,11 +9,11 @@ import contextlib
 import typing as t
 
 from .._node.files import Files
-from .._starts import reader
-from .._starts.found import in_charge
-from . import keeper, reported
-from .jobs import MODES_THAT_END_ALL
-from .manager import Run, ServiceError, State, output_of, run
+from .._starts import discovery
+from .._starts.mechanisms import primary_mechanism
+from . import keeper, service_status
+from .job_scopes import CGROUP_KILL_MODES
+from .manager import Run, ServiceError, ServiceState, output_of, run
 
 _PROPERTIES = ",".join(
     "LoadState ActiveState SubState Result ExecMainStatus NRestarts UnitFileState NeedDaemonReload KillMode Job".split()
@@ -24,13 +24,13 @@ _PROPERTIES = ",".join(
 def successor(
     service: str,
     files: Files | None = None,
-    show: t.Callable[[list[str]], dict[str, dict[str, str]]] = reported.systemd_units,
+    show: t.Callable[[list[str]], dict[str, dict[str, str]]] = service_status.systemd_units,
 ) -> str | None:
     """Return the unit that would start an orchestrator at boot, or None. Raises OSError."""
     files = files or Files()
-    units = show(reader.unit_names(files, service))
-    startup = reader.read(files, service, False, units, {})
-    chosen = in_charge(startup.mechanisms, service)
+    units = show(discovery.unit_names(files, service))
+    startup = discovery.discover(files, service, False, units, {})
+    chosen = primary_mechanism(startup.mechanisms, service)
     return chosen.name if chosen and chosen.kind == "unit" and chosen.active else None
 
 
@@ -50,14 +50,14 @@ class Systemd:
         return output_of(self._run, ["systemctl", *arguments], timeout)
 
     def _properties(self) -> dict[str, str]:
-        return reported.properties(self._systemctl("show", self.name, f"--property={_PROPERTIES}"))
+        return service_status.properties(self._systemctl("show", self.name, f"--property={_PROPERTIES}"))
 
-    def state(self) -> State:
+    def state(self) -> ServiceState:
         """Return the state of the unit."""
         properties = self._properties()
         pid, restarts = int(properties.get("MainPID") or 0) or None, properties.get("NRestarts", "")
         status = properties.get("ExecMainStatus")
-        return State(
+        return ServiceState(
             text=f"{properties.get('ActiveState', 'unknown')} ({properties.get('SubState', 'unknown')})",
             # With a queued job, it will start soon. It waits for the lock guard.
             active=properties.get("ActiveState") in ("active", "activating", "reloading", "deactivating")
@@ -67,7 +67,7 @@ class Systemd:
             pid=pid,
             exit_status=None if status is None else f"{properties.get('Result')}, {status}",
             enabled=properties.get("UnitFileState", "").startswith("enabled"),
-            ends_jobs=properties.get("KillMode") in MODES_THAT_END_ALL,
+            ends_jobs=properties.get("KillMode") in CGROUP_KILL_MODES,
             can_reload=keeper.can_reload(properties),
         )
 
@@ -104,5 +104,5 @@ class Systemd:
         """Return the last lines of the unit's journal and of its log file."""
         log_file = None
         with contextlib.suppress(ServiceError):
-            log_file = reader.log_file_of_unit(self._systemctl("cat", self.name))
-        return reported.unit_log(self.name, log_file, Files(), 15.0)
+            log_file = discovery.log_file_of_unit(self._systemctl("cat", self.name))
+        return service_status.unit_log(self.name, log_file, Files(), 15.0)

@@ -13,9 +13,17 @@ import functools
 import typing as t
 
 from .._generation import store
-from .._generation.states import Diff
-from .act import NOT_REJOINED, UNTOUCHED, Failure, Fallback, Parameters, Result, last_log_lines
+from .._generation.path_states import Diff
 from .local_node import NODE_ERRORS, LocalNode
+from .operation import (
+    STEPS_AFTER_STOP,
+    STEPS_BEFORE_CHANGE,
+    Fallback,
+    ServiceParameters,
+    ServiceResult,
+    StepFailure,
+    last_log_lines,
+)
 from .restart import POLL, Restart
 from .restore import SUPERVISOR_TIMEOUT, Restore, Step, responded_before, restored_files
 from .watchdogs import Action, Change
@@ -33,7 +41,7 @@ class Turn:
     """Runs a restart, and makes sure that the new or the previous orchestrator runs afterwards."""
 
     def __init__(
-        self, parameters: Parameters, local: LocalNode, check_mode: bool = False, step: Step | None = None
+        self, parameters: ServiceParameters, local: LocalNode, check_mode: bool = False, step: Step | None = None
     ) -> None:
         """Prepare the turn. `step` restores files between the stop and the start, in place of the option `restore`."""
         self._parameters, self._local, self._check_mode = parameters, local, check_mode
@@ -41,7 +49,7 @@ class Turn:
         if generations and options is not None:
             step = functools.partial(generations.rolled_back, options["generation"], run=options["run"])
         self._restart = Restore(parameters, local, step, check_mode) if step else Restart(parameters, local, check_mode)
-        self.result: Result = self._restart.result
+        self.result: ServiceResult = self._restart.result
         self.file_diffs: list[Diff] = []
 
     def run(self) -> Problem:
@@ -52,16 +60,16 @@ class Turn:
             self.file_diffs += restart.files["diff"]
         if not problem:
             return self._finish()
-        if problem["failed_at"] in UNTOUCHED or not result["touched"]:
+        if problem["failed_at"] in STEPS_BEFORE_CHANGE or not result["touched"]:
             result["changed"] = result["touched"]
             return problem
         if problem["failed_at"] == "stop" and self._parameters["state"] != "stopped" and not self._keep_running():
             problem["failed_at"] = "start"
-        if problem["failed_at"] in NOT_REJOINED:
+        if problem["failed_at"] in STEPS_AFTER_STOP:
             self._add_log(problem)
         if result["jobs_ended"]:
             problem["msg"] += f" The restart killed {result['jobs_ended']} of its jobs."
-        if problem["failed_at"] in NOT_REJOINED and self._parameters["on_failure"] != "fail":
+        if problem["failed_at"] in STEPS_AFTER_STOP and self._parameters["on_failure"] != "fail":
             fallback = result["fallback"] = self._fall_back()
             if not fallback["succeeded"]:
                 self._rescue()
@@ -74,7 +82,7 @@ class Turn:
     def _attempt(self, restart: Restart) -> Problem:
         try:
             restart.run()
-        except Failure as failure:
+        except StepFailure as failure:
             return {"msg": str(failure), "failed_at": failure.step}
         except NODE_ERRORS as error:
             message = f"The service manager of {self._parameters['node_id']} failed: {error}."
@@ -137,7 +145,7 @@ class Turn:
         except NODE_ERRORS as error:
             return {"files": None, "succeeded": False, "reason": f"the files can't be restored: {error}"}
         parameters = self._fallback_parameters(preview)
-        files: store.Result | None = None
+        files: store.GenerationResult | None = None
         # The supervisord of a container's image stays, whatever the files are.
         service_stays = preview is None or preview["generation"] is not None or parameters["manager"] == "supervisord"
         if step and preview and not (service_stays and responded_before(preview)):
@@ -204,7 +212,7 @@ class Turn:
             return generations.forward
         return lambda check: generations.withdrawn(self._parameters["expected_generation"], check)
 
-    def _fallback_parameters(self, preview: store.Result | None) -> Parameters:
+    def _fallback_parameters(self, preview: store.GenerationResult | None) -> ServiceParameters:
         """Return the parameters of the second restart.
 
         The cluster may lack a leader exactly because this node is missing, so none is required. If nothing responds,

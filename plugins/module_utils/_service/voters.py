@@ -10,12 +10,12 @@ import types
 import typing as t
 
 from .._cluster import guard, http
-from .._cluster.view import Json, Round, Watch, judge
-from .act import Failure, Parameters, Result
+from .._cluster.view import ClusterMonitor, Json, SampleRound, evaluate_cluster
+from .operation import ServiceParameters, ServiceResult, StepFailure
 
-RESET = "cleared the forced-leader flag"
+RESET_MESSAGE = "cleared the forced-leader flag"
 # For this many seconds, the voters must respond to every query and keep one leader. Heartbeats get the whole window.
-STEADY = 10.0
+STEADY_SECONDS = 10.0
 
 
 class Clock:
@@ -30,8 +30,8 @@ class Voters:
 
     def __init__(
         self,
-        parameters: Parameters,
-        result: Result,
+        parameters: ServiceParameters,
+        result: ServiceResult,
         web: types.ModuleType = http,
         clock: type[Clock] = Clock,
         expected_voters: t.Collection[str] = (),
@@ -39,7 +39,7 @@ class Voters:
         """Prepare the queries. `web` is the module `http`. `expected_voters` count as alive in check mode."""
         self.parameters, self.result, self.web, self.clock = parameters, result, web, clock
         self.expected_voters = expected_voters
-        self.steady_seconds = min(STEADY, parameters["window"])
+        self.steady_seconds = min(STEADY_SECONDS, parameters["window"])
         self.node = parameters["node_id"]
         self.own_address = f"127.0.0.1:{parameters['port']}"
         others = {name: addresses for name, addresses in parameters["endpoints"].items() if name != self.node}
@@ -64,17 +64,17 @@ class Voters:
         """Return whether this node reports that it is the leader."""
         return (self.health()[0] or {}).get("role") == "leader"
 
-    def _new_watch(self) -> Watch:
+    def _new_watch(self) -> ClusterMonitor:
         voters = [name for names in self.voter_lists for name in names]
-        return Watch(voters, voters, window=self.parameters["window"])
+        return ClusterMonitor(voters, voters, window=self.parameters["window"])
 
-    def _query(self, watch: Watch, endpoints: http.Endpoints) -> Round:
+    def _query(self, watch: ClusterMonitor, endpoints: http.Endpoints) -> SampleRound:
         """Query every node once, and add the responses to `watch`."""
-        latest: Round = self.web.sample_round(endpoints, self.parameters["request_timeout"], self.clock.now)
+        latest: SampleRound = self.web.sample_round(endpoints, self.parameters["request_timeout"], self.clock.now)
         watch.add(latest)
         return latest
 
-    def _is_unresponsive(self, latest: Round) -> bool:
+    def _is_unresponsive(self, latest: SampleRound) -> bool:
         """Return whether this node did not respond, or was left out of the round for that reason."""
         own: t.Mapping[str, object] = latest["nodes"].get(self.node, {})
         return not (own.get("status") or own.get("health"))
@@ -93,7 +93,9 @@ class Voters:
         if new_watch:
             self._watch = self._new_watch()
         voters_needed = self.parameters["voters_needed"]
-        if self.expected_voters and guard.enough(self.node, self.expected_voters, self.voter_lists, voters_needed):
+        if self.expected_voters and guard.has_enough_voters(
+            self.node, self.expected_voters, self.voter_lists, voters_needed
+        ):
             answers = [f"alive by then: {', '.join(self.expected_voters)}"]
             self.result["guard"].update({"required": True, "answers": answers})
             return
@@ -114,13 +116,13 @@ class Voters:
             "majority": verdict["majority"],
         }
         if reason is not None:
-            raise Failure(
+            raise StepFailure(
                 "guard",
                 f"{self.node} is not stopped: {reason}. Evidence: {'; '.join(verdict['evidence']) or 'none'}. "
                 "Nothing was changed on this node. Restore the voters listed here, then run again.",
             )
 
-    def _watch_until_allowed(self) -> tuple[guard.Verdict, bool]:
+    def _watch_until_allowed(self) -> tuple[guard.StopVerdict, bool]:
         """Return the last verdict, and whether its responses are recent enough."""
         parameters = self.parameters
         timeout = parameters["guard_timeout"] if parameters["guard_timeout"] is not None else parameters["window"] + 20
@@ -132,7 +134,7 @@ class Voters:
             verdict = guard.may_stop_jointly(
                 self.node,
                 views,
-                guard.in_force(self.voter_lists, views),
+                guard.active_voter_lists(self.voter_lists, views),
                 self.steady_seconds,
                 parameters["leader_required"],
                 self.expected_voters,
@@ -182,7 +184,7 @@ class Voters:
                     handover["supported"] = False
                     return
             self._query(watch, self.endpoints)
-            state = judge(watch.views(), parameters["voters"], parameters["voters"])
+            state = evaluate_cluster(watch.views(), parameters["voters"], parameters["voters"])
             if state["leader_agreed"] and state["leader"] != self.node:
                 handover["leader"] = self.result["leader"] = state["leader"]
                 self.result["done"].append(f"transferred the leadership to {state['leader']}")
@@ -200,8 +202,8 @@ class Voters:
         _status, _body, error = self.web.post_json(self.own_address, "/election/reset", {}, timeout, token)
         if error or self.is_forced():
             reason = error or "it still reports the flag"
-            raise Failure("leader", f"{self.node} did not clear its forced-leader flag: {reason}.")
-        self.result["done"].append(RESET)
+            raise StepFailure("leader", f"{self.node} did not clear its forced-leader flag: {reason}.")
+        self.result["done"].append(RESET_MESSAGE)
 
     # --- rejoining ---
 
@@ -211,7 +213,7 @@ class Voters:
         watch = self._new_watch()
         while True:
             self._query(watch, self.endpoints)
-            verdict = guard.joined(
+            verdict = guard.check_joined(
                 self.node,
                 watch.views(),
                 parameters["voters"],
@@ -224,7 +226,7 @@ class Voters:
                 self.result["joined_after"] = round(elapsed, 3)
                 return
             if elapsed > parameters["join_timeout"]:
-                raise Failure(
+                raise StepFailure(
                     "join",
                     f"{self.node} runs, but has not rejoined the cluster after {parameters['join_timeout']:g} s: "
                     f"{verdict['reason']}.",

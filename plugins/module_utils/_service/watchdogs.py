@@ -17,10 +17,10 @@ import typing as t
 
 from .._node import launch, procfs
 from .._node.files import Files
-from .._starts import parents, rivals
-from .._starts.pausing import RivalError, Rivals
-from .._starts.rivals import Record, Rival
-from . import jobs
+from .._starts import supervisor_detection, watchdog_detection
+from .._starts.pausing import Rivals, WatchdogError
+from .._starts.watchdog_detection import Watchdog, WatchdogRecord
+from . import job_scopes
 from .dependents import ProcessTable
 
 # This program is a supervisor even between two of its orchestrators, when it has no child.
@@ -40,14 +40,14 @@ class Change(t.NamedTuple):
     """One action on one watchdog."""
 
     action: Action
-    watchdog: Rival | Record
+    watchdog: Watchdog | WatchdogRecord
 
 
 class Survey(t.NamedTuple):
     """How the orchestrator runs now, and which watchdogs could interfere with its restart."""
 
-    supervisors: t.Sequence[Rival] = ()
-    others: t.Sequence[Rival] = ()
+    supervisors: t.Sequence[Watchdog] = ()
+    others: t.Sequence[Watchdog] = ()
     # The processes of a unit that the collection's own unit replaces. The generation restores that unit.
     replaced_processes: t.Sequence[t.Sequence[int]] = ()
     # How to start the orchestrator again. None if a service manager does that, or if none runs.
@@ -67,12 +67,12 @@ class Watchdogs:
 
     def __init__(self, service: str, records: Rivals, files: Files | None = None) -> None:
         self._service, self._records, self._files = service, records, files or Files("/", "/root")
-        self._paused: list[Record] = []
-        self._paused_supervisors: list[Record] = []
+        self._paused: list[WatchdogRecord] = []
+        self._paused_supervisors: list[WatchdogRecord] = []
 
     # --- without changes ---
 
-    def recorded(self) -> list[Record]:
+    def recorded(self) -> list[WatchdogRecord]:
         """Return the watchdogs that are paused or disabled."""
         return self._records.recorded()
 
@@ -91,40 +91,50 @@ class Watchdogs:
         ]
         survey = self._survey_startup(process, detected, table) if process else Survey()
         supervisors = list(survey.supervisors)
-        others: list[Rival] = []
-        for rival in rivals.to_pause(detected) if with_others else []:
+        others: list[Watchdog] = []
+        for rival in watchdog_detection.select_to_pause(detected) if with_others else []:
             if rival in supervisors or rival.get("pid") in survey.supervisor_pids:
                 continue
             is_supervisor = node_is_down and rival["kind"] == "process" and _KNOWN_SUPERVISOR.match(rival["name"])
             (supervisors if is_supervisor else others).append(rival)
         refusals = [
-            f"{rivals.describe(rival)}: {rival['refusal']}" for rival in [*supervisors, *others] if rival.get("refusal")
+            f"{watchdog_detection.describe(rival)}: {rival['refusal']}"
+            for rival in [*supervisors, *others]
+            if rival.get("refusal")
         ]
         return survey._replace(supervisors=supervisors, others=others, obstacles=[*survey.obstacles, *refusals])
 
-    def _survey_startup(self, orchestrator: procfs.Process, detected: t.Sequence[Rival], table: ProcessTable) -> Survey:
+    def _survey_startup(
+        self, orchestrator: procfs.Process, detected: t.Sequence[Watchdog], table: ProcessTable
+    ) -> Survey:
         unit = procfs.unit_of(orchestrator.cgroup)
         unit_watchdog = next((rival for rival in detected if rival["kind"] == "unit" and rival["name"] == unit), None)
         is_masked = unit is not None and self._files.link(f"/etc/systemd/system/{unit}") == "/dev/null"
         if unit and (is_masked or (unit_watchdog and unit_watchdog["replaced"] and not unit_watchdog.get("refusal"))):
             return Survey(replaced_processes=table.own_processes(unit))
-        ancestors = [] if unit_watchdog else parents.supervisors(orchestrator.pid, self._files)
+        ancestors = [] if unit_watchdog else supervisor_detection.find_supervisors(orchestrator.pid, self._files)
         launches = {process.pid: launch.capture(process.pid) for process in (*ancestors, orchestrator)}
         obstacles = []
         for pid, captured in launches.items():
-            obstacle = launch.obstacle(captured) if captured else "its command line or environment can't be read"
-            if parents.is_main_process(pid):
+            obstacle = (
+                launch.why_not_restartable(captured) if captured else "its command line or environment can't be read"
+            )
+            if supervisor_detection.is_main_process(pid):
                 obstacles.append(f"process {pid} is the container's main process, so a stop would stop the container")
             elif obstacle and procfs.start_ticks(pid) is not None:
                 obstacles.append(f"process {pid} could not be started again: {obstacle}")
-        supervisors = [unit_watchdog] if unit_watchdog else [rivals.of_process(process) for process in ancestors]
+        supervisors = (
+            [unit_watchdog] if unit_watchdog else [watchdog_detection.from_process(process) for process in ancestors]
+        )
         return Survey(supervisors, orchestrator=launches[orchestrator.pid], obstacles=obstacles)
 
-    def disablable(self) -> list[Rival | Record]:
+    def disablable(self) -> list[Watchdog | WatchdogRecord]:
         """Return the watchdogs that are paused or active, and on which no orchestrator and no job depends."""
         table = ProcessTable()
-        watchdogs: list[Rival | Record] = [record for record in self._records.recorded() if record.get("paused")]
-        watchdogs += rivals.to_pause(detect(self._files, self._service, table))
+        watchdogs: list[Watchdog | WatchdogRecord] = [
+            record for record in self._records.recorded() if record.get("paused")
+        ]
+        watchdogs += watchdog_detection.select_to_pause(detect(self._files, self._service, table))
         return [watchdog for watchdog in watchdogs if not dependents_of(watchdog, table)]
 
     # --- during a restart, after the guard and the job check ---
@@ -134,7 +144,7 @@ class Watchdogs:
         units = [rival["name"] for rival in (*survey.supervisors, *survey.others) if rival["kind"] == "unit"]
         table = ProcessTable() if units else None
         for unit in units:
-            jobs.move_out_of(unit, table.jobs_in(unit) if table else [])
+            job_scopes.move_out_of(unit, table.jobs_in(unit) if table else [])
         for supervisor in survey.supervisors:
             self._paused_supervisors += filter(None, [self._records.disable(supervisor, run)])
         already_paused = len(self._paused)
@@ -166,9 +176,9 @@ class Watchdogs:
         changes = []
         for watchdog in self.disablable():
             if "key" in watchdog:
-                self._records.keep_disabled(t.cast(Record, watchdog))
+                self._records.keep_disabled(t.cast(WatchdogRecord, watchdog))
             else:
-                self._records.disable(t.cast(Rival, watchdog))
+                self._records.disable(t.cast(Watchdog, watchdog))
             changes.append(Change(Action.DISABLED, watchdog))
         self._paused = []
         return changes
@@ -182,25 +192,25 @@ class Watchdogs:
             try:
                 self._records.restore(record)
                 changes.append(Change(Action.RESTORED, record))
-            except RivalError as error:
+            except WatchdogError as error:
                 errors.append(str(error))
         return changes, errors
 
 
-def detect(files: Files, service: str, table: ProcessTable) -> list[Rival]:
+def detect(files: Files, service: str, table: ProcessTable) -> list[Watchdog]:
     """Return all watchdogs. Each unit comes with the processes that a pause suspends."""
-    detected = rivals.detect(files, service)
+    detected = watchdog_detection.detect(files, service)
     for rival in detected:
         if rival["kind"] == "unit":
             rival["processes"] = table.own_processes(rival["name"])
     return detected
 
 
-def dependents_of(watchdog: Rival | Record, table: ProcessTable) -> str | None:
+def dependents_of(watchdog: Watchdog | WatchdogRecord, table: ProcessTable) -> str | None:
     """Return what would stop together with an active or paused watchdog, or None if nothing would."""
-    rival = t.cast(Rival, watchdog)
+    rival = t.cast(Watchdog, watchdog)
     if watchdog["kind"] == "process" and "pid" not in watchdog:
-        suspended = t.cast(Record, watchdog).get("suspended", [])
+        suspended = t.cast(WatchdogRecord, watchdog).get("suspended", [])
         alive = [pid for pid, ticks in suspended if procfs.start_ticks(pid) == ticks]
         return table.dependents({**rival, "pid": alive[0]}) if alive else None
     return table.dependents(rival)

@@ -25,7 +25,7 @@ SEED_VARIABLES = (*SEED_LISTS, "COORDINATOR_URL")
 UPDATE_VARIABLE = "RINGRIFT_P2P_AUTO_UPDATE"
 
 
-class Options(t.TypedDict):
+class OrchestratorOptions(t.TypedDict):
     """The options of an orchestrator's command line that the collection uses."""
 
     node_id: str | None
@@ -37,7 +37,7 @@ class Options(t.TypedDict):
     auth_token: str | None
 
 
-def options(arguments: t.Sequence[str]) -> Options:
+def parse_options(arguments: t.Sequence[str]) -> OrchestratorOptions:
     """Parse the options that the collection uses. As in argparse, the last occurrence of an option wins."""
     values = dict.fromkeys(("--node-id", "--host", "--port", "--peers", "--ringrift-path", "--auth-token"), "")
     remaining = iter(arguments)
@@ -62,7 +62,7 @@ def split_addresses(text: str) -> list[str]:
     return list(dict.fromkeys(address for address in re.split(r"[,\s]+", text) if address))
 
 
-def normal_address(text: str) -> str:
+def normalize_address(text: str) -> str:
     """Convert `host`, `host:port` or `http(s)://host[:port]/…` to `host:port`. IPv6 addresses are put in brackets."""
     scheme, separator, rest = text.strip().rpartition("://")
     port = {"http": 80, "https": 443}.get(scheme.lower(), DEFAULT_PORT)

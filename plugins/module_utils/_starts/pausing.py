@@ -24,8 +24,17 @@ import time
 import typing as t
 
 from .._node import command, files, formats, launch, procfs
-from .._node.rights import Actor
-from .rivals import FORMAT, FORMAT_WITHOUT_SUSPENSION, RECORDS, Record, Rival, read_record, read_text, record_paths
+from .._node.privileges import Actor
+from .watchdog_detection import (
+    FORMAT,
+    FORMAT_WITHOUT_SUSPENSION,
+    RECORDS_FOLDER,
+    Watchdog,
+    WatchdogRecord,
+    read_record,
+    read_text,
+    record_paths,
+)
 
 _MASK_FOLDER = "/etc/systemd/system"
 _POLL_INTERVAL = 0.01
@@ -39,7 +48,7 @@ _TIMED_OUT = 124
 _IS_RUNNING = "systemctl is-active \"$0\" | grep -qxE 'active|activating|reloading'"
 
 
-class RivalError(Exception):
+class WatchdogError(Exception):
     """A watchdog could not be disabled or restored. The message gives its name, the reason and what to do."""
 
 
@@ -48,7 +57,7 @@ class Rivals:
 
     def __init__(
         self,
-        records: str = RECORDS,
+        records: str = RECORDS_FOLDER,
         tree: files.Files | None = None,
         run: t.Callable[[list[str]], int] | None = None,
         stop_timeout: float = 10.0,
@@ -56,9 +65,9 @@ class Rivals:
         self.records, self.tree = records, tree or files.Files()
         self._run, self._stop_timeout = run or _exit_status, stop_timeout
 
-    def disable(self, watchdog: Rival, run: str | None = None) -> Record | None:
+    def disable(self, watchdog: Watchdog, run: str | None = None) -> WatchdogRecord | None:
         """Disable a watchdog, or pause it for `run`. Return its record, or None if it is gone. Raises WatchdogError."""
-        record: Record = {
+        record: WatchdogRecord = {
             "kind": watchdog["kind"],
             "name": watchdog["name"],
             "location": watchdog["location"],
@@ -69,7 +78,7 @@ class Rivals:
         }
         if watchdog.get("refusal"):
             location = watchdog["location"] + (f":{watchdog['line']}" if watchdog["line"] else "")
-            raise RivalError(f"{watchdog['kind']} {watchdog['name']}: {location}: {watchdog['refusal']}")
+            raise WatchdogError(f"{watchdog['kind']} {watchdog['name']}: {location}: {watchdog['refusal']}")
         disable = {"unit": self._disable_unit, "process": self._disable_process}.get(
             watchdog["kind"], self._disable_lines
         )
@@ -77,25 +86,25 @@ class Rivals:
             disable(watchdog, record)
         return record if "key" in record else None
 
-    def recorded(self) -> list[Record]:
+    def recorded(self) -> list[WatchdogRecord]:
         """Return the records of all disabled and paused watchdogs, oldest first.
 
         Raises WatchdogError if a record can't be read.
         """
-        records: list[Record] = []
+        records: list[WatchdogRecord] = []
         for path in record_paths(self.records):
             try:
                 records.append({**read_record(path), "key": os.path.basename(path)[:-5]})
             except (OSError, ValueError, TypeError) as exc:
-                raise RivalError(
+                raise WatchdogError(
                     f"{path}: this is not a valid watchdog record ({exc}); move it away, "
                     "and restore the watchdog by hand"
                 ) from exc
         return sorted(records, key=lambda record: (record.get("time", 0), record["key"]))
 
-    def keep_disabled(self, record: Record) -> None:
+    def keep_disabled(self, record: WatchdogRecord) -> None:
         """Disable a paused watchdog permanently. Raises WatchdogError."""
-        disabled: Record = {**record, "paused": False, "run": None}
+        disabled: WatchdogRecord = {**record, "paused": False, "run": None}
         with self._translate_errors(record):
             self._write_record(record["key"], disabled)
             if "suspended" in disabled:
@@ -105,7 +114,7 @@ class Rivals:
             if record["kind"] == "unit" and record["running"]:
                 self._systemctl(record, "stop", record["name"])
 
-    def restore(self, record: Record) -> None:
+    def restore(self, record: WatchdogRecord) -> None:
         """Restore a watchdog and remove its record. Raises WatchdogError."""
         restorers = {"unit": self._restore_unit, "process": self._restore_process}
         path = f"{self.records}/{record['key']}.json"
@@ -114,18 +123,18 @@ class Rivals:
                 restorers.get(record["kind"], self._restore_lines)(record)
                 files.remove(path)
         except KeyError as exc:
-            raise RivalError(f"{path}: the record lacks {exc}; restore the watchdog by hand") from exc
+            raise WatchdogError(f"{path}: the record lacks {exc}; restore the watchdog by hand") from exc
 
     @contextlib.contextmanager
-    def _translate_errors(self, watchdog: Rival | Record) -> t.Iterator[None]:
+    def _translate_errors(self, watchdog: Watchdog | WatchdogRecord) -> t.Iterator[None]:
         """Convert an OSError to a WatchdogError that identifies the watchdog."""
         try:
             yield
         except OSError as exc:
             path = exc.filename or watchdog["location"]
-            raise RivalError(f"{watchdog['kind']} {watchdog['name']}: {path}: {exc.strerror or exc}") from exc
+            raise WatchdogError(f"{watchdog['kind']} {watchdog['name']}: {path}: {exc.strerror or exc}") from exc
 
-    def _write_new_record(self, watchdog: Rival, record: Record) -> None:
+    def _write_new_record(self, watchdog: Watchdog, record: WatchdogRecord) -> None:
         files.make_folders(self.records, 0o700)
         details = watchdog.get("before") or str(watchdog.get("pid", ""))
         parts = "\0".join((watchdog["kind"], watchdog["location"], watchdog["name"], details))
@@ -133,7 +142,7 @@ class Rivals:
         self._write_record(key, record)
         record["key"] = key
 
-    def _write_record(self, key: str, record: Record) -> None:
+    def _write_record(self, key: str, record: WatchdogRecord) -> None:
         version = FORMAT if "suspended" in record else FORMAT_WITHOUT_SUSPENSION
         stored = {**{name: value for name, value in record.items() if name != "key"}, formats.KEY: version}
         content = json.dumps(stored, indent=2, sort_keys=True).encode("ascii")
@@ -141,7 +150,7 @@ class Rivals:
 
     # --- lines in files ----------------------------------------------------------------------------------------------
 
-    def _disable_lines(self, watchdog: Rival, record: Record) -> None:
+    def _disable_lines(self, watchdog: Watchdog, record: WatchdogRecord) -> None:
         text = read_text(self.tree, watchdog["location"])
         # The line may have moved since it was detected, possibly because of this run's own changes.
         changed = (
@@ -153,7 +162,7 @@ class Rivals:
         self._write_new_record(watchdog, record)
         self._write_file(record, changed)
 
-    def _restore_lines(self, record: Record) -> None:
+    def _restore_lines(self, record: WatchdogRecord) -> None:
         text = read_text(self.tree, record["location"])
         before, after = _from_base64(record["before"]), _from_base64(record["after"])
         restored = None if text is None else _replace_lines(text, after, before, record["line"])
@@ -161,19 +170,19 @@ class Rivals:
         if restored is not None:
             self._write_file(record, restored)
 
-    def _write_file(self, record: Record, text: str) -> None:
+    def _write_file(self, record: WatchdogRecord, text: str) -> None:
         path = record["location"]
         real_path = self.tree.real(path)
         if os.path.islink(real_path):
             if os.lstat(real_path).st_uid != 0:
-                raise RivalError(f"{path}: this link belongs to a user, not to root; change its target by hand")
+                raise WatchdogError(f"{path}: this link belongs to a user, not to root; change its target by hand")
             real_path = os.path.realpath(real_path)
         write = _write_cron_table if record["kind"] == "cron" else files.write
         write(real_path, text.encode("utf-8", "surrogateescape"))
 
     # --- units -------------------------------------------------------------------------------------------------------
 
-    def _disable_unit(self, watchdog: Rival, record: Record) -> None:
+    def _disable_unit(self, watchdog: Watchdog, record: WatchdogRecord) -> None:
         name, processes = watchdog["name"], watchdog.get("processes", [])
         mask = self.tree.real(f"{_MASK_FOLDER}/{name}")
         record["running"] = self._is_running(name)
@@ -188,7 +197,7 @@ class Rivals:
             record.update({"suspended": processes, "boot_id": procfs.boot_id()})
         self._write_new_record(watchdog, record)
         files.make_folders(os.path.dirname(mask))
-        files.link(mask, "/dev/null")
+        files.write_link(mask, "/dev/null")
         # After the reload, systemd no longer knows the unit's stop commands, which might kill orchestrators.
         self._systemctl(record, "daemon-reload")
         if record["paused"] and name.endswith(".service"):
@@ -197,13 +206,13 @@ class Rivals:
             self._kill(record, processes)
             self._systemctl(record, "stop", name)
 
-    def _restore_unit(self, record: Record) -> None:
+    def _restore_unit(self, record: WatchdogRecord) -> None:
         name = record["name"]
         mask = self.tree.real(f"{_MASK_FOLDER}/{name}")
         _resume(record)
         if os.path.islink(mask) and os.readlink(mask) == "/dev/null":
             if record["link"] is not None:
-                files.link(mask, record["link"])
+                files.write_link(mask, record["link"])
             elif "content_base64" in record:
                 content = base64.b64decode(record["content_base64"])
                 files.write(mask, content, record["mode"], Actor(record["uid"], record["gid"]))
@@ -219,24 +228,26 @@ class Rivals:
     def _is_running(self, unit: str) -> bool:
         status = self._run(["sh", "-c", _IS_RUNNING, unit])
         if status == _TIMED_OUT:
-            raise RivalError(f"unit {unit}: systemctl did not report its state in time; run again")
+            raise WatchdogError(f"unit {unit}: systemctl did not report its state in time; run again")
         return status == 0
 
-    def _systemctl(self, record: Record, *arguments: str) -> None:
+    def _systemctl(self, record: WatchdogRecord, *arguments: str) -> None:
         if self._run(["systemctl", *arguments]) != 0:
-            raise RivalError(f"unit {record['name']}: 'systemctl {' '.join(arguments)}' failed; run it by hand")
+            raise WatchdogError(f"unit {record['name']}: 'systemctl {' '.join(arguments)}' failed; run it by hand")
 
     # --- processes ---------------------------------------------------------------------------------------------------
 
-    def _disable_process(self, watchdog: Rival, record: Record) -> None:
+    def _disable_process(self, watchdog: Watchdog, record: WatchdogRecord) -> None:
         processes = [[watchdog["pid"], watchdog["start_ticks"]]]
         captured = launch.capture(watchdog["pid"])
         if procfs.start_ticks(watchdog["pid"]) != watchdog["start_ticks"]:
             return
-        obstacle = launch.obstacle(captured) if captured else "its command line or environment can't be read"
+        obstacle = launch.why_not_restartable(captured) if captured else "its command line or environment can't be read"
         if obstacle and not record["paused"]:
-            raise RivalError(f"process {watchdog['name']}: it could not be restored later: {obstacle}; stop it by hand")
-        record.update(t.cast(Record, captured or {}))
+            raise WatchdogError(
+                f"process {watchdog['name']}: it could not be restored later: {obstacle}; stop it by hand"
+            )
+        record.update(t.cast(WatchdogRecord, captured or {}))
         if record["paused"]:
             record.update({"suspended": processes, "boot_id": procfs.boot_id()})
         self._write_new_record(watchdog, record)
@@ -245,7 +256,7 @@ class Rivals:
         else:
             self._kill(record, processes)
 
-    def _restore_process(self, record: Record) -> None:
+    def _restore_process(self, record: WatchdogRecord) -> None:
         if _resume(record):
             return
         recorded = t.cast(launch.Launch, record)
@@ -253,14 +264,14 @@ class Rivals:
         if argv and not any(procfs.arguments(pid) == argv for pid in procfs.pids()):
             launch.start(recorded)
 
-    def _kill(self, record: Record, processes: t.Sequence[t.Sequence[int]]) -> None:
+    def _kill(self, record: WatchdogRecord, processes: t.Sequence[t.Sequence[int]]) -> None:
         for pid, ticks in processes:
             procfs.signal_process(pid, ticks, signal.SIGKILL)
         deadline = time.monotonic() + self._stop_timeout
         for pid, ticks in processes:
             while procfs.start_ticks(pid) == ticks:
                 if time.monotonic() > deadline:
-                    raise RivalError(f"{record['kind']} {record['name']}: PID {pid} still runs after SIGKILL")
+                    raise WatchdogError(f"{record['kind']} {record['name']}: PID {pid} still runs after SIGKILL")
                 time.sleep(_POLL_INTERVAL)
 
 
@@ -277,12 +288,12 @@ def _suspend(processes: t.Sequence[t.Sequence[int]]) -> None:
             time.sleep(_POLL_INTERVAL)
 
 
-def _suspended_processes(record: Record) -> list[list[int]]:
+def _suspended_processes(record: WatchdogRecord) -> list[list[int]]:
     """Return the suspended processes of a record. After a reboot there are none, because the PIDs have been reused."""
     return record.get("suspended", []) if record.get("boot_id") == procfs.boot_id() else []
 
 
-def _resume(record: Record) -> bool:
+def _resume(record: WatchdogRecord) -> bool:
     """Resume the suspended processes of a record. Return whether any of them still existed."""
     resumed = [procfs.signal_process(pid, ticks, signal.SIGCONT) for pid, ticks in _suspended_processes(record)]
     return any(resumed)

@@ -10,12 +10,12 @@ import re
 import typing as t
 
 from .._node.files import Files
-from .environment import is_true
+from .environment_files import is_true
 
 _MAX_FILE_SIZE = 256 * 1024
 
 
-class Socket(t.TypedDict):
+class SupervisordSocket(t.TypedDict):
     """The socket on which supervisord accepts commands."""
 
     # This is empty if there is no socket.
@@ -24,7 +24,7 @@ class Socket(t.TypedDict):
     password: str | None
 
 
-class Program(t.TypedDict):
+class SupervisordProgram(t.TypedDict):
     """A `[program:x]` section."""
 
     location: str
@@ -40,24 +40,26 @@ class Program(t.TypedDict):
     controlled: bool
 
 
-class ConfiguredProgram(Program):
+class ConfiguredProgram(SupervisordProgram):
     """A program, together with the configuration that it belongs to."""
 
     # This is the main file, which may include the one at `location`.
     configuration: str
 
 
-class Configuration(t.TypedDict):
+class SupervisordConfiguration(t.TypedDict):
     """A supervisord configuration, with all included files."""
 
     files: list[str]
-    socket: Socket
+    socket: SupervisordSocket
     # This environment applies to all programs.
     environment: dict[str, str]
-    programs: list[Program]
+    programs: list[SupervisordProgram]
 
 
-def read_supervisord(files: Files, path: str, environment: t.Mapping[str, str], hostname: str = "") -> Configuration:
+def read_supervisord(
+    files: Files, path: str, environment: t.Mapping[str, str], hostname: str = ""
+) -> SupervisordConfiguration:
     """Read the configuration at `path` and all files that it includes. `environment` is that of supervisord.
 
     Raises ValueError, with the location, if supervisord would reject a file.
@@ -116,12 +118,12 @@ class _ConfigurationReader:
             # Only the running supervisord knows some values.
             return raw
 
-    def programs(self) -> list[Program]:
+    def programs(self) -> list[SupervisordProgram]:
         """Return all programs."""
         sections = self.parser.sections()
         grouped = " ".join(self.parser.get(name, "programs", fallback="") for name in sections if name[:6] == "group:")
         has_control = self.parser.has_section("supervisorctl") and self.parser.has_section("unix_http_server")
-        programs: list[Program] = []
+        programs: list[SupervisordProgram] = []
         for section in sections:
             kind, _colon, name = section.partition(":")
             if kind != "program":

@@ -47,7 +47,7 @@ def parse_unit(text: str, location: str) -> list[Directive]:
     return directives
 
 
-def commands(texts: t.Iterable[str]) -> list[tuple[str, str]]:
+def exec_commands(texts: t.Iterable[str]) -> list[tuple[str, str]]:
     """Return `(key, command)` for each `Exec…=` directive of a unit and its drop-ins.
 
     As in systemd, an empty directive clears the earlier ones with the same key.
@@ -76,7 +76,7 @@ def unit_settings(directives: t.Iterable[Directive]) -> list[list[str]]:
         [
             directive.section,
             directive.key,
-            secrets.text(directive.value) if directive.key.startswith("Exec") else directive.value,
+            secrets.mask_text(directive.value) if directive.key.startswith("Exec") else directive.value,
         ]
         for directive in directives
         if not f"{directive.key}=".startswith(_NOT_SETTINGS)

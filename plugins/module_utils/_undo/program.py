@@ -16,18 +16,18 @@ import sys
 import typing as t
 
 from .._generation.entries import GenerationError
-from .._generation.written import STATE_FOLDER
+from .._generation.managed_files import STATE_FOLDER
 from .._node import files
-from .._observation import table
+from .._observation import probe_runner
 from .._service import job_processes, on_start, options
-from .._service.act import Parameters
 from .._service.local_node import NODE_ERRORS, LocalNode, local_node
+from .._service.operation import ServiceParameters
 from .._service.turn import Turn
-from .._starts import invocation, rivals
-from .._starts.pausing import RivalError
+from .._starts import invocation, watchdog_detection
+from .._starts.pausing import WatchdogError
 
 if t.TYPE_CHECKING:
-    from .._observation.shapes import Observation
+    from .._observation.schema import Observation
 
 # The program removes its own file, so it runs from a copy.
 COPY = "/run/ringrift-p2p/undo.pyz"
@@ -54,8 +54,8 @@ def main(arguments: t.Sequence[str] | None = None) -> int:
         files.write(COPY, files.read(program, files.DIGEST_LIMIT), 0o700)
         _print(f"If this is interrupted, continue with: {sys.executable} -I {COPY} --now")
         os.execv(sys.executable, [sys.executable, "-I", COPY, "--now"])
-    observation = table.observe({"node_id": "", "probes": ["service", "start_mechanisms", "processes"]})
-    errors = {name: error for name, error in observation["errors"].items() if name in table.STARTUP_PROBES}
+    observation = probe_runner.observe({"node_id": "", "probes": ["service", "start_mechanisms", "processes"]})
+    errors = {name: error for name, error in observation["errors"].items() if name in probe_runner.STARTUP_PROBES}
     if errors:
         _print(f"Nothing was changed, because it is unknown how the orchestrator runs: {errors}. Try again")
         return 2
@@ -66,7 +66,7 @@ def main(arguments: t.Sequence[str] | None = None) -> int:
     return undo.apply() if apply else undo.preview()
 
 
-def parameters_for(observation: Observation) -> Parameters:
+def parameters_for(observation: Observation) -> ServiceParameters:
     """Return the parameters of the restart. It has no guard and no job check, because the operator has decided."""
     service = observation["service"]
     manager = "systemd" if service["manager"] == "systemd" else "on_start"
@@ -78,7 +78,7 @@ def parameters_for(observation: Observation) -> Parameters:
         supervisor_command=service["control"],
         state="restarted",
         node_id=observation["hostname"],
-        port=invocation.options(observation["running"]["argv"])["port"] or invocation.DEFAULT_PORT,
+        port=invocation.parse_options(observation["running"]["argv"])["port"] or invocation.DEFAULT_PORT,
         voters=[],
         busy="restart",
         watchdogs="pause",
@@ -89,7 +89,7 @@ def parameters_for(observation: Observation) -> Parameters:
 class Undo:
     """Restores the original files and the original startup method."""
 
-    def __init__(self, parameters: Parameters, local: LocalNode) -> None:
+    def __init__(self, parameters: ServiceParameters, local: LocalNode) -> None:
         self._parameters, self._local = parameters, local
 
     def preview(self) -> int:
@@ -98,8 +98,8 @@ class Undo:
         try:
             changes = store.absent(check=True)["files"] if store else []
             lines = [f"{item['path']}: {item['action']}" for item in changes if item["action"] != "unchanged"]
-            lines += [f"{rivals.describe(record)}: restored" for record in local.watchdogs.recorded()]
-        except (GenerationError, RivalError) as exc:
+            lines += [f"{watchdog_detection.describe(record)}: restored" for record in local.watchdogs.recorded()]
+        except (GenerationError, WatchdogError) as exc:
             _print(exc)
             return 2
         if not lines:
@@ -146,7 +146,7 @@ class Undo:
             changes, errors = watchdogs.restore(only_supervisors=False)
         except NODE_ERRORS as exc:
             changes, errors = [], [str(exc)]
-        lines += [f"restored {rivals.describe(change.watchdog)}" for change in changes]
+        lines += [f"restored {watchdog_detection.describe(change.watchdog)}" for change in changes]
         remaining += errors
         ending = ["Remaining manual steps:", *remaining] if remaining else ["The node is as it was before ringrift.p2p"]
         return _report([*lines, *ending], int(bool(remaining)))

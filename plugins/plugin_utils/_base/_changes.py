@@ -12,29 +12,28 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._service.act import Guard
-from . import _causes
+from ...module_utils._service.operation import GuardResult
+from . import _failure_causes
 from ._outcome import NodeOutcome, Step
-from ._results import ModuleResult, TaskResult
+from ._task_results import ModuleResult, TaskResult
 
-Act = Step
 CONTROLLER = "controller"
 # Prefixes of variables that are not searched. Leases and pauses only keep runs apart and don't change the cluster. The
 # last two only preview a rollback.
-IGNORED = ("ansible_", "p2p_lease", "p2p_pause", "p2p_rollback_foreseen", "p2p_back_to")
+IGNORED_PREFIXES = ("ansible_", "p2p_lease", "p2p_pause", "p2p_rollback_foreseen", "p2p_back_to")
 # Steps whose changes last until a rollback, and steps with which a run reverts them itself.
-LASTING = ("configured", "rivals_disabled")
-UNDOING = ("rolled_back", "withdrawn")
+LASTING_STEPS = ("configured", "rivals_disabled")
+REVERTING_STEPS = ("rolled_back", "withdrawn")
 # Tasks that run a plain command, which can't return `done`.
-COMMANDS = {"p2p_overlay_started": "started the Tailscale daemon"}
+COMMAND_DESCRIPTIONS = {"p2p_overlay_started": "started the Tailscale daemon"}
 
 
-class Failure(t.NamedTuple):
+class TaskFailure(t.NamedTuple):
     """The reason why a task failed."""
 
     message: str
     # The known cause, and the command that fixes it.
-    cause: _causes.Cause | None = None
+    cause: _failure_causes.FailureCause | None = None
     command: str | None = None
 
 
@@ -51,47 +50,49 @@ class RunInfo(t.TypedDict):
     check_mode: bool
 
 
-def reason(result: TaskResult) -> str:
+def failure_reason(result: TaskResult) -> str:
     """Return why a task failed: its message or those of its failed loop items, and its program's last error."""
     loop_results = [item for item in result.get("results") or [] if isinstance(item, t.Mapping)]
-    reasons = [reason(item) for item in loop_results if item.get("failed") or item.get("unreachable")]
+    reasons = [failure_reason(item) for item in loop_results if item.get("failed") or item.get("unreachable")]
     if reasons:
         return "; ".join(dict.fromkeys(reasons))
     return _message(result, _cause(result))
 
 
-def _message(result: TaskResult, cause: _causes.Cause | None) -> str:
+def _message(result: TaskResult, cause: _failure_causes.FailureCause | None) -> str:
     text, program_output = _output(result)
     if cause:
-        error = _causes.error_line("\n".join((text, program_output)))
+        error = _failure_causes.error_line("\n".join((text, program_output)))
         return f"{cause.meaning}: {error}"
-    message = _causes.without_preface((text.splitlines() or ["unreachable"])[0])
-    return f"{message.rstrip('.:')}: {_causes.error_line(program_output)}" if program_output else message
+    message = _failure_causes.strip_ansible_prefix((text.splitlines() or ["unreachable"])[0])
+    return f"{message.rstrip('.:')}: {_failure_causes.error_line(program_output)}" if program_output else message
 
 
-def connection_failure(result: TaskResult) -> Failure:
+def connection_failure(result: TaskResult) -> TaskFailure:
     """Describe why a node could not be observed.
 
     That task opens no other connection, so an SSH error is the controller's even if the task is not marked unreachable.
     """
     output, cause = "\n".join(_output(result)), _cause(result)
-    return Failure(_message(result, cause), cause or _causes.of(output), _causes.first_command(output))
+    return TaskFailure(
+        _message(result, cause), cause or _failure_causes.find_cause(output), _failure_causes.host_key_command(output)
+    )
 
 
-def _cause(result: TaskResult) -> _causes.Cause | None:
+def _cause(result: TaskResult) -> _failure_causes.FailureCause | None:
     """Return the known cause of a task's failure."""
-    cause = _causes.of("\n".join(_output(result)), of_ssh=bool(result.get("unreachable")))
+    cause = _failure_causes.find_cause("\n".join(_output(result)), from_ssh=bool(result.get("unreachable")))
     launch_error = result.get("launch_error")
     if result.get("module_stdout") == "":
-        launch_error = _causes.error_line(str(result.get("module_stderr") or "").strip())
-    return cause or (None if launch_error is None else _causes.of_launch_error(launch_error))
+        launch_error = _failure_causes.error_line(str(result.get("module_stderr") or "").strip())
+    return cause or (None if launch_error is None else _failure_causes.cause_of_launch_error(launch_error))
 
 
 def _output(result: TaskResult) -> tuple[str, str]:
     """Return a task's message, and the output of a module that could not run."""
     program_output = str(result.get("module_stderr") or result.get("module_stdout") or "").strip()
     if result.get("module_stdout") == "":
-        return _causes.ran_nothing(_causes.error_line(program_output), result.get("rc")), ""
+        return _failure_causes.launch_failure_message(_failure_causes.error_line(program_output), result.get("rc")), ""
     return str(result.get("msg") or "").strip(), program_output
 
 
@@ -105,18 +106,18 @@ def _results(value: object) -> t.Iterator[ModuleResult]:
         yield from _results(value.get("result"))
 
 
-def step(node: str, variable: str, result: ModuleResult) -> Step:
+def step_from_result(node: str, variable: str, result: ModuleResult) -> Step:
     """Describe what a module did, from the result that is registered as `variable`."""
     done = [str(change) for change in result.get("done") or []]
-    if variable in COMMANDS and result.get("changed") and not result.get("failed"):
-        done = [COMMANDS[variable]]
+    if variable in COMMAND_DESCRIPTIONS and result.get("changed") and not result.get("failed"):
+        done = [COMMAND_DESCRIPTIONS[variable]]
     return {
         "node": str(result.get("done_on") or node),
         "act": variable.partition("_")[2],
         "done": done,
-        "failed": reason(result) if result.get("failed") else None,
+        "failed": failure_reason(result) if result.get("failed") else None,
         "changed": bool(result.get("changed")),
-        "guard": t.cast(Guard, dict(result["guard"])) if isinstance(result.get("guard"), t.Mapping) else None,
+        "guard": t.cast(GuardResult, dict(result["guard"])) if isinstance(result.get("guard"), t.Mapping) else None,
         "before": result.get("before", result.get("previous")),
         "after": result.get("after", result.get("generation")),
     }
@@ -128,11 +129,11 @@ def _used_guard(step: Step) -> bool:
 
 
 def _is_notable(step: Step) -> bool:
-    changes_node = step["changed"] and step["act"] in (*LASTING, *UNDOING)
+    changes_node = step["changed"] and step["act"] in (*LASTING_STEPS, *REVERTING_STEPS)
     return bool(step["done"] or step["failed"] or changes_node or _used_guard(step))
 
 
-def acts(variables: t.Mapping[str, t.Mapping[str, object]]) -> list[Step]:
+def collect_steps(variables: t.Mapping[str, t.Mapping[str, object]]) -> list[Step]:
     """Return the steps that all tasks took on each host, in order.
 
     `variables` has the variables of each host, as in `hostvars`. An identical result on several hosts (`run_once`)
@@ -149,10 +150,10 @@ def acts(variables: t.Mapping[str, t.Mapping[str, object]]) -> list[Step]:
             *(["failed", "not_taken_back"] if outcome else ()),
         }
         for name, value in host_variables.items():
-            if name.startswith(IGNORED) or name.partition("_")[2] in in_outcome:
+            if name.startswith(IGNORED_PREFIXES) or name.partition("_")[2] in in_outcome:
                 continue
-            for task_result in [t.cast(ModuleResult, value)] if name in COMMANDS else _results(value):
-                host_step = step(host, name, task_result)
+            for task_result in [t.cast(ModuleResult, value)] if name in COMMAND_DESCRIPTIONS else _results(value):
+                host_step = step_from_result(host, name, task_result)
                 identity = repr(
                     (
                         host_step["node"],
@@ -168,16 +169,16 @@ def acts(variables: t.Mapping[str, t.Mapping[str, object]]) -> list[Step]:
     return collected
 
 
-def lasting(steps: t.Iterable[Step]) -> list[str]:
+def nodes_with_lasting_changes(steps: t.Iterable[Step]) -> list[str]:
     """Return the nodes with new files or disabled watchdogs, which a rollback reverts. A restart does not count."""
     is_changed: dict[str, bool] = {}
     for step in steps:
-        if step["changed"] and step["act"] in (*LASTING, *UNDOING):
-            is_changed[step["node"]] = step["act"] in LASTING
+        if step["changed"] and step["act"] in (*LASTING_STEPS, *REVERTING_STEPS):
+            is_changed[step["node"]] = step["act"] in LASTING_STEPS
     return sorted(name for name, changed in is_changed.items() if changed)
 
 
-def changes(steps: t.Iterable[Step]) -> dict[str, list[str]]:
+def changes_by_node(steps: t.Iterable[Step]) -> dict[str, list[str]]:
     """Return `{node or "controller": [what was done]}`, including failed steps that had already changed something."""
     lines_by_node: dict[str, list[str]] = {}
     for step in steps:
@@ -187,7 +188,7 @@ def changes(steps: t.Iterable[Step]) -> dict[str, list[str]]:
     return {node: lines for node, lines in sorted(lines_by_node.items()) if lines}
 
 
-def events(steps: t.Iterable[Step], run: RunInfo, summary: t.Mapping[str, object]) -> list[dict[str, object]]:
+def audit_events(steps: t.Iterable[Step], run: RunInfo, summary: t.Mapping[str, object]) -> list[dict[str, object]]:
     """Return the audit log of a run, with one event for the run, for each step, and for each verdict of the guard."""
     common = {
         "run": run["id"],

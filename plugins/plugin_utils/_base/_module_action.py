@@ -13,11 +13,11 @@ from ansible.module_utils.common.yaml import yaml_load
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from . import _answers, _causes
+from . import _failure_causes, _module_output
 
 # Ansible lets arguments, results and variables hold anything.
 Arguments = t.Mapping[str, t.Any]
-Result = t.Dict[str, t.Any]
+ActionResult = t.Dict[str, t.Any]
 Variables = t.Dict[str, t.Any]
 _MODULES = "ansible_collections.ringrift.p2p.plugins.modules"
 # {module: its deprecated options}
@@ -30,7 +30,7 @@ _DEPRECATED = {
 }
 
 
-def warn_of_deprecated(action: str, arguments: Arguments) -> None:
+def warn_about_deprecated_options(action: str, arguments: Arguments) -> None:
     """Warn about deprecated options. A module can't do that itself, because warnings from nodes are discarded."""
     name = action.rpartition(".")[2]
     for option in _DEPRECATED.get(name, ()):
@@ -46,26 +46,26 @@ class ModuleAction(ActionBase):
     ansible-core (2.21) processes both before an action gets the result, so the module's raw output is filtered.
     """
 
-    def run(self, tmp: object = None, task_vars: Variables | None = None) -> Result:
-        result: Result = super().run(tmp, task_vars)
-        warn_of_deprecated(self._task.action, self._task.args)
-        return {**result, **self.answer(self._task.args, task_vars)}
+    def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
+        result: ActionResult = super().run(tmp, task_vars)
+        warn_about_deprecated_options(self._task.action, self._task.args)
+        return {**result, **self.run_module(self._task.args, task_vars)}
 
-    def answer(self, arguments: Arguments, task_vars: Variables | None) -> Result:
+    def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         """Run the module on the node, and return its filtered result."""
-        return self.documented(self._execute_module(module_args=dict(arguments), task_vars=task_vars))
+        return self.filter_result(self._execute_module(module_args=dict(arguments), task_vars=task_vars))
 
-    def documented(self, result: object) -> Result:
+    def filter_result(self, result: object) -> ActionResult:
         """Return the part of a module's result that may be passed on."""
         module = importlib.import_module(f"{_MODULES}.{self._task.action.rpartition('.')[2]}")
-        return _answers.documented(result, yaml_load(module.RETURN))
+        return _module_output.filter_result(result, yaml_load(module.RETURN))
 
-    def _parse_returned_data(self, res: Result, *profile: str) -> object:
+    def _parse_returned_data(self, res: ActionResult, *profile: str) -> object:
         output = str(res.get("stdout") or "")
         try:
-            filtered = json.dumps(self.documented(_answers.printed(output)))
+            filtered = json.dumps(self.filter_result(_module_output.parse_output(output)))
         except (ValueError, RecursionError):
-            error = _causes.error_line(str(res.get("stderr") or "")) or _causes.error_line(output)
+            error = _failure_causes.error_line(str(res.get("stderr") or "")) or _failure_causes.error_line(output)
             failure = {"failed": True, "msg": f"the module could not be run{error and ': '}{error}"}
             filtered = json.dumps({**failure, "launch_error": error} if error else failure)
         return super()._parse_returned_data({**res, "stdout": filtered}, *profile)

@@ -20,7 +20,7 @@ class PeerLists(t.TypedDict):
     relay_peers: list[str]
 
 
-class Advertised(t.TypedDict):
+class AdvertisedValues(t.TypedDict):
     """The values that depend on a node's own entry in the hosts file."""
 
     prefer_public: bool
@@ -31,7 +31,7 @@ class Advertised(t.TypedDict):
     hosts_digest: str
 
 
-class NodePlan(_Classified, PeerLists, Advertised):
+class NodePlan(_Classified, PeerLists, AdvertisedValues):
     """The plan for one node."""
 
     relays: list[str]
@@ -44,10 +44,10 @@ class NodePlan(_Classified, PeerLists, Advertised):
     seeds_refused: str | None
     # The advertised values from before the hosts file had the node's Tailscale address. A process that was started with
     # them needs no restart.
-    before_overlay: list[Advertised]
+    before_overlay: list[AdvertisedValues]
     # The advertised values as earlier releases computed them, for each node that may have been the preferred leader
     # then.
-    before_failover: list[Advertised]
+    before_failover: list[AdvertisedValues]
     # Whether Raft must be disabled on the node.
     without_raft: bool
     # The node is still configured to lead, although the hosts file prefers another leader.

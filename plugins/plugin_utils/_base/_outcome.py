@@ -9,13 +9,13 @@ import dataclasses
 import enum
 import typing as t
 
-from ...module_utils._service.act import Guard
+from ...module_utils._service.operation import GuardResult
 
 # The host variable that carries the outcome from task to task.
-VARIABLE = "p2p_outcome"
+OUTCOME_VARIABLE = "p2p_outcome"
 
 
-class Status(enum.Enum):
+class OutcomeStatus(enum.Enum):
     """The final status of the work on a node."""
 
     DONE = "done"
@@ -40,7 +40,7 @@ class Step(t.TypedDict):
     failed: str | None
     changed: bool
     # The guard's verdict, if the step used the guard.
-    guard: Guard | None
+    guard: GuardResult | None
     before: object
     after: object
 
@@ -56,7 +56,7 @@ class StoredOutcome(t.TypedDict):
 class NodeOutcome:
     """The outcome of one node. Steps are only ever appended, so a later step can't hide an earlier one."""
 
-    status: Status = Status.DONE
+    status: OutcomeStatus = OutcomeStatus.DONE
     steps: tuple[Step, ...] = ()
 
     def append(self, step: Step) -> None:
@@ -70,5 +70,5 @@ class NodeOutcome:
     @classmethod
     def of_host(cls, variables: t.Mapping[str, object]) -> NodeOutcome | None:
         """Return the outcome in a host's variables, or None if no step has run there."""
-        stored = t.cast("StoredOutcome | None", variables.get(VARIABLE))
-        return cls(Status(stored["status"]), tuple(stored["steps"])) if stored else None
+        stored = t.cast("StoredOutcome | None", variables.get(OUTCOME_VARIABLE))
+        return cls(OutcomeStatus(stored["status"]), tuple(stored["steps"])) if stored else None

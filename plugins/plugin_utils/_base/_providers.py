@@ -55,20 +55,20 @@ _BY_PREFIX = {prefix: name for name, provider in _TABLE.items() for prefix in (n
 _PREFIX = re.compile(rf"({'|'.join(sorted(_BY_PREFIX, key=len, reverse=True))})(?![a-z])", re.IGNORECASE)
 
 
-def managed(host: HostSummary | None) -> bool:
+def is_managed(host: HostSummary | None) -> bool:
     """Return whether runs configure this host."""
     return bool(host and host["belongs"] and host["provider"] not in UNMANAGED)
 
 
-def of_key(value: str) -> str:
+def from_provider_key(value: str) -> str:
     """Return the provider that a value of the key `provider` stands for."""
     lowered = value.strip().lower()
     lowered = _ALIASES.get(lowered.replace("-", "_").replace(" ", "_"), lowered)
     # The prefix also matches values such as `Hetzner Cloud` and `runpod.io`.
-    return lowered if lowered in PROVIDERS else of_name(lowered) or "other"
+    return lowered if lowered in PROVIDERS else from_host_name(lowered) or "other"
 
 
-def patterns(providers: object) -> tuple[list[tuple[re.Pattern[str], str]], list[str]]:
+def parse_patterns(providers: object) -> tuple[list[tuple[re.Pattern[str], str]], list[str]]:
     """Parse the option that maps providers to lists of name patterns. Return `([(pattern, provider)], errors)`."""
     if providers is None:
         return [], []
@@ -76,7 +76,7 @@ def patterns(providers: object) -> tuple[list[tuple[re.Pattern[str], str]], list
         return [], [f"providers is {providers!r}; expected a mapping of a provider to a list of name patterns"]
     compiled, errors = [], []
     for name, globs in providers.items():
-        provider = of_key(str(name))
+        provider = from_provider_key(str(name))
         globs = re.split(r"[\s,]+", globs.strip()) if isinstance(globs, str) else globs
         if provider == "other" and name != "other":
             errors.append(f"providers has the key {name!r}; expected one of {', '.join(PROVIDERS)}")
@@ -87,24 +87,24 @@ def patterns(providers: object) -> tuple[list[tuple[re.Pattern[str], str]], list
     return compiled, errors
 
 
-def of_ids(entry: t.Mapping[str, object]) -> dict[str, str]:
+def from_id_keys(entry: t.Mapping[str, object]) -> dict[str, str]:
     """Return `{key: provider}` for each key of the entry that holds a provider's machine ID."""
     return {key: provider for key, provider in _ID_KEYS.items() if entry.get(key)}
 
 
-def of_name(name: str) -> str | None:
+def from_host_name(name: str) -> str | None:
     """Return the provider that a node's name starts with."""
     match = _PREFIX.match(name)
     return _BY_PREFIX[match.group(1).lower()] if match else None
 
 
-def decide(
+def detect(
     name: str, entry: t.Mapping[str, object], patterns: t.Iterable[tuple[re.Pattern[str], str]] = ()
 ) -> tuple[str, str]:
     """Return `(provider, evidence)` from the key `provider`, a machine ID, the patterns or the name, in that order."""
     declared = entry.get("provider")
     if declared:
-        provider = of_key(str(declared))
+        provider = from_provider_key(str(declared))
         return provider, "key provider" if provider != "other" else f"key provider: {declared}"
     for key, provider in _ID_KEYS.items():
         if entry.get(key):
@@ -112,5 +112,5 @@ def decide(
     for pattern, provider in patterns:
         if pattern.match(name):
             return provider, "option providers"
-    by_name = of_name(name)
+    by_name = from_host_name(name)
     return (by_name, "name") if by_name else ("other", "none")

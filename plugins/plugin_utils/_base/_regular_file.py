@@ -10,7 +10,7 @@ import os
 import stat
 
 # This is far larger than any hosts file.
-MOST_BYTES = 64 * 1024 * 1024
+MAX_BYTES = 64 * 1024 * 1024
 
 
 def read(path: str) -> bytes:
@@ -22,7 +22,7 @@ def read(path: str) -> bytes:
     mode = status.st_mode
     if not stat.S_ISREG(mode) and not stat.S_ISDIR(mode):
         raise OSError(errno.EINVAL, "a pipe or a device, not a file", path)
-    if status.st_size > MOST_BYTES:
-        raise OSError(errno.EFBIG, f"{status.st_size} bytes, more than the limit of {MOST_BYTES // 2**20} MiB", path)
+    if status.st_size > MAX_BYTES:
+        raise OSError(errno.EFBIG, f"{status.st_size} bytes, more than the limit of {MAX_BYTES // 2**20} MiB", path)
     with open(path, "rb") as stream:
         return stream.read()

@@ -16,10 +16,10 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.parsing.quoting import unquote
 from ansible.parsing.splitter import split_args
 
-from . import _names, _switch, _text
-from ._names import Names
+from . import _booleans, _name_matching, _text
+from ._name_matching import NameMatcher
 
-Busy = t.Literal["wait", "leave", "restart"]
+BusyPolicy = t.Literal["wait", "leave", "restart"]
 Rotation = t.Literal["both", "new"]
 # One role, or {minimum video memory in GB: role}.
 GpuRole = t.Union[str, t.Dict[t.Union[str, float], str]]
@@ -71,7 +71,7 @@ class Settings(ReportSettings, _FromTags):
     p2p_timeout: float
     p2p_join_grace: float
     p2p_join_timeout: float
-    p2p_busy: Busy
+    p2p_busy: BusyPolicy
     p2p_busy_wait: float
     p2p_lost_after: float
     p2p_gone: list[str]
@@ -94,7 +94,7 @@ class Settings(ReportSettings, _FromTags):
     p2p_mask_addresses: bool
 
 
-class Option(t.TypedDict, total=False):
+class OptionSpec(t.TypedDict, total=False):
     """An option in a role's argument specification."""
 
     type: str
@@ -104,12 +104,19 @@ class Option(t.TypedDict, total=False):
     no_log: bool
 
 
-Options = t.Mapping[str, Option]
+OptionSpecs = t.Mapping[str, OptionSpec]
 # Ansible variables that have not been validated.
-Unchecked = t.Mapping[str, object]
+RawVariables = t.Mapping[str, object]
 
 # Settings that don't affect what a run does to the cluster. Changing any other one invalidates a saved plan.
-NOT_PREMISES = ("p2p_plan", "p2p_fail_on", "p2p_muted_findings", "p2p_reports_directory", "p2p_evidence", "p2p_run")
+NOT_PRECONDITIONS = (
+    "p2p_plan",
+    "p2p_fail_on",
+    "p2p_muted_findings",
+    "p2p_reports_directory",
+    "p2p_evidence",
+    "p2p_run",
+)
 # {setting: (smallest, largest)}. Argument specifications can't express ranges.
 RANGES = {
     "p2p_window": (2, 3600),
@@ -172,12 +179,12 @@ _ANSIBLE_OPTIONS = (
 NOT_SETTINGS = ("p2p_provider", "p2p_pauses")
 
 
-def plain(value: object) -> t.Any:
+def to_builtin(value: object) -> t.Any:
     """Convert `value` to Python's built-in types. Values from templates and vaults are often subclasses."""
     if isinstance(value, t.Mapping):
-        return {plain(key): plain(item) for key, item in value.items()}
+        return {to_builtin(key): to_builtin(item) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
-        return [plain(item) for item in value]
+        return [to_builtin(item) for item in value]
     if value is None or isinstance(value, bool):
         return value
     for kind in (int, float):
@@ -187,14 +194,14 @@ def plain(value: object) -> t.Any:
     return "".join(str(value))
 
 
-def checked(options: Options, values: Unchecked) -> tuple[dict[str, t.Any], list[str]]:
+def validate(options: OptionSpecs, values: RawVariables) -> tuple[dict[str, t.Any], list[str]]:
     """Convert the values that are set to the types of their options. Return `(settings, validation errors)`.
 
     `options` are those of a role's argument specification. A value of None counts as not set.
     """
     supplied = {}
     for name, option in options.items():
-        value = plain(values.get(name))
+        value = to_builtin(values.get(name))
         # An empty string leaves a choice to the node, as if it were not set.
         empty = value == "" and (option.get("type") != "str" or "choices" in option)
         if value is not None and not empty:
@@ -222,23 +229,26 @@ def checked(options: Options, values: Unchecked) -> tuple[dict[str, t.Any], list
     errors += [
         f"{name} contains a curly quote or an invisible character; type it again"
         for name, value in secrets.items()
-        if _names.FROM_EDITORS.search(str(value))
+        if _name_matching.EDITOR_ARTIFACTS.search(str(value))
     ]
     if any(_TWO_ARGUMENTS.match(str(argument)) for argument in settings.get("orchestrator_extra_args") or ()):
         errors.append('orchestrator_extra_args has two arguments in one item; split it, as in ["--name", "value"]')
     return settings, errors
 
 
-def unclear(raw: Unchecked, validated: Unchecked) -> list[str]:
+def ambiguity_warnings(raw: RawVariables, validated: RawVariables) -> list[str]:
     """Return warnings for values that releases have interpreted differently. `validate` made `validated` from `raw`."""
     name = "p2p_disk_limit_percent"
     used = validated.get(name)
-    if not isinstance(used, (int, float)) or _names.bare(str(raw[name])) in (f"{used:g}", str(used)):
+    if not isinstance(used, (int, float)) or _name_matching.strip_punctuation(str(raw[name])) in (
+        f"{used:g}",
+        str(used),
+    ):
         return []
     return [f"{name}: {raw[name]} is read as percent free. To be unambiguous, write {used:g} (percent used)"]
 
 
-def _convert_types(options: Options, values: Unchecked) -> tuple[dict[str, t.Any], list[str]]:
+def _convert_types(options: OptionSpecs, values: RawVariables) -> tuple[dict[str, t.Any], list[str]]:
     """Return the values converted to the types of their options, and an error for each value that can't be."""
     converted, errors = {}, []
     for name, value in values.items():
@@ -254,20 +264,20 @@ def _convert_types(options: Options, values: Unchecked) -> tuple[dict[str, t.Any
     return converted, errors
 
 
-def _is_ambiguous_number(value: object, option: Option) -> bool:
+def _is_ambiguous_number(value: object, option: OptionSpec) -> bool:
     """Return whether a value is unsafe as a number: a boolean, an infinite integer, or 1.500, which may mean 1500."""
     thousands = isinstance(value, str) and re.match(r"[1-9]\d{0,2}\.\d{3}\Z", value)
     return isinstance(value, bool) or bool(thousands) or (option["type"] == "int" and "inf" in str(value).lower())
 
 
-def _is_number(option: Option) -> bool:
+def _is_number(option: OptionSpec) -> bool:
     return option.get("type") in ("int", "float")
 
 
-def _type_error(name: str, value: t.Any, option: Option) -> str:
+def _type_error(name: str, value: t.Any, option: OptionSpec) -> str:
     kind = str(option.get("type"))
     if "choices" in option:
-        suggestions = Names(option["choices"]).meant(str(value)).close
+        suggestions = NameMatcher(option["choices"]).match(str(value)).suggestions
         expected = f"one of {', '.join(option['choices'])}" + (
             f" (did you mean {suggestions[0]}?)" if suggestions else ""
         )
@@ -290,7 +300,7 @@ _TYPE_DESCRIPTIONS = {
 }
 
 
-def _interpret(name: str, value: t.Any, option: Option) -> t.Any:
+def _interpret(name: str, value: t.Any, option: OptionSpec) -> t.Any:
     """Interpret a value as people type it after `-e`.
 
     A list may be `a, b` or `["a", "b"]`, a choice may be capitalized, and a duration may be `3m`.
@@ -303,12 +313,12 @@ def _interpret(name: str, value: t.Any, option: Option) -> t.Any:
     if not isinstance(value, str):
         return 0 if value is False and _is_number(option) else value
     if option.get("choices"):
-        return Names(option["choices"]).meant(value).name or value
+        return NameMatcher(option["choices"]).match(value).name or value
     if kind == "bool":
-        switch = _switch.meant(value)
+        switch = _booleans.parse_boolean(value)
         return value if switch is None else switch
     if _is_number(option):
-        return _parse_duration(name, _names.bare(value))
+        return _parse_duration(name, _name_matching.strip_punctuation(value))
     if kind == "list" and option.get("elements") == "str":
         return _split_list(value, ",")
     if kind == "str" and not option.get("no_log"):
@@ -345,7 +355,7 @@ def _parse_duration(name: str, text: str) -> t.Any:
     return seconds * 1000 if name in IN_MILLISECONDS else seconds
 
 
-def cut_off(extra_vars: t.Iterable[str]) -> tuple[dict[str, str], list[str]]:
+def truncated_extra_vars(extra_vars: t.Iterable[str]) -> tuple[dict[str, str], list[str]]:
     """Find what Ansible drops from `-e "NAME=a value"`, because it ends the value at the first space.
 
     Return `({name: its complete value}, words that follow no name)`.
@@ -364,7 +374,7 @@ def cut_off(extra_vars: t.Iterable[str]) -> tuple[dict[str, str], list[str]]:
     return {name: " ".join(words) for name, words in values.items() if len(words) > 1}, stray_words
 
 
-def misspelt(variables: t.Iterable[str], options: t.Collection[str]) -> dict[str, str]:
+def find_misspelt(variables: t.Iterable[str], options: t.Collection[str]) -> dict[str, str]:
     """Return `{name: the intended option}` for names such as `orchestrator_restrat`.
 
     `variables` may have any names. Those that resemble no option are ignored.
@@ -374,14 +384,14 @@ def misspelt(variables: t.Iterable[str], options: t.Collection[str]) -> dict[str
         prefix, _underscore, suffix = option.partition("_")
         suffixes_by_prefix.setdefault(prefix, []).append(suffix)
     matchers = {
-        prefix: Names(suffixes, hints={word: name for word, name in _SHORT_NAMES.items() if name in suffixes})
+        prefix: NameMatcher(suffixes, hints={word: name for word, name in _SHORT_NAMES.items() if name in suffixes})
         for prefix, suffixes in suffixes_by_prefix.items()
     }
-    prefix_matcher = Names(suffixes_by_prefix)
+    prefix_matcher = NameMatcher(suffixes_by_prefix)
     name_pattern = re.compile(rf"({'|'.join(suffixes_by_prefix)}|[^_-]*)[\W_]*(.*)", re.DOTALL)
     intended = {}
     for name in sorted(name for name in variables if name not in options and name not in NOT_SETTINGS):
-        written_prefix, written_suffix = name_pattern.match(_names.ordinary(name).lower()).groups()  # type: ignore[union-attr]
+        written_prefix, written_suffix = name_pattern.match(_name_matching.normalize_unicode(name).lower()).groups()  # type: ignore[union-attr]
         # Use the most likely prefix and suffix, if there are any.
         for prefix in prefix_matcher.missing(written_prefix, ())[:1]:
             for suffix in matchers[prefix].missing(written_suffix, ())[:1]:
@@ -389,27 +399,30 @@ def misspelt(variables: t.Iterable[str], options: t.Collection[str]) -> dict[str
     return intended
 
 
-def differing(run_options: t.Iterable[str], variables: t.Mapping[str, Unchecked]) -> list[str]:
+def inconsistent_settings(run_options: t.Iterable[str], variables: t.Mapping[str, RawVariables]) -> list[str]:
     """Return the options of a run that differ between hosts, for example because only one group's file sets them."""
     # A deprecated stage keeps its result as p2p_plan.
     return [
         name
         for name in run_options
         if name not in ("p2p_maintenance", "p2p_plan")
-        and len({repr(plain(host_variables.get(name))) for host_variables in variables.values()}) > 1
+        and len({repr(to_builtin(host_variables.get(name))) for host_variables in variables.values()}) > 1
     ]
 
 
-class OfHosts(t.NamedTuple):
+class HostSettingsProblems(t.NamedTuple):
     """The problems in the settings of all hosts. Warnings don't stop the run."""
 
-    faults: list[str]
+    errors: list[str]
     warnings: list[str]
 
 
-def of_hosts(
-    run_options: Options, node_options: Options, variables: t.Mapping[str, Unchecked], play_variables: Unchecked
-) -> OfHosts:
+def validate_host_variables(
+    run_options: OptionSpecs,
+    node_options: OptionSpecs,
+    variables: t.Mapping[str, RawVariables],
+    play_variables: RawVariables,
+) -> HostSettingsProblems:
     """Validate the settings in the variables of all hosts, including those that only one group's file sets.
 
     - `run_options` are the same for all hosts, and `node_options` apply to single nodes.
@@ -434,7 +447,7 @@ def of_hosts(
     }
     errors: dict[str, list[str]] = {}
     warnings: dict[str, list[str]] = {}
-    for name, intended in misspelt({*play_variables, *hosts_by_variable}, options).items():
+    for name, intended in find_misspelt({*play_variables, *hosts_by_variable}, options).items():
         places = hosts_by_variable.get(name, ["the play"])
         scopes = [variables.get(place, play_variables) for place in places]
         if any(_is_referenced(name, scope) for scope in scopes):
@@ -455,18 +468,18 @@ def of_hosts(
         }
         cache_key = repr(literals)
         if cache_key not in errors_by_values:
-            errors_by_values[cache_key] = checked({name: node_options[name] for name in literals}, literals)[1]
+            errors_by_values[cache_key] = validate({name: node_options[name] for name in literals}, literals)[1]
         for error in errors_by_values[cache_key]:
             errors.setdefault(error, []).append(host)
-    return OfHosts(
+    return HostSettingsProblems(
         *(
-            [f"{text} (set for {_text.names(names)})" for text, names in messages.items()]
+            [f"{text} (set for {_text.join_names(names)})" for text, names in messages.items()]
             for messages in (errors, warnings)
         )
     )
 
 
-def _unquoted_numbers(options: Options, values: Unchecked) -> list[str]:
+def _unquoted_numbers(options: OptionSpecs, values: RawVariables) -> list[str]:
     """Return the string options whose values YAML has read as numbers, which may differ from what was written."""
     return [
         name
@@ -480,7 +493,7 @@ def _unquoted_numbers(options: Options, values: Unchecked) -> list[str]:
     ]
 
 
-def for_ansible(variables: Unchecked, extra_vars: t.Iterable[str]) -> list[str]:
+def ineffective_variables(variables: RawVariables, extra_vars: t.Iterable[str]) -> list[str]:
     """Return an error for each variable that seems to request check mode or a limit, but has no effect here.
 
     `extra_vars` are the arguments of -e.
@@ -497,13 +510,13 @@ def for_ansible(variables: Unchecked, extra_vars: t.Iterable[str]) -> list[str]:
     ]
 
 
-def _is_referenced(name: str, variables: Unchecked) -> bool:
+def _is_referenced(name: str, variables: RawVariables) -> bool:
     """Return whether another variable refers to this one, which shows that it is the operator's own."""
     texts = (str(value) for other, value in variables.items() if other not in (name, "hostvars", "vars"))
     return any(re.search(rf"\{{[{{%].*\b{re.escape(name)}\b", text, re.DOTALL) for text in texts if name in text)
 
 
-def _has_effect(value: object, name: str, option: Option) -> bool:
+def _has_effect(value: object, name: str, option: OptionSpec) -> bool:
     """Return whether `value` is valid for the setting and differs from its default."""
-    settings, errors = checked({name: option}, {name: value})
+    settings, errors = validate({name: option}, {name: value})
     return not errors and settings.get(name) not in (None, option.get("default"))

@@ -44,20 +44,20 @@ def one_line(text: object) -> str:
     return " ".join(printable(str(text)).split())
 
 
-def cleaned(data: object) -> t.Any:
+def sanitize(data: object) -> t.Any:
     """Apply `printable` to every string in `data`. Numbers that JSON lacks, such as NaN, become None."""
     if isinstance(data, str):
         return printable(data)
     if isinstance(data, t.Mapping):
-        return {printable(str(key)): cleaned(value) for key, value in data.items()}
+        return {printable(str(key)): sanitize(value) for key, value in data.items()}
     if isinstance(data, (list, tuple, set, frozenset)):
-        return [cleaned(value) for value in data]
+        return [sanitize(value) for value in data]
     if isinstance(data, float) and not math.isfinite(data):
         return None
     return data if data is None or isinstance(data, (bool, int, float)) else printable(str(data))
 
 
-def cell(text: object) -> str:
+def markdown_cell(text: object) -> str:
     """Return the text as a cell of a Markdown table, with HTML, links and column separators escaped.
 
     Markdown does not decode entities in a code span, so a command in backticks keeps its characters.
@@ -71,19 +71,19 @@ def cell(text: object) -> str:
     return "".join(parts)
 
 
-def names(items: t.Sequence[str], limit: int = 6) -> str:
+def join_names(items: t.Sequence[str], limit: int = 6) -> str:
     """Join names, and abbreviate a long list as `a, b and 3 more`."""
     if len(items) <= limit:
         return ", ".join(items)
     return f"{', '.join(items[: limit - 1])} and {len(items) - limit + 1} more"
 
 
-def count(number: int, word: str) -> str:
+def pluralize(number: int, word: str) -> str:
     """Format a count as `1 node` or `2 nodes`."""
     return f"{number} {word}" if number == 1 else f"{number} {word}s"
 
 
-def duration(seconds: float) -> str:
+def format_duration(seconds: float) -> str:
     """Format a duration as `14 s`, `3 min` or `2 h 5 min`."""
     if seconds < 100:
         return f"{max(0.0, seconds):.0f} s"

@@ -11,43 +11,43 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.view import State
+from ...module_utils._cluster.view import ClusterState
 from .._base import _providers
-from .._base._changes import Failure
+from .._base._changes import TaskFailure
 from .._base._settings import Settings
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
-from .._hosts_file._shapes import Cluster
-from .._observation import _proof, _status
-from .._observation._facts import Observations, answers, is_field
+from .._hosts_file._types import Cluster
+from .._observation import _failure_detector, _status
+from .._observation._facts import Observations, is_upstream, responds
 from .._plan import _voter_change
-from .._plan._shapes import ClusterPlan
+from .._plan._types import ClusterPlan
 from . import (
-    _files,
-    _gone,
+    _cluster_state,
+    _config_drift,
+    _gone_machines,
     _gpus,
-    _healers,
     _leader,
-    _left_alone,
     _locks,
     _machine,
-    _members,
-    _overlay,
+    _membership,
     _protection,
     _relays,
-    _rivals,
+    _remote_healers,
+    _repairs,
     _seeds,
-    _start,
-    _state,
+    _service_health,
+    _skipped_nodes,
+    _tailscale,
     _unreachable,
     _voters,
-    _work,
+    _watchdogs,
 )
-from ._shapes import Context, Diagnosis, NodeDiagnosis
+from ._types import Diagnosis, DiagnosisContext, NodeDiagnosis
 
 
 def diagnose(
-    cluster: Cluster, plan: ClusterPlan, observations: Observations, settings: Settings, context: Context
+    cluster: Cluster, plan: ClusterPlan, observations: Observations, settings: Settings, context: DiagnosisContext
 ) -> Diagnosis:
     """Return the findings about a cluster, and the work that follows from them."""
     return _Diagnosis(cluster, plan, observations, settings, context).result()
@@ -55,7 +55,12 @@ def diagnose(
 
 class _Diagnosis:
     def __init__(
-        self, cluster: Cluster, plan: ClusterPlan, observations: Observations, settings: Settings, context: Context
+        self,
+        cluster: Cluster,
+        plan: ClusterPlan,
+        observations: Observations,
+        settings: Settings,
+        context: DiagnosisContext,
     ) -> None:
         self.cluster, self.plan, self.settings, self.context = cluster, plan, settings, context
         self.members = sorted(name for name, host in cluster["hosts"].items() if host["belongs"])
@@ -67,7 +72,9 @@ class _Diagnosis:
         self.targets = context.targets
         self.host_key_commands = {name: failure.command for name, failure in context.unreachable.items()}
         unobserved = {name: ("UNREACHABLE", failure) for name, failure in context.unreachable.items()}
-        unobserved.update({name: ("OBSERVATION_INVALID", Failure(reason)) for name, reason in context.invalid.items()})
+        unobserved.update(
+            {name: ("OBSERVATION_INVALID", TaskFailure(reason)) for name, reason in context.invalid.items()}
+        )
         # {node: the code of its finding, and the reason}
         self.unobserved = {name: unobserved[name] for name in unobserved if name in self.member_set}
         self.observed = {
@@ -88,22 +95,22 @@ class _Diagnosis:
         views = {**dict.fromkeys(self.unobserved), **views}
         self.voters = _voter_change.current_voters(views, self.cluster["voters"])
         # Other nodes may still have a recent heartbeat from a process that has exited.
-        stopped = {name for name, observation in self.observed.items() if _proof.is_down(observation)}
+        stopped = {name for name, observation in self.observed.items() if _failure_detector.is_down(observation)}
         lost = sorted({*self.context.invalid, *stopped})
-        self.views, state = _state.views_and_state(views, self.context.leaders, self.members, self.voters, lost)
+        self.views, state = _cluster_state.views_and_state(views, self.context.leaders, self.members, self.voters, lost)
         self.state = _without_skipped(state, self.not_expected)
-        self.statuses = _status.of_nodes(state, self.observed, self.views)
-        self.disconnected = _proof.disconnected(state)
+        self.statuses = _status.node_statuses(state, self.observed, self.views)
+        self.disconnected = _failure_detector.disconnected_nodes(state)
         # A voter that is not a member cannot vote, whether or not its heartbeats arrive.
         self.statuses.update((name, "failed") for name in self.voters if name not in self.member_set)
         self.spare_voters = _status.spare_voters(state, self.voters, self.statuses, self.views)
-        self.quorum_status = _status.of_quorum(state, self.spare_voters)
+        self.quorum_status = _status.quorum_status(state, self.spare_voters)
 
     def result(self) -> Diagnosis:
         scope = None if self.context.scope is None else set(self.context.scope)
-        findings = _work.without_futile_repairs(self._all_findings())
-        deferred = _work.waiting_nodes(findings, self.state, self.observed, self.targets)
-        findings = self._for_output(_work.without_waiting(findings, deferred, self.observed, self.targets))
+        findings = _repairs.without_futile_repairs(self._all_findings())
+        deferred = _repairs.deferred_nodes(findings, self.state, self.observed, self.targets)
+        findings = self._for_output(_repairs.defer_drift(findings, deferred, self.observed, self.targets))
         codes: dict[str, list[str]] = {name: [] for name in self.members}
         for finding in findings:
             if finding["node"] in codes and finding["code"] not in codes[finding["node"]]:
@@ -113,7 +120,7 @@ class _Diagnosis:
         without_seeds = {name: str(plan["seeds_refused"]) for name, plan in plans if plan["seeds_refused"]}
         excluded = {*self.not_expected, *self.skipped}
         nodes = [name for name in self.members if name not in excluded and (scope is None or name in scope)]
-        work = _work.work(
+        work = _repairs.required_work(
             findings,
             codes,
             self.observed,
@@ -123,18 +130,18 @@ class _Diagnosis:
             deferred,
         )
         # With --limit, voters outside the scope may be the reason that there is no leader, or no voter to spare.
-        voters = {name for name in self.cluster["voters"] if _providers.managed(self.cluster["hosts"].get(name))}
+        voters = {name for name in self.cluster["voters"] if _providers.is_managed(self.cluster["hosts"].get(name))}
         all_voters = voters <= set(scope or self.members)
         # Nodes that could not be started, or were skipped for their jobs, are reported. They only fail the run if it
         # has no other nodes.
         excused = {*self._not_started(), *self.context.busy}
         required = [name for name in nodes if name not in excused] or nodes
         problems = list(self.context.refused)
-        unresolved = _work.problems(
+        unresolved = _repairs.remaining_problems(
             findings, self.state, required, without_seeds, all_voters, self.statuses, self.quorum_status
         )
         problems += unresolved
-        findings = _work.with_problems(findings, unresolved)
+        findings = _repairs.with_problems(findings, unresolved)
         serious = any(finding["severity"] in ("critical", "high") for finding in findings)
         return {
             "findings": findings,
@@ -186,23 +193,23 @@ class _Diagnosis:
         busy = sorted(context.busy.items())
         findings += [_findings.make("BUSY", name, [reason]) for name, reason in busy if name in self.member_set]
         # If no node can be observed, the controller is probably cut off.
-        findings += _gone.find(context.lost_long, self.unobserved, state, cluster) if observed else []
+        findings += _gone_machines.find(context.lost_long, self.unobserved, state, cluster) if observed else []
         findings += [
             finding.copy() for finding in cluster["findings"] if not _relays.is_refuted(finding, plan, cluster)
         ]
-        findings += context.older_hosts_file or _files.spreading_hosts_file(self.active, cluster)
+        findings += context.older_hosts_file or _config_drift.spreading_hosts_file(self.active, cluster)
         if len(self.active) > 1:
-            findings += _members.tokens(self.active, context.token_given)
-            findings += _members.revisions(self.active)
-        findings += _healers.find(self.active, cluster) + _relays.nat(plan, cluster)
-        findings += _overlay.missing_addresses(plan)
+            findings += _membership.check_tokens(self.active, context.token_given)
+            findings += _membership.check_revisions(self.active)
+        findings += _remote_healers.find(self.active, cluster) + _relays.check_nat(plan, cluster)
+        findings += _tailscale.missing_addresses(plan)
         findings += _protection.single_leader(observed, cluster, state["leader"] if state["leader_agreed"] else None)
-        findings += _members.unlisted(observed, cluster)
-        findings += _leader.unknown(observed, cluster)
-        findings += _seeds.in_plan(plan) + _relays.shortage(plan)
+        findings += _membership.check_unlisted(observed, cluster)
+        findings += _leader.check_preferred_leader(observed, cluster)
+        findings += _seeds.check_plan(plan) + _relays.check_shortage(plan)
         starting = {finding["node"] for finding in findings if finding.get("starting")}
         unknown = {name for name, status in self.statuses.items() if status == "unknown"}
-        quorum_findings = _voters.majority(
+        quorum_findings = _voters.check_quorum(
             state,
             self.voters,
             cluster,
@@ -213,14 +220,14 @@ class _Diagnosis:
             unknown,
             self.spare_voters,
         )
-        findings += [_voters.beyond_limit(finding, self._voters_beyond_limit()) for finding in quorum_findings]
+        findings += [_voters.with_limit_remedy(finding, self._voters_beyond_limit()) for finding in quorum_findings]
 
-        deferred = _work.waiting_nodes(findings, state, observed, self.targets)
+        deferred = _repairs.deferred_nodes(findings, state, observed, self.targets)
         nodes_by_code: dict[str, set[str]] = {}
         for finding in findings:
-            if finding["node"] and (finding["code"] not in _work.FILES or finding["node"] not in deferred):
+            if finding["node"] and (finding["code"] not in _repairs.DRIFT_CODES or finding["node"] not in deferred):
                 nodes_by_code.setdefault(finding["code"], set()).add(finding["node"])
-        findings += _leader.disagreement(state, self.views, cluster, plan, observed, nodes_by_code)
+        findings += _leader.check_agreement(state, self.views, cluster, plan, observed, nodes_by_code)
         if self._only_leader_is_unverified():
             findings = [finding for finding in findings if finding["code"] != "LEADER_DISAGREEMENT"]
         findings = _voters.with_replacements(findings, cluster, state, self.active, bool(observed))
@@ -235,7 +242,7 @@ class _Diagnosis:
     def _only_leader_is_unverified(self) -> bool:
         """Return whether all nodes report the same managed leader, and only its own confirmation is missing."""
         leader = self.state["leader"] or ""
-        unverified = self.statuses.get(leader) == "unknown" and _providers.managed(self.cluster["hosts"].get(leader))
+        unverified = self.statuses.get(leader) == "unknown" and _providers.is_managed(self.cluster["hosts"].get(leader))
         return unverified and self.state["leaders_seen"] == [leader]
 
     def _voters_beyond_limit(self) -> list[str]:
@@ -244,49 +251,53 @@ class _Diagnosis:
         return [
             name
             for name in self.voters
-            if name not in accounted_for and _providers.managed(self.cluster["hosts"].get(name))
+            if name not in accounted_for and _providers.is_managed(self.cluster["hosts"].get(name))
         ]
 
     def _node_findings(self, name: str) -> list[Finding]:
         cluster, plan, observation = self.cluster, self.plan, self.observed[name]
         host, planned = cluster["hosts"][name], plan["nodes"][name]
         connected, target = self.state["nodes"][name]["connected"], self.targets.get(name)
-        keeps_hosts_file = is_field(observation) or self.context.older_hosts_file
+        keeps_hosts_file = is_upstream(observation) or self.context.older_hosts_file
         if connected and target and keeps_hosts_file and not target["asked"]:
             # RingRift's software copies the hosts file from node to node.
-            files = {path: sha for path, sha in target["files"].items() if not path.endswith(_files.HOSTS_FILE)}
+            files = {
+                path: sha for path, sha in target["files"].items() if not path.endswith(_config_drift.HOSTS_FILE_SUFFIX)
+            }
             target = {**target, "files": files}
-        drift = _files.drift(name, observation, target)
+        drift = _config_drift.drift(name, observation, target)
         seeds_and_relays = [*_seeds.find(name, observation, planned), *_relays.find(name, observation, planned)]
         if connected and target:
             # A connected node does not restart only for better seeds or relays.
             seeds_and_relays = [
-                _work.later(finding) if finding["repairable"] else finding for finding in seeds_and_relays
+                _repairs.defer(finding) if finding["repairable"] else finding for finding in seeds_and_relays
             ]
-        has_failed = not answers(observation) and self.statuses[name] == "failed"
+        has_failed = not responds(observation) and self.statuses[name] == "failed"
         findings = [
-            *_start.find(name, observation, self.settings["p2p_join_grace"], has_failed, connected),
-            *_members.unheard(name, observation, connected, name in self.disconnected, self.settings["p2p_join_grace"]),
+            *_service_health.find(name, observation, self.settings["p2p_join_grace"], has_failed, connected),
+            *_membership.check_heartbeats(
+                name, observation, connected, name in self.disconnected, self.settings["p2p_join_grace"]
+            ),
             *_locks.find(name, observation),
-            *_start.conflicts(name, observation),
-            *_rivals.find(name, observation),
-            *_members.identity(name, observation),
+            *_service_health.check_conflicts(name, observation),
+            *_watchdogs.find(name, observation),
+            *_membership.check_node_id(name, observation),
             *seeds_and_relays,
-            *_leader.coordinator(name, observation, host, plan, cluster),
-            *_voters.other_list(name, observation, cluster),
-            *_voters.not_voting(name, observation, cluster),
-            *_leader.forced(name, observation, host, plan, cluster),
+            *_leader.check_coordinator(name, observation, host, plan, cluster),
+            *_voters.check_voter_list(name, observation, cluster),
+            *_voters.check_voting(name, observation, cluster),
+            *_leader.check_forced_leader(name, observation, host, plan, cluster),
             *drift,
-            *_machine.resources(name, observation, self.settings),
-            *_machine.imports(name, observation),
-            *_machine.engines(name, observation, cluster["protocols"]),
-            *_overlay.find(name, observation, host, connected),
+            *_machine.check_resources(name, observation, self.settings),
+            *_machine.check_imports(name, observation),
+            *_machine.check_engines(name, observation, cluster["protocols"]),
+            *_tailscale.find(name, observation, host, connected),
             *_gpus.find(name, observation, host),
             *_protection.find(name, observation, connected),
         ]
         missing_firewall = self.context.unfiltered.get(name)
         if missing_firewall:
-            command = _catalogue.on_node(missing_firewall.command) if missing_firewall.command else None
+            command = _catalogue.node_command(missing_firewall.command) if missing_firewall.command else None
             findings.append(_findings.make("FIREWALL_MISSING", name, [missing_firewall.reason], first=command))
         return findings
 
@@ -296,20 +307,22 @@ class _Diagnosis:
         offline = _unreachable.controller_offline(failures, [self.cluster["hosts"][name] for name in self.members])
         if offline:
             # Findings that only follow from the missing responses would be misleading.
-            return _findings.order([*offline, *(finding.copy() for finding in self.cluster["findings"])])
+            return _findings.sort_findings([*offline, *(finding.copy() for finding in self.cluster["findings"])])
         skipped = {*self.not_installed, *self.skipped}
         reported = [finding for finding in findings if finding["node"] not in skipped]
         reported += self.skipped.values()
         reported += [
-            _left_alone.no_orchestrator(name, path, name in self.voters) for name, path in self.not_installed.items()
+            _skipped_nodes.no_orchestrator(name, path, name in self.voters) for name, path in self.not_installed.items()
         ]
         if self.context.paused:
             reported.append(_findings.make("PAUSED", None, self.context.paused))
         missing_voters = set(self.cluster["voters"]) - set(self.state["quorum"]["alive_ids"])
-        return _findings.order(_left_alone.with_maintenance(reported, self.maintenance, missing_voters, self.observed))
+        return _findings.sort_findings(
+            _skipped_nodes.with_maintenance(reported, self.maintenance, missing_voters, self.observed)
+        )
 
 
-def _without_skipped(state: State, skipped: t.Container[str]) -> State:
+def _without_skipped(state: ClusterState, skipped: t.Container[str]) -> ClusterState:
     """Return the state without the `skipped` nodes among the expected ones.
 
     Quorum still counts all voters, and `nodes` still has all nodes.

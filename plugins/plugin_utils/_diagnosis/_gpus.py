@@ -12,34 +12,34 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ...module_utils._observation.shapes import Gpu, Gpus, Observation
+from ...module_utils._observation.schema import Gpu, Gpus, Observation
 from .._base._host import Host
 from .._findings import _findings
 from .._findings._findings import Finding
 from . import _torch
-from ._shapes import GpuCount
+from ._types import GpuCount
 
 CODES = ("GPU_UNUSABLE", "GPU_UNKNOWN", "TORCH_WITHOUT_CUDA", "TORCH_INCOMPATIBLE", "TRAINING_KILLED")
 # Any CUDA process holds more GPU memory than this, even while it waits for data. Idle GPUs hold up to 60 MiB.
 # Utilization is less reliable, because the query itself can raise it to 8%.
 IDLE_MIB = 100
-REBOOT = "Reboot the machine (voters one at a time). If that does not help, replace it."
-HOST = "Only the provider can fix this, on the container's host. Contact them, or rent another machine."
-RESET = "When no job is running on the node, run `nvidia-smi --gpu-reset` as root, or reboot the machine."
-MISSING = "Correct `gpu` in the hosts file, or have the provider replace the machine."
-RESTART = "Restart the container in the provider's console. If that does not help, rent another one."
-FABRIC = (
+REMEDY_REBOOT = "Reboot the machine (voters one at a time). If that does not help, replace it."
+REMEDY_PROVIDER = "Only the provider can fix this, on the container's host. Contact them, or rent another machine."
+REMEDY_RESET = "When no job is running on the node, run `nvidia-smi --gpu-reset` as root, or reboot the machine."
+REMEDY_MISSING = "Correct `gpu` in the hosts file, or have the provider replace the machine."
+REMEDY_RESTART_CONTAINER = "Restart the container in the provider's console. If that does not help, rent another one."
+REMEDY_FABRIC = (
     "Start nvidia-fabricmanager in the same version as the driver. If the NVSwitches belong to the provider's host, "
     "contact the provider."
 )
-SLOW = (
+REMEDY_SLOW = (
     "Run nvidia-smi on the node. If it is merely slow, `nvidia-smi -pm 1` speeds it up. If it hangs, reboot the "
     "machine, or contact the provider of a container."
 )
 TIMED_OUT = "no answer within"
 
 
-class Fault(t.NamedTuple):
+class DriverError(t.NamedTuple):
     """An error of `nvidia-smi`, its meaning, and the remedies on a machine and in a rented container."""
 
     pattern: str
@@ -56,17 +56,24 @@ class _Cause(t.NamedTuple):
     command: t.Sequence[str] = ()
 
 
-FAULTS = (
-    Fault("driver/library version mismatch", "the driver was updated under a running kernel module", REBOOT, HOST),
-    Fault(
+DRIVER_ERRORS = (
+    DriverError(
+        "driver/library version mismatch",
+        "the driver was updated under a running kernel module",
+        REMEDY_REBOOT,
+        REMEDY_PROVIDER,
+    ),
+    DriverError(
         "couldn't communicate with the nvidia driver|driver is not loaded|no driver is installed",
         "the driver is not loaded",
         "Reboot the machine (voters one at a time). If that does not help, install NVIDIA's driver for its kernel.",
-        HOST,
+        REMEDY_PROVIDER,
     ),
-    Fault("nvml: unknown error", "the container has lost its GPU", REBOOT, RESTART),
-    Fault("no devices were found", "the driver finds no GPU", REBOOT, RESTART),
-    Fault("device handle|gpu is lost|fallen off the bus", "a GPU has fallen off the bus", REBOOT, HOST),
+    DriverError("nvml: unknown error", "the container has lost its GPU", REMEDY_REBOOT, REMEDY_RESTART_CONTAINER),
+    DriverError("no devices were found", "the driver finds no GPU", REMEDY_REBOOT, REMEDY_RESTART_CONTAINER),
+    DriverError(
+        "device handle|gpu is lost|fallen off the bus", "a GPU has fallen off the bus", REMEDY_REBOOT, REMEDY_PROVIDER
+    ),
 )
 _OTHER_MAKERS = re.compile(r"\b(amd|radeon|instinct|mi\d+x?|intel|arc|gaudi)\b", re.IGNORECASE)
 
@@ -110,7 +117,7 @@ def _assess(node: str, observation: Observation, host: Host) -> _Assessment:
     causes = [problem for problem in problems if problem]
     error, lost = gpus["error"] or "", gpus["lost"]
     if error.startswith(TIMED_OUT):
-        findings = [_findings.make("GPU_UNKNOWN", node, [f"nvidia-smi: {error}"], remedy=SLOW)]
+        findings = [_findings.make("GPU_UNKNOWN", node, [f"nvidia-smi: {error}"], remedy=REMEDY_SLOW)]
         findings += [_unusable(node, causes)] if causes else []
         return _Assessment(total, unknown=max(0, total - len(causes) - lost), findings=findings)
     findings = []
@@ -141,12 +148,12 @@ def _gpu_problem(gpu: Gpu, container: bool) -> _Cause | None:
     name, index = f"GPU {gpu['index']} ({gpu['name']})", str(gpu["index"])
     state, status = gpu["fabric_state"], gpu["fabric_status"]
     if gpu["needs"]:
-        cause = _Cause(f"{name} needs: {gpu['needs']}", RESET if gpu["needs"] == "Reset" else REBOOT)
+        cause = _Cause(f"{name} needs: {gpu['needs']}", REMEDY_RESET if gpu["needs"] == "Reset" else REMEDY_REBOOT)
     elif gpu["error"]:
-        cause = _Cause(f"{name} reports: {gpu['error']}", REBOOT)
+        cause = _Cause(f"{name} reports: {gpu['error']}", REMEDY_REBOOT)
     elif state in ("In Progress", "Not Started") or (state == "Completed" and status not in (None, "Success")):
         evidence = f"{name}: the fabric manager is not ready ({status if state == 'Completed' else state})"
-        cause = _Cause(evidence, FABRIC, command=("systemctl", "restart", "nvidia-fabricmanager"))
+        cause = _Cause(evidence, REMEDY_FABRIC, command=("systemctl", "restart", "nvidia-fabricmanager"))
     elif gpu["mig_instances"] == 0:
         remedy = "Disable MIG on the GPU, or create an instance with `nvidia-smi mig`."
         cause = _Cause(
@@ -159,14 +166,15 @@ def _gpu_problem(gpu: Gpu, container: bool) -> _Cause | None:
         )
     else:
         return None
-    return _Cause(cause.evidence, HOST) if container else cause
+    return _Cause(cause.evidence, REMEDY_PROVIDER) if container else cause
 
 
 def _driver_causes(gpus: Gpus, host: Host) -> list[_Cause]:
     """Return why the driver lists too few GPUs, if it shows a reason."""
     error, container = gpus["error"], host["container"]
     known_error = next(
-        (known_error for known_error in FAULTS if re.search(known_error.pattern, error or "", re.IGNORECASE)), None
+        (known_error for known_error in DRIVER_ERRORS if re.search(known_error.pattern, error or "", re.IGNORECASE)),
+        None,
     )
     if known_error:
         return [
@@ -174,7 +182,7 @@ def _driver_causes(gpus: Gpus, host: Host) -> list[_Cause]:
         ]
     if gpus["lost"]:
         listed = len(gpus["found"])
-        return [_Cause(f"the kernel has {listed + gpus['lost']} GPUs, but nvidia-smi lists {listed}", REBOOT)]
+        return [_Cause(f"the kernel has {listed + gpus['lost']} GPUs, but nvidia-smi lists {listed}", REMEDY_REBOOT)]
     return [_Cause(f"nvidia-smi: {error}")] if error and not gpus["found"] else []
 
 
@@ -182,7 +190,7 @@ def _missing(gpus: Gpus, total: int, host: Host) -> _Cause:
     evidence = (
         f"the driver lists {len(gpus['found'])} of {total} GPUs" if gpus["present"] else "the node has no NVIDIA GPU"
     )
-    return _Cause(f"{evidence}, but the hosts file lists {host['gpu'] or 'one'}", MISSING, "medium")
+    return _Cause(f"{evidence}, but the hosts file lists {host['gpu'] or 'one'}", REMEDY_MISSING, "medium")
 
 
 def _unusable(node: str, causes: t.Sequence[_Cause]) -> Finding:

@@ -10,56 +10,72 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.view import State, View
-from ...module_utils._observation.shapes import Observation
-from ...module_utils._starts.found import COORDINATOR
+from ...module_utils._cluster.view import ClusterState, View
+from ...module_utils._observation.schema import Observation
+from ...module_utils._starts.mechanisms import COORDINATOR_VARIABLE
 from .._base import _text
 from .._base._host import Host
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
-from .._hosts_file._shapes import Cluster
-from .._observation._facts import DOTENV, Observations, Views, coordinates, is_field, unknown_leader
-from .._plan import _raft, _succession
-from .._plan._shapes import ClusterPlan
-from . import _state, _unmanaged_leader
+from .._hosts_file._types import Cluster
+from .._observation._facts import (
+    DOTENV_FILES,
+    Observations,
+    Views,
+    coordinator_settings,
+    is_upstream,
+    unknown_preferred_leader,
+)
+from .._plan import _leader_succession, _raft
+from .._plan._types import ClusterPlan
+from . import _cluster_state, _unmanaged_leader
 
 # Repairing one of these findings brings the node back.
-RETURNS = ("SERVICE_DOWN", "SERVICE_HUNG", "NODE_ID_MISMATCH")
+RECOVERABLE_CODES = ("SERVICE_DOWN", "SERVICE_HUNG", "NODE_ID_MISMATCH")
 
 
-def coordinator(node: str, observation: Observation, host: Host, plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
+def check_coordinator(
+    node: str, observation: Observation, host: Host, plan: ClusterPlan, cluster: Cluster
+) -> list[Finding]:
     """Check that the coordinator variable is set on the planned coordinator, and on no other node.
 
     No node needs the variable while an unmanaged preferred leader leads.
     """
-    declared, preferred_leader = coordinates(observation), cluster["preferred_leader"]
+    declared, preferred_leader = coordinator_settings(observation), cluster["preferred_leader"]
     if plan["nodes"][node]["coordinator"]:
         # Some versions ignore the variable in these files, so it may have no effect there.
         revision_time = observation["orchestrator"]["revision_time"]
         effective = [
             setting
             for setting in declared
-            if revision_time is not None or setting["location"].rpartition("/")[2] not in DOTENV
+            if revision_time is not None or setting["location"].rpartition("/")[2] not in DOTENV_FILES
         ]
-        if not is_field(observation) or effective:
+        if not is_upstream(observation) or effective:
             return []
         if preferred_leader == node:
-            evidence = [f"it is the preferred leader but does not lead; it needs {COORDINATOR}=true and a restart"]
+            evidence = [
+                f"it is the preferred leader but does not lead; it needs {COORDINATOR_VARIABLE}=true and a restart"
+            ]
             return (
-                [] if _succession.has_taken_over(observation) else [_findings.make("COORDINATOR_ENV", node, evidence)]
+                []
+                if _leader_succession.has_taken_over(observation)
+                else [_findings.make("COORDINATOR_ENV", node, evidence)]
             )
-        evidence = [f"it is the coordinator, but no setting on the node reliably sets {COORDINATOR}=true"]
+        evidence = [f"it is the coordinator, but no setting on the node reliably sets {COORDINATOR_VARIABLE}=true"]
         return [_findings.make("COORDINATOR_ENV", node, evidence)]
-    matters = is_field(observation) or host["discrete_gpu"]
+    matters = is_upstream(observation) or host["discrete_gpu"]
     if not declared or not matters or _may_coordinate(host, plan, cluster):
         return []
     evidence = [
-        f"{setting['location']}:{setting['line'] or 0} sets {COORDINATOR}={setting['value']}" for setting in declared
+        f"{setting['location']}:{setting['line'] or 0} sets {COORDINATOR_VARIABLE}={setting['value']}"
+        for setting in declared
     ]
     return [_findings.make("COORDINATOR_ENV", node, evidence)]
 
 
-def forced(node: str, observation: Observation, host: Host, plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
+def check_forced_leader(
+    node: str, observation: Observation, host: Host, plan: ClusterPlan, cluster: Cluster
+) -> list[Finding]:
     """Return a finding if a node other than the coordinator has the forced-leader flag, and so keeps taking over."""
     should_lead = plan["nodes"][node]["coordinator"] or cluster["preferred_leader"] == node
     if not observation["forced_leader"] or should_lead or _may_coordinate(host, plan, cluster):
@@ -73,16 +89,16 @@ def _may_coordinate(host: Host, plan: ClusterPlan, cluster: Cluster) -> bool:
     return bool(cluster["preferred_leader"] and host["coordinator"] and not planned)
 
 
-def unknown(observations: Observations, cluster: Cluster) -> list[Finding]:
+def check_preferred_leader(observations: Observations, cluster: Cluster) -> list[Finding]:
     """Return a finding if the preferred leader is not in the hosts file and no node sees it."""
-    name = unknown_leader(cluster, observations) if observations else None
+    name = unknown_preferred_leader(cluster, observations) if observations else None
     if not name:
         return []
     return [_findings.make("LEADER_UNKNOWN", None, [f"{cluster['source']}: preferred_leader: {name}"])]
 
 
-def disagreement(
-    state: State,
+def check_agreement(
+    state: ClusterState,
     views: Views,
     cluster: Cluster,
     plan: ClusterPlan,
@@ -93,7 +109,7 @@ def disagreement(
 
     `nodes_by_code` has the nodes with a finding of each code.
     """
-    leader, responses = plan["leader"] or plan["coordinator"], _state.answering(views)
+    leader, responses = plan["leader"] or plan["coordinator"], _cluster_state.responses_by_node(views)
     without_raft = [name for name, planned in plan["nodes"].items() if planned["without_raft"]]
     raft_evidence = f"Raft is enabled and sometimes elects a second leader besides {leader}"
     findings = [_findings.make("RAFT_ELECTS", name, [raft_evidence]) for name in without_raft]
@@ -108,9 +124,9 @@ def disagreement(
         *involved.intersection(nodes_by_code.get("RESTART_PENDING") or ()),
     }
     repaired.update(name for name in nodes_by_code.get("CONFIG_DRIFT") or () if plan["nodes"][name]["steps_down"])
-    if leader and leader in observations and is_field(observations[leader]):
+    if leader and leader in observations and is_upstream(observations[leader]):
         # It leads again as soon as it is back.
-        repaired.update(name for code in RETURNS for name in nodes_by_code.get(code) or () if name == leader)
+        repaired.update(name for code in RECOVERABLE_CODES for name in nodes_by_code.get(code) or () if name == leader)
     with_raft = _raft.raft_voters(cluster["voters"], observations)
     claims_by_raft = any(
         responses[name]["role"] == "leader" for name in with_raft if name in responses and name != leader
@@ -130,23 +146,25 @@ def disagreement(
         return findings
     evidence = [f"leaders that the nodes report: {', '.join(map(str, state['leaders_seen'])) or 'none'}"]
     if forced:
-        evidence.append(f"nodes with the forced-leader flag: {_text.names(forced, 12)}")
+        evidence.append(f"nodes with the forced-leader flag: {_text.join_names(forced, 12)}")
     if without_raft:
         evidence.append(
-            f"{raft_evidence}. `stabilize` disables it on {_text.names(without_raft, 12)}, one at a time. Expect two "
-            "leaders until the last of them has restarted"
+            f"{raft_evidence}. `stabilize` disables it on {_text.join_names(without_raft, 12)}, one at a time. "
+            "Expect two leaders until the last of them has restarted"
         )
     elif raft_may_elect:
-        evidence.append(f"Raft runs on {_text.names(with_raft, 12)}, and may elect a leader besides the coordinator")
+        evidence.append(
+            f"Raft runs on {_text.join_names(with_raft, 12)}, and may elect a leader besides the coordinator"
+        )
     if findings or repaired or forced:
         names = sorted({*dissenters, *repaired})
-        evidence += [f"nodes to restart, one at a time: {_text.names(names, 12)}"] if names else []
+        evidence += [f"nodes to restart, one at a time: {_text.join_names(names, 12)}"] if names else []
         return [*findings, _findings.make("LEADER_DISAGREEMENT", None, evidence)]
     preferred = cluster["preferred_leader"]
     has_leader = any(view["role"] == "leader" for view in responses.values())
     awaited = None if preferred in responses or has_leader else preferred
     remedy, first = _remedy(awaited, raft_may_elect)
-    return [_findings.for_person(_findings.make("LEADER_DISAGREEMENT", None, evidence, remedy=remedy), first)]
+    return [_findings.requiring_operator(_findings.make("LEADER_DISAGREEMENT", None, evidence, remedy=remedy), first)]
 
 
 def _remedy(awaited: str | None, with_raft: bool) -> tuple[str, str]:
@@ -175,7 +193,7 @@ def _disagreeing(
     claiming = [name for name, view in responses.items() if view["roles_seen"] == ["leader"]]
     voters = [name for name in cluster["voters"] if name in responses]
     coordinator = str(plan["leader"] or plan["coordinator"])
-    may_coordinate = bool(plan["leader"]) or (coordinator in observations and is_field(observations[coordinator]))
+    may_coordinate = bool(plan["leader"]) or (coordinator in observations and is_upstream(observations[coordinator]))
     if not claiming:
         if coordinator in responses and may_coordinate and not any(leaders_seen.values()):
             return {coordinator: "there is no leader, and only this node can start an election"}

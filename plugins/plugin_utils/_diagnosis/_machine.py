@@ -10,22 +10,22 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._node.command import SERVICE
-from ...module_utils._observation.shapes import Modes, Observation
+from ...module_utils._node.command import SERVICE_NAME
+from ...module_utils._observation.schema import Modes, Observation
 from ...module_utils._release import pytorch
-from ...module_utils._service.manager import reasons
-from ...module_utils._service.reported import Service
-from ...module_utils._starts.environment import is_true
+from ...module_utils._service.manager import exit_reasons
+from ...module_utils._service.service_status import Service
+from ...module_utils._starts.environment_files import is_true
 from .._base._settings import Settings
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
-from .._observation._facts import answers, process_age
+from .._observation._facts import process_age, responds
 from . import _packages
 
 # Above this percentage, RingRift's orchestrator stops working.
 DISK_FULL_PERCENT = 90.0
-DESCRIPTORS_SHARE = 0.8
-ZOMBIES = 20
+DESCRIPTOR_USAGE_LIMIT = 0.8
+ZOMBIE_LIMIT = 20
 LOOP_RESTARTS = 5
 # After this time, a process is no longer in a restart loop.
 LOOP_SECONDS = 600.0
@@ -42,11 +42,13 @@ WITHOUT_SWIM = (
 )
 
 
-def resources(node: str, observation: Observation, settings: Settings) -> list[Finding]:
+def check_resources(node: str, observation: Observation, settings: Settings) -> list[Finding]:
     """Return findings for resources that are running out, and for a restart loop."""
     findings: list[Finding] = []
 
-    def add(code: str, *evidence: str, severity: str | None = None, **details: t.Unpack[_findings.Details]) -> None:
+    def add(
+        code: str, *evidence: str, severity: str | None = None, **details: t.Unpack[_findings.FindingDetails]
+    ) -> None:
         findings.append(_findings.make(code, node, evidence, severity=severity, **details))
 
     lag = observation["view"]["lag_ms"] if observation["view"] else None
@@ -68,18 +70,18 @@ def resources(node: str, observation: Observation, settings: Settings) -> list[F
     inodes = disk["used_inodes_percent"]
     if inodes is not None and inodes >= settings["p2p_disk_limit_percent"]:
         evidence = f"{disk['path']}: {inodes:.1f} % of its inodes used"
-        add("DISK_LOW", evidence, first=_catalogue.on_node("df -i"))
+        add("DISK_LOW", evidence, first=_catalogue.node_command("df -i"))
     usage = observation["resources"]
     if usage["memory_kills"]:
         add("MEMORY_KILLS", *usage["memory_kills"][-3:])
     if usage["killed_jobs"]:
         add("TRAINING_KILLED", *usage["killed_jobs"], first=log_command(observation))
     open_descriptors, limit = usage["descriptors"], usage["descriptors_limit"]
-    if open_descriptors and limit and open_descriptors >= DESCRIPTORS_SHARE * limit:
+    if open_descriptors and limit and open_descriptors >= DESCRIPTOR_USAGE_LIMIT * limit:
         pid = str(observation["running"]["pid"])
         raise_limit = _findings.command_on_node(["prlimit", f"--nofile={4 * limit}", "--pid", pid])
         add("DESCRIPTORS_LOW", f"{open_descriptors} of {limit} file descriptors in use", first=raise_limit)
-    if (usage["zombies"] or 0) >= ZOMBIES:
+    if (usage["zombies"] or 0) >= ZOMBIE_LIMIT:
         add("ZOMBIES", f"{usage['zombies']} zombies")
     service, age = observation["service"], process_age(observation)
     restarts = service["restarts"] or 0
@@ -101,7 +103,7 @@ def _hit_start_limit(service: Service) -> bool:
 
 def last_logged(observation: Observation) -> list[str]:
     """Return the last exit reason that the orchestrator logged, as evidence. The list is empty if there is none."""
-    log = reasons(observation["service"]["log"])
+    log = exit_reasons(observation["service"]["log"])
     return [f"last logged: {line}" for line in log[-1:]]
 
 
@@ -111,7 +113,7 @@ def log_command(observation: Observation | None) -> str | None:
         return None
     service = observation["service"]
     path = service["log_file"] or (None if observation["init"] == "systemd" else CONTAINER_LOG)
-    journal = ["journalctl", "-n", "50", "-u", str(service["name"] or SERVICE)]
+    journal = ["journalctl", "-n", "50", "-u", str(service["name"] or SERVICE_NAME)]
     return _findings.command_on_node(["tail", "-n", "50", path] if path else journal)
 
 
@@ -122,11 +124,11 @@ def _install(observation: Observation, package: str) -> str:
     return _packages.install_command(observation, [*options, package])
 
 
-def imports(node: str, observation: Observation) -> list[Finding]:
+def check_imports(node: str, observation: Observation) -> list[Finding]:
     """Return a finding if the orchestrator is down because an import fails."""
     orchestrator = observation["orchestrator"]
     result = orchestrator["imports"]
-    if result["ok"] is not False or answers(observation):
+    if result["ok"] is not False or responds(observation):
         return []
     path, missing = result["pythonpath"] or "", result["missing"] or result["error"]
     evidence = f"{orchestrator['interpreter']} with PYTHONPATH={path}: {missing}"
@@ -134,7 +136,7 @@ def imports(node: str, observation: Observation) -> list[Finding]:
         summary = "The orchestrator cannot find its own code"
         remedy = "`stabilize` starts the service with its code directory in PYTHONPATH."
         finding = _findings.make("IMPORTS_BROKEN", node, [evidence], summary=summary, remedy=remedy)
-        return [{**finding, "repairable": True, "repair": _catalogue.RESTART, "first": _catalogue.STABILIZE_NODE}]
+        return [{**finding, "repairable": True, "repair": _catalogue.STAGE_RESTART, "first": _catalogue.STABILIZE_NODE}]
     if result["own"] == "gone":
         remedy = "Part of the orchestrator's own code is missing. Restore or update it."
         update = f"{_catalogue.STABILIZE_NODE} -e orchestrator_update=true"
@@ -144,18 +146,18 @@ def imports(node: str, observation: Observation) -> list[Finding]:
     return [_findings.make("IMPORTS_BROKEN", node, [evidence], first=first)]
 
 
-def engines(node: str, observation: Observation, protocols: t.Mapping[str, object]) -> list[Finding]:
+def check_engines(node: str, observation: Observation, protocols: t.Mapping[str, object]) -> list[Finding]:
     """Return a finding for unsafe versions and settings in use. `protocols` is that section of the hosts file."""
     # {evidence: the command that fixes it}
     commands: dict[str, str] = {}
     orchestrator = observation["orchestrator"]
     installed, modes = orchestrator["engines"], orchestrator["modes"]
     version = installed["pysyncobj"]
-    uses_raft = switched_on("raft", "consensus", modes, protocols)
+    uses_raft = is_engine_enabled("raft", "consensus", modes, protocols)
     if version and uses_raft and _version(version) < SAFE_PYSYNCOBJ:
         risk = "before 0.3.16, a restart of all voters loses the term and can overwrite committed data"
         commands[f"PySyncObj {version} with Raft on: {risk}"] = _install(observation, "pysyncobj>=0.3.16")
-    if installed["swim_transport"] == "tcp" and switched_on("swim", "membership", modes, protocols):
+    if installed["swim_transport"] == "tcp" and is_engine_enabled("swim", "membership", modes, protocols):
         commands["SWIM over TCP never forms a cluster: switch it off, or set its transport to UDP"] = WITHOUT_SWIM
     service = observation["service"]
     if service["watchdog"] and service["notify"] is False:
@@ -173,7 +175,7 @@ def _without_watchdog(unit: str) -> str:
     return f'ansible NODE -b -m shell -a "{script}"'
 
 
-def switched_on(
+def is_engine_enabled(
     switch: t.Literal["raft", "swim"],
     mode: t.Literal["consensus", "membership"],
     modes: Modes,

@@ -8,7 +8,7 @@ from __future__ import annotations
 import shlex
 import typing as t
 
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._observation.schema import Observation
 from .._findings import _findings
 
 

@@ -10,11 +10,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._observation.schema import Observation
 from .._base import _text
 from .._findings import _findings
 from .._findings._findings import Finding
-from .._hosts_file._shapes import Cluster
+from .._hosts_file._types import Cluster
 from .._observation import _facts
 
 # A hang is reported for this many seconds.
@@ -28,7 +28,7 @@ def is_protected(observation: Observation) -> bool | None:
     if protection is None:
         return None
     # The collection's unit for the embedded orchestrator has systemd's watchdog instead of a keeper.
-    has_watchdog = not _facts.is_field(observation) and observation["service"]["watchdog"]
+    has_watchdog = not _facts.is_upstream(observation) and observation["service"]["watchdog"]
     return protection["keeper"] or protection["watcher"] or bool(has_watchdog and observation["running"]["generation"])
 
 
@@ -46,7 +46,7 @@ def find(node: str, observation: Observation, connected: bool) -> list[Finding]:
     findings = []
     hang = protection["last_hang"]
     if hang and observation["time"] - hang["time"] <= HANG_REPORTED_FOR:
-        ago = _text.duration(max(0.0, observation["time"] - hang["time"]))
+        ago = _text.format_duration(max(0.0, observation["time"] - hang["time"]))
         state = _STATES.get(hang["state"], f"in state {hang['state']}")
         channel = f" in {hang['wait_channel']}" if hang["wait_channel"].strip("0") else ""
         evidence = [f"{ago} ago, it had not responded for {hang['silent_seconds']} s; it was {state}{channel}"]
@@ -81,7 +81,8 @@ def _exposure(observation: Observation) -> list[str]:
 def single_leader(observations: t.Mapping[str, Observation], cluster: Cluster, leader: str | None) -> list[Finding]:
     """Return a finding if RingRift's software has one leader and no host that is meant to replace it."""
     if not leader or not any(
-        _facts.is_field(observation) and is_protected(observation) is not None for observation in observations.values()
+        _facts.is_upstream(observation) and is_protected(observation) is not None
+        for observation in observations.values()
     ):
         return []
     has_standby = any(

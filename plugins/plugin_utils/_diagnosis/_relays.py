@@ -8,14 +8,14 @@ All functions are pure.
 
 from __future__ import annotations
 
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._observation.schema import Observation
 from .._base._node_plan import NodePlan
 from .._findings import _findings
 from .._findings._findings import Finding
 from .._hosts_file import _file_findings
-from .._hosts_file._shapes import Cluster
-from .._observation import _proof
-from .._plan._shapes import ClusterPlan
+from .._hosts_file._types import Cluster
+from .._observation import _failure_detector
+from .._plan._types import ClusterPlan
 
 
 def find(node: str, observation: Observation, planned: NodePlan) -> list[Finding]:
@@ -29,7 +29,7 @@ def find(node: str, observation: Observation, planned: NodePlan) -> list[Finding
     return [_findings.make("NAT_WITHOUT_RELAY", node, evidence)]
 
 
-def nat(plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
+def check_nat(plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
     """Return a finding for each node whose `nat_blocked` in the hosts file contradicts the probes of other nodes."""
     findings = []
     for node, nat in sorted(plan["nat"].items()):
@@ -38,7 +38,9 @@ def nat(plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
             evidence = f"nat_blocked is not set, but {nat['asked']} nodes could not connect to it"
             remedy = "The next run writes `nat_blocked: true` into the hosts file."
             findings.append(_findings.make("FILE_CONTRADICTION", node, [evidence], remedy=remedy))
-        elif nat["closed_by"] and not declared and nat["asked"] >= _proof.WITNESSES and not nat["reached"]:
+        elif (
+            nat["closed_by"] and not declared and nat["asked"] >= _failure_detector.MIN_WITNESSES and not nat["reached"]
+        ):
             chain, port = nat["closed_by"][0], cluster["hosts"][node]["port"]
             evidence = f"{nat['asked']} nodes could not connect to it; the chain {chain} drops packets by default"
             rule = f"nft insert rule {chain} tcp dport {port} accept"
@@ -60,7 +62,7 @@ def is_refuted(finding: Finding, plan: ClusterPlan, cluster: Cluster) -> bool:
     return not _file_findings.unfit_reasons({**cluster["hosts"][name], "nat_blocked": False})
 
 
-def shortage(plan: ClusterPlan) -> list[Finding]:
+def check_shortage(plan: ClusterPlan) -> list[Finding]:
     """Return a finding if there are too few relays."""
     lacking = plan["relays"]["shortage"]
     if not lacking:

@@ -9,12 +9,12 @@ All functions are pure.
 from __future__ import annotations
 
 from ...module_utils._node import address as addresses
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._observation.schema import Observation
 from .._base._node_plan import NodePlan
 from .._findings import _findings
 from .._findings._findings import Finding
-from .._plan._seeds import SEEDS_TRIED
-from .._plan._shapes import ClusterPlan
+from .._plan._seeds import MAX_SEEDS
+from .._plan._types import ClusterPlan
 
 _CLASS_LABELS = {"overlay": "nodes on Tailscale", "outside": "nodes without Tailscale"}
 
@@ -23,10 +23,10 @@ def find(node: str, observation: Observation, planned: NodePlan | None) -> list[
     """Check that the node can join with its current seeds. `planned` is its part of the plan, if that exists yet."""
     findings = []
     effective = observation["seeds"]["effective"]
-    dialled = effective[:SEEDS_TRIED]
+    dialled = effective[:MAX_SEEDS]
     probes = observation["candidates"]
     lacks_tailscale = planned is not None and planned["class"] == "outside"
-    if effective and lacks_tailscale and all(addresses.is_overlay(seed) for seed in effective):
+    if effective and lacks_tailscale and all(addresses.is_tailscale(seed) for seed in effective):
         findings.append(_findings.make("SEEDS_OVERLAY_ONLY", node, [f"current seeds: {', '.join(dialled)}"]))
     elif effective and all(seed in probes and not probes[seed]["health"] for seed in dialled):
         evidence = [probes[seed]["error"] or f"{seed}: no response" for seed in dialled]
@@ -45,7 +45,7 @@ def find(node: str, observation: Observation, planned: NodePlan | None) -> list[
     return findings
 
 
-def in_plan(plan: ClusterPlan) -> list[Finding]:
+def check_plan(plan: ClusterPlan) -> list[Finding]:
     """Return findings for classes of nodes with too few seeds, and for seeds that can't be used."""
     findings = []
     for node_class, seeds in sorted(plan["seeds"].items()):

@@ -8,11 +8,11 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ...module_utils._observation.shapes import Gpu, Observation
+from ...module_utils._observation.schema import Gpu, Observation
 from ...module_utils._release import pytorch
 from .._findings import _findings
 from .._findings._findings import Finding
-from .._observation._facts import is_field
+from .._observation._facts import is_upstream
 from . import _packages
 
 NO_BUILD = "No published PyTorch build suits this driver and GPU. Upgrade NVIDIA's driver, or replace the machine."
@@ -53,7 +53,7 @@ def assess(node: str, observation: Observation, working: t.Sequence[Gpu]) -> Ass
 
 def _without_version(node: str, observation: Observation, working: t.Sequence[Gpu]) -> Assessment:
     error = observation["errors"].get("orchestrator")
-    if not working or not (error or is_field(observation)):
+    if not working or not (error or is_upstream(observation)):
         # The embedded orchestrator runs no jobs, so the driver alone decides.
         return Assessment(working)
     python = observation["orchestrator"]["interpreter"] or "the orchestrator's interpreter"
@@ -63,21 +63,23 @@ def _without_version(node: str, observation: Observation, working: t.Sequence[Gp
 
 
 def _hardware(gpu: Gpu) -> pytorch.Hardware:
-    return pytorch.Hardware(pytorch.numbers(gpu["driver"]), pytorch.numbers(gpu["compute_capability"]))
+    return pytorch.Hardware(pytorch.parse_version(gpu["driver"]), pytorch.parse_version(gpu["compute_capability"]))
 
 
 def _incompatibility(version: str, cuda: str, gpu: Gpu, observation: Observation) -> tuple[str | None, bool]:
     """Return why a build cannot use a GPU, if there is a reason, and whether that is certain."""
-    hardware, cuda_version = _hardware(gpu), pytorch.numbers(cuda)
+    hardware, cuda_version = _hardware(gpu), pytorch.parse_version(cuda)
     driver = pytorch.required_driver(cuda_version, hardware)
     if driver:
         reason = f"it needs driver {driver} or later, but {gpu['driver']} is installed"
-        compat = pytorch.numbers(observation["gpus"]["compat_driver"] if observation["gpus"] else None)
+        compat = pytorch.parse_version(observation["gpus"]["compat_driver"] if observation["gpus"] else None)
         # Forward compatibility does not work on consumer GPUs, and elsewhere only if jobs load its library.
         if compat >= (driver,) and "GeForce" not in gpu["name"]:
             return f"{reason}; it works only if jobs load the installed forward compatibility library", False
         return reason, True
-    return pytorch.missing_kernels(pytorch.numbers(version), cuda_version, hardware), not _CUSTOM_BUILD.search(version)
+    return pytorch.missing_kernels(pytorch.parse_version(version), cuda_version, hardware), not _CUSTOM_BUILD.search(
+        version
+    )
 
 
 def _replace(

@@ -7,16 +7,16 @@ from __future__ import annotations
 
 import shlex
 
-from ...module_utils._starts.found import COORDINATOR
 from ...module_utils._starts.invocation import DEFAULT_PORT
+from ...module_utils._starts.mechanisms import COORDINATOR_VARIABLE
 from .._base import _providers
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
-from .._hosts_file._shapes import Cluster
+from .._hosts_file._types import Cluster
 from .._observation import _facts, _presence
 from .._observation._facts import Observations
 from .._observation._presence import Presence
-from .._plan._shapes import ClusterPlan
+from .._plan._types import ClusterPlan
 
 # RingRift's two installers name the launch agent com.ringrift.p2p and com.ringrift.p2p-orchestrator.
 LAUNCH_AGENT = "~/Library/LaunchAgents/com.ringrift.p2p*.plist"
@@ -26,7 +26,7 @@ STOP_ON_MAC = f"launchctl unload {LAUNCH_AGENT}"
 def is_mac(name: str, cluster: Cluster) -> bool:
     """Return whether a node is a Mac, by its entry in the hosts file or else by its name."""
     host = cluster["hosts"].get(name)
-    return (host["provider"] if host else _providers.of_name(name)) == "mac"
+    return (host["provider"] if host else _providers.from_host_name(name)) == "mac"
 
 
 def commands_on_mac(name: str, leader: str, cluster: Cluster, observations: Observations) -> str:
@@ -37,7 +37,7 @@ def commands_on_mac(name: str, leader: str, cluster: Cluster, observations: Obse
     value = "true" if leader == name else "''"
     commands = [
         f"sed -i.bak {expression} {_folder(host['path'] if host else None)}/config/distributed_hosts.yaml",
-        f"plutil -replace EnvironmentVariables.{COORDINATOR} -string {value} {LAUNCH_AGENT}",
+        f"plutil -replace EnvironmentVariables.{COORDINATOR_VARIABLE} -string {value} {LAUNCH_AGENT}",
         STOP_ON_MAC,
         f"launchctl load {LAUNCH_AGENT}",
     ]
@@ -70,7 +70,7 @@ def failover_command(node: str | None) -> str:
 
 def find(cluster: Cluster, plan: ClusterPlan, observations: Observations) -> list[Finding]:
     """Return LEADER_DOWN or LEADER_UNMANAGED findings for a cluster of RingRift's orchestrator."""
-    if not _facts.runs_field(observations, {}):
+    if not _facts.runs_upstream(observations, {}):
         return []
     leader = plan["leader"]
     return _second_leaders(leader, cluster, observations) if leader else _missing_leader(cluster, plan, observations)
@@ -82,15 +82,15 @@ def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observati
     # Nodes that receive no heartbeats at all prove nothing about the leader's.
     witnesses = {observer for observer, view in views if any(peer["moved"] for peer in view["peers"].values())}
     # A leader whose heartbeats arrive is not down, whatever keeps the run from checking it.
-    if not name or not witnesses or _presence.of(name, views) in _presence.MAY_LEAD:
+    if not name or not witnesses or _presence.presence_of(name, views) in _presence.MAY_LEAD:
         return []
-    still_reported = name in _presence.named_leaders(views)
-    if name not in cluster["hosts"] and not still_reported and _presence.named_leaders(views):
+    still_reported = name in _presence.reported_leaders(views)
+    if name not in cluster["hosts"] and not still_reported and _presence.reported_leaders(views):
         # The name is probably misspelt, which LEADER_UNKNOWN reports.
         return []
     standby = plan["standby"]
     command, remedy = failover_command(standby), f"Start the orchestrator on {name}, or make another node the leader."
-    if _presence.of(name, views) is Presence.FOLLOWS:
+    if _presence.presence_of(name, views) is Presence.FOLLOWS:
         headline = f"The preferred leader {name} is running but does not lead."
         evidence = [f"{name} responds as a follower; it leads only if its own hosts file names it when it starts"]
         remedy = f"Name {name} as `preferred_leader` in its own hosts file and restart it, or choose another leader."
@@ -101,19 +101,22 @@ def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observati
         evidence = [f"{name} does not respond, and none of {len(witnesses)} nodes received a heartbeat from it"]
         if still_reported:
             evidence.append("the nodes still report it as leader, and none takes over automatically")
-    if _providers.managed(cluster["hosts"].get(name)):
+    if _providers.is_managed(cluster["hosts"].get(name)):
         remedy += f" `stabilize` starts {name} if SSH reaches it, --limit includes it and it is not in maintenance."
     if standby and any(observations[standby]["jobs"].values()):
         remedy += f" The run waits for the jobs on {standby}; add `-e p2p_busy=restart` to kill them instead."
     finding = _findings.make("LEADER_DOWN", None, evidence, headline=headline, remedy=remedy)
-    return [_findings.for_person(finding, command)]
+    return [_findings.requiring_operator(finding, command)]
 
 
 def _second_leaders(leader: str, cluster: Cluster, observations: Observations) -> list[Finding]:
     """Return a finding for each unmanaged node that leads although `leader` should."""
     views, findings = _presence.responding_views(observations), []
-    for name in sorted(_presence.named_leaders(views) - {leader}):
-        if _providers.managed(cluster["hosts"].get(name)) or _presence.of(name, views) not in _presence.MAY_LEAD:
+    for name in sorted(_presence.reported_leaders(views) - {leader}):
+        if (
+            _providers.is_managed(cluster["hosts"].get(name))
+            or _presence.presence_of(name, views) not in _presence.MAY_LEAD
+        ):
             continue
         evidence = [f"{name} acts as leader, but {leader} should lead"]
         if is_mac(name, cluster):
@@ -122,11 +125,11 @@ def _second_leaders(leader: str, cluster: Cluster, observations: Observations) -
             command = commands_on_mac(name, leader, cluster, observations)
         else:
             remedy = (
-                f"On {name}, set `preferred_leader: {leader}` in the hosts file, unset {COORDINATOR} and restart the "
-                "orchestrator. Then run this there:"
+                f"On {name}, set `preferred_leader: {leader}` in the hosts file, unset {COORDINATOR_VARIABLE} and "
+                "restart the orchestrator. Then run this there:"
             )
             command = _reset_command(name, cluster, observations)
         headline = f"{name} acts as a second leader, and has to be changed by hand."
         finding = _findings.make("LEADER_UNMANAGED", name, evidence, headline=headline, remedy=remedy)
-        findings.append(_findings.for_person(finding, command))
+        findings.append(_findings.requiring_operator(finding, command))
     return findings

@@ -10,9 +10,9 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.view import State
+from ...module_utils._cluster.view import ClusterState
 from .._base import _providers, _text
-from .._base._changes import Failure
+from .._base._changes import TaskFailure
 from .._base._host import Host
 from .._findings import _findings
 from .._findings._findings import Finding
@@ -20,25 +20,25 @@ from .._findings._findings import Finding
 ONLY_SSH = "The node is up and only SSH fails. Check its address, port, user and key in the hosts file, and firewalls."
 
 
-def find(name: str, code: str, failure: Failure, state: State) -> Finding:
+def find(name: str, code: str, failure: TaskFailure, state: ClusterState) -> Finding:
     """Return the finding with this code for a node that could not be observed."""
     remedy, node = failure.cause.remedy if failure.cause else None, state["nodes"][name]
     if node["connected"]:
-        evidence = [failure.message, f"it is connected: its heartbeats reach {_text.names(node['seen_by'], 4)}"]
+        evidence = [failure.message, f"it is connected: its heartbeats reach {_text.join_names(node['seen_by'], 4)}"]
         finding = _findings.make(code, name, evidence, remedy=remedy or ONLY_SSH, first=failure.command, missed=True)
     else:
         finding = _findings.make(code, name, [failure.message], remedy=remedy, first=failure.command)
     return _findings.with_cause(finding, failure.cause)
 
 
-def controller_offline(failures: t.Mapping[str, Failure], members: t.Iterable[Host]) -> list[Finding]:
+def controller_offline(failures: t.Mapping[str, TaskFailure], members: t.Iterable[Host]) -> list[Finding]:
     """Return a finding if the controller seems to be offline: it reaches none of several nodes, and none responded.
 
     `failures` has the reason for each node that could not be observed.
     """
-    managed = [host["name"] for host in members if _providers.managed(host)]
+    managed = [host["name"] for host in members if _providers.is_managed(host)]
     causes = [failures[name].cause for name in managed if name in failures]
-    if not len(managed) == len(causes) > 1 or any(cause and cause.on_node for cause in causes):
+    if not len(managed) == len(causes) > 1 or any(cause and cause.node_responded for cause in causes):
         return []
     shown = sorted(failures)[:3]
     evidence = [f"{name}: {failures[name].message}" for name in shown]

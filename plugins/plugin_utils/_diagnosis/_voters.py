@@ -13,15 +13,15 @@ import shlex
 import typing as t
 
 from ...module_utils._cluster import guard
-from ...module_utils._cluster.view import State, abstains, same_voters
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._cluster.view import ClusterState, abstains, same_voters
+from ...module_utils._observation.schema import Observation
 from .._base import _text
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
-from .._hosts_file._shapes import Cluster
-from .._node_files._adopted import VOTERS
-from .._observation import _proof
-from .._observation._facts import FIELD_VOTERS_NEEDED, Observations, is_field, reported_voters, runs_field
+from .._hosts_file._types import Cluster
+from .._node_files._original_startup import VOTERS_VARIABLE
+from .._observation import _failure_detector
+from .._observation._facts import UPSTREAM_MIN_VOTERS, Observations, is_upstream, reported_voters, runs_upstream
 from .._plan import _voter_change
 
 
@@ -35,26 +35,26 @@ class Absence(enum.Enum):
     SLOW = "sending heartbeats but responding too slowly"
     UNVERIFIED = "running, but the probes could not show whether they are connected"
     GONE = "removed from the cluster, but counted until the voters have restarted"
-    BARE = "no orchestrator installed"
+    NOT_INSTALLED = "no orchestrator installed"
     ABSTAINING = "not voting, because their voter state is lost"
-    SEEN = "sending heartbeats, but could not be checked directly"
+    HEARTBEAT_ONLY = "sending heartbeats, but could not be checked directly"
     UNCHECKED = "could not be checked"
     SILENT = "not sending heartbeats, and could not be checked directly"
 
 
 # Voters with these reasons need an operator.
-FOR_PEOPLE = (
+NEEDS_OPERATOR = (
     Absence.STUCK,
     Absence.SLOW,
     Absence.UNVERIFIED,
-    Absence.BARE,
+    Absence.NOT_INSTALLED,
     Absence.ABSTAINING,
-    Absence.SEEN,
+    Absence.HEARTBEAT_ONLY,
     Absence.UNCHECKED,
     Absence.SILENT,
 )
 # The voters for each reason.
-DownVoters = t.Mapping[Absence, t.Sequence[str]]
+AbsentVoters = t.Mapping[Absence, t.Sequence[str]]
 # The way to replace a voter whose machine is permanently gone that needs the fewest changes.
 NEW_MACHINE = (
     "give its entry in the hosts file the address of a new one, then run "
@@ -66,7 +66,7 @@ def _is_member(name: str, cluster: Cluster) -> bool:
     return name in cluster["hosts"] and cluster["hosts"][name]["belongs"]
 
 
-def other_list(node: str, observation: Observation, cluster: Cluster) -> list[Finding]:
+def check_voter_list(node: str, observation: Observation, cluster: Cluster) -> list[Finding]:
     """Return a finding if the node's voter list differs from the hosts file. It may omit non-members."""
     used, listed = reported_voters(observation), cluster["voters"]
     members = [name for name in listed if _is_member(name, cluster)]
@@ -74,17 +74,18 @@ def other_list(node: str, observation: Observation, cluster: Cluster) -> list[Fi
         return []
     # A node that does not vote can keep its list until its next start, if most of its voters are still voters.
     most_are_listed = len(set(used) & set(listed)) > len(set(used)) // 2
-    if is_field(observation) and node not in (*used, *listed) and most_are_listed:
+    if is_upstream(observation) and node not in (*used, *listed) and most_are_listed:
         return []
     evidence = [
-        f"its voters are {_text.names(sorted(used), 12)}; the hosts file lists {_text.names(sorted(listed), 12)}"
+        f"its voters are {_text.join_names(sorted(used), 12)}; "
+        f"the hosts file lists {_text.join_names(sorted(listed), 12)}"
     ]
     if _voter_change.has_own_voters(observation):
-        evidence.append(f"{VOTERS} is set in its environment, and overrides the hosts file")
+        evidence.append(f"{VOTERS_VARIABLE} is set in its environment, and overrides the hosts file")
     return [_findings.make("VOTERS_DIFFER", node, evidence)]
 
 
-def not_voting(node: str, observation: Observation, cluster: Cluster) -> list[Finding]:
+def check_voting(node: str, observation: Observation, cluster: Cluster) -> list[Finding]:
     """Return a finding if the node is a voter that responds but does not vote."""
     view = observation["view"]
     if node not in cluster["voters"] or view is None or not view["answers"] or not abstains(view):
@@ -92,8 +93,8 @@ def not_voting(node: str, observation: Observation, cluster: Cluster) -> list[Fi
     return [_findings.make("VOTER_NOT_VOTING", node, [view["election_fault"] or "it gives no reason"])]
 
 
-def majority(
-    state: State,
+def check_quorum(
+    state: ClusterState,
     voters: t.Sequence[str],
     cluster: Cluster,
     observations: Observations,
@@ -118,7 +119,7 @@ def majority(
         return []
     absent = _absent_voters(state, voters, cluster, observations, not_installed, starting, unknown)
     evidence = [f"{quorum['alive']} of {quorum['voters']} voters confirmed up, {quorum['majority']} needed"]
-    evidence += [f"{_text.names(names, 12)}: {reason.value}" for reason, names in absent.items() if names]
+    evidence += [f"{_text.join_names(names, 12)}: {reason.value}" for reason, names in absent.items() if names]
     if spare < 0:
         finding = _findings.make("QUORUM_AT_RISK", None, evidence, summary="Quorum is lost")
     elif spare == 0 and quorum["majority"] < quorum["voters"]:
@@ -131,10 +132,10 @@ def majority(
         finding = _findings.make("QUORUM_UNKNOWN", None, evidence)
     returning = [*absent[Absence.STARTING], *absent[Absence.STARTABLE], *absent[Absence.RESTARTABLE]]
     enough_to_start = quorum["alive"] + len(returning) >= quorum["majority"]
-    if enough_to_start and (returning or not any(absent[reason] for reason in FOR_PEOPLE)):
+    if enough_to_start and (returning or not any(absent[reason] for reason in NEEDS_OPERATOR)):
         # The run that starts these voters resolves it.
-        return [{**finding, "repairable": True, "repair": _catalogue.RESTART}]
-    unreachable = [*absent[Absence.SEEN], *absent[Absence.UNCHECKED], *absent[Absence.SILENT]]
+        return [{**finding, "repairable": True, "repair": _catalogue.STAGE_RESTART}]
+    unreachable = [*absent[Absence.HEARTBEAT_ONLY], *absent[Absence.UNCHECKED], *absent[Absence.SILENT]]
     replaced = next((name for name in voters if name in unreachable and host_key_commands.get(name)), None)
     if replaced:
         remedy = f"A different machine responds at the address of {replaced}. If you replaced it, remove its old key:"
@@ -148,18 +149,18 @@ def majority(
             *absent[Absence.UNVERIFIED],
         ]
         remedy, first = _remedy(absent, [name for name in voters if name in running], voters)
-    return [_findings.for_person({**finding, "remedy": remedy}, first)]
+    return [_findings.requiring_operator({**finding, "remedy": remedy}, first)]
 
 
 def _absent_voters(
-    state: State,
+    state: ClusterState,
     voters: t.Sequence[str],
     cluster: Cluster,
     observations: Observations,
     not_installed: t.Container[str],
     starting: t.Container[str | None],
     unknown: t.Container[str],
-) -> DownVoters:
+) -> AbsentVoters:
     """Group the voters that don't count towards quorum by the reason, which decides what can be done."""
     absent: dict[Absence, list[str]] = {reason: [] for reason in Absence}
     for name in voters:
@@ -169,11 +170,11 @@ def _absent_voters(
             reason = Absence.GONE
         elif name not in observations:
             if state["nodes"][name]["seen_by"]:
-                reason = Absence.SEEN
+                reason = Absence.HEARTBEAT_ONLY
             else:
                 reason = Absence.UNCHECKED if name in unknown else Absence.SILENT
         elif name in not_installed:
-            reason = Absence.BARE
+            reason = Absence.NOT_INSTALLED
         elif abstains(observations[name]["view"]):
             reason = Absence.ABSTAINING
         elif name in starting:
@@ -183,44 +184,48 @@ def _absent_voters(
         elif name in unknown:
             reason = Absence.UNVERIFIED
         else:
-            reason = Absence.STARTABLE if _proof.is_down(observations[name]) else Absence.STUCK
+            reason = Absence.STARTABLE if _failure_detector.is_down(observations[name]) else Absence.STUCK
         absent[reason].append(name)
     others = [*state["quorum"]["alive_ids"], *absent[Absence.STARTING], *absent[Absence.STARTABLE]]
-    minimum = FIELD_VOTERS_NEEDED if runs_field(observations, {}) else None
+    minimum = UPSTREAM_MIN_VOTERS if runs_upstream(observations, {}) else None
     absent[Absence.RESTARTABLE] = [
-        name for name in absent[Absence.STUCK] if guard.enough(name, others, [voters], minimum)
+        name for name in absent[Absence.STUCK] if guard.has_enough_voters(name, others, [voters], minimum)
     ]
     absent[Absence.STUCK] = [name for name in absent[Absence.STUCK] if name not in absent[Absence.RESTARTABLE]]
     return absent
 
 
-def _remedy(absent: DownVoters, usable: t.Sequence[str], voters: t.Sequence[str]) -> tuple[str, str]:
+def _remedy(absent: AbsentVoters, usable: t.Sequence[str], voters: t.Sequence[str]) -> tuple[str, str]:
     """Return the remedy and the command for voters that a run can't bring back.
 
     `usable` are the voters that are running or that a run can start.
     """
-    maybe_running = [*absent[Absence.SEEN], *absent[Absence.UNCHECKED]]
+    maybe_running = [*absent[Absence.HEARTBEAT_ONLY], *absent[Absence.UNCHECKED]]
     lost, has_quorum = [*absent[Absence.SILENT], *absent[Absence.ABSTAINING]], 2 * len(usable) > len(voters)
-    bring_back = f"Bring {_text.names(lost, 12)} back."
-    if absent[Absence.BARE]:
-        remedy = (
-            f"Install your orchestrator on {_text.names(absent[Absence.BARE], 12)}. Replace <url> with its repository."
-        )
-        return remedy, _findings.on_nodes(_catalogue.DEPLOY, absent[Absence.BARE])
+    bring_back = f"Bring {_text.join_names(lost, 12)} back."
+    if absent[Absence.NOT_INSTALLED]:
+        names = _text.join_names(absent[Absence.NOT_INSTALLED], 12)
+        remedy = f"Install your orchestrator on {names}. Replace <url> with its repository."
+        return remedy, _findings.with_node_names(_catalogue.DEPLOY, absent[Absence.NOT_INSTALLED])
     if absent[Absence.STUCK]:
         remedy = (
             "Check that the voters reach each other at their HTTP ports. If they do, restart "
-            f"{_text.names(absent[Absence.STUCK], 12)} manually, one at a time. This command shows their logs."
+            f"{_text.join_names(absent[Absence.STUCK], 12)} manually, one at a time. This command shows their logs."
         )
-        return remedy, _findings.on_nodes(_catalogue.LOG, absent[Absence.STUCK])
+        return remedy, _findings.with_node_names(_catalogue.SHOW_LOG, absent[Absence.STUCK])
     if absent[Absence.UNVERIFIED] and not (lost or maybe_running):
         return _catalogue.CATALOGUE["QUORUM_UNKNOWN"].remedy, _catalogue.DIAGNOSE
     if absent[Absence.SLOW] and not (lost or maybe_running):
-        return f"Reduce the load on {_text.names(absent[Absence.SLOW], 12)}, then check again.", _catalogue.DIAGNOSE
+        return (
+            f"Reduce the load on {_text.join_names(absent[Absence.SLOW], 12)}, then check again.",
+            _catalogue.DIAGNOSE,
+        )
     if not usable or (maybe_running and not (has_quorum and absent[Absence.SILENT])):
         # Either the machines are running, or the controller itself has no connection.
         names = maybe_running or lost
-        return f"Restore SSH access to {_text.names(names, 12)}.", _findings.on_nodes(_catalogue.PING, names)
+        return f"Restore SSH access to {_text.join_names(names, 12)}.", _findings.with_node_names(
+            _catalogue.PING, names
+        )
     if not has_quorum:
         return f"{bring_back} Only if they are permanently gone:", removal_command(
             lost or absent[Absence.GONE], usable, voters
@@ -240,16 +245,16 @@ def removal_command(lost: t.Sequence[str], usable: t.Sequence[str], voters: t.Se
     return f"{_catalogue.RECOVER} -e p2p_survivors={survivors} -e p2p_gone={gone}"
 
 
-def beyond_limit(finding: Finding, names: t.Sequence[str]) -> Finding:
+def with_limit_remedy(finding: Finding, names: t.Sequence[str]) -> Finding:
     """Adapt the remedy of a quorum finding if these voters outside the run's limit may merely be stopped."""
     if not names or finding["repairable"]:
         return finding
-    remedy = f"Run without --limit: {_text.names(names, 12)} may merely be stopped, and a run can start them."
+    remedy = f"Run without --limit: {_text.join_names(names, 12)} may merely be stopped, and a run can start them."
     return {**finding, "remedy": remedy, "first": _catalogue.STABILIZE}
 
 
 def with_replacements(
-    findings: t.Sequence[Finding], cluster: Cluster, state: State, observations: Observations, online: bool
+    findings: t.Sequence[Finding], cluster: Cluster, state: ClusterState, observations: Observations, online: bool
 ) -> list[Finding]:
     """Add to the findings how to replace voters that are gone or unfit. A new machine needs the fewest changes.
 

@@ -11,16 +11,16 @@ import typing as t
 SEVERITIES = ("critical", "high", "medium", "low", "info")
 
 # The stages of a run that can repair a finding.
-FILE = "hosts file"
-CONFIGURE = "configure"
-RESTART = "restart"
-OVERLAY = "overlay"
-LEADER = "leader"
+STAGE_HOSTS_FILE = "hosts file"
+STAGE_CONFIGURE = "configure"
+STAGE_RESTART = "restart"
+STAGE_TAILSCALE = "overlay"
+STAGE_LEADER = "leader"
 
 
 # The ranks that order findings of equal severity: a CAUSE leads to other findings, a CONSEQUENCE follows from others,
 # and a DIFFERENCE only concerns files or revisions. All other findings are INDEPENDENT.
-CAUSE, FAULT, CONSEQUENCE, DIFFERENCE = range(4)
+CAUSE, INDEPENDENT, CONSEQUENCE, DIFFERENCE = range(4)
 
 
 STABILIZE = "ansible-playbook ringrift.p2p.stabilize"
@@ -32,7 +32,7 @@ DEPLOY = f"{STABILIZE_NODE} -e orchestrator_source=git -e orchestrator_repositor
 PING = "ansible NODE -m ping -vvv"
 
 
-class Code(t.NamedTuple):
+class CatalogueEntry(t.NamedTuple):
     """One entry of the catalogue."""
 
     severity: str
@@ -40,24 +40,24 @@ class Code(t.NamedTuple):
     # How to resolve it.
     remedy: str
     # What it means, or what to do next, if the finding remains.
-    stays: str
+    if_unresolved: str
     # The stage that repairs it, or None if an operator has to.
     repair: str | None = None
-    rank: int = FAULT
+    rank: int = INDEPENDENT
     # The first command to run. NODE is replaced with the nodes, and the operator fills in placeholders such as <url>.
     first: str = STABILIZE_NODE
 
 
-def on_node(command_line: str) -> str:
+def node_command(command_line: str) -> str:
     """Return the Ansible command that runs a command line on the node."""
     return f"ansible NODE -b -m command -a '{command_line}'"
 
 
-LOG = on_node("journalctl -u ringrift-p2p -n 50")
+SHOW_LOG = node_command("journalctl -u ringrift-p2p -n 50")
 
 
-CATALOGUE: dict[str, Code] = {
-    "CONTROLLER_OFFLINE": Code(
+CATALOGUE: dict[str, CatalogueEntry] = {
+    "CONTROLLER_OFFLINE": CatalogueEntry(
         "critical",
         "This machine cannot check any node",
         "Check this machine's network, VPN and SSH key, and any firewall on the way. The state of the cluster is "
@@ -66,7 +66,7 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first="ansible p2p -m ping",
     ),
-    "UNREACHABLE": Code(
+    "UNREACHABLE": CatalogueEntry(
         "critical",
         "Cannot log in to the node or run anything on it",
         "Check that the machine is running, that its address, user and key in the hosts file are correct, that the "
@@ -76,7 +76,7 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first=PING,
     ),
-    "MACHINE_GONE": Code(
+    "MACHINE_GONE": CatalogueEntry(
         "medium",
         "The machine has been unreachable for a long time and is probably terminated",
         "If it is terminated, confirm that with `p2p_gone`. The run then sets `status: terminated` in the hosts "
@@ -85,14 +85,14 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first=f"{STABILIZE} -e p2p_gone=NODE",
     ),
-    "NOT_LISTED": Code(
+    "NOT_LISTED": CatalogueEntry(
         "medium",
         "A node has joined the cluster but is not a member in the hosts file",
         "Add the node to the hosts file, or stop its orchestrator. Runs do not repair it or report when it is down.",
         "Someone may run it on purpose. The leader can also launch machines.",
         first="curl -m 3 http://<address>/health",
     ),
-    "QUORUM_AT_RISK": Code(
+    "QUORUM_AT_RISK": CatalogueEntry(
         "critical",
         "Quorum is lost, or one more voter failure would lose it",
         "`stabilize` starts the voters that it can reach before it stops anything. Bring the others back yourself, "
@@ -100,11 +100,11 @@ CATALOGUE: dict[str, Code] = {
         "If a voter is permanently gone, put the address of a new machine into its entry in the hosts file, or "
         f"remove it with `{STABILIZE} -e p2p_gone=<node>`. If most voters are permanently gone, run `{RECOVER} -e "
         "p2p_survivors=<survivors> -e p2p_gone=<lost-voters>`.",
-        repair=RESTART,
+        repair=STAGE_RESTART,
         rank=CONSEQUENCE,
         first=STABILIZE,
     ),
-    "QUORUM_UNKNOWN": Code(
+    "QUORUM_UNKNOWN": CatalogueEntry(
         "high",
         "Cannot verify quorum, because some voters could not be checked",
         "Fix what keeps the voters from being checked, then check again. Do not restart them: they may be healthy.",
@@ -112,17 +112,17 @@ CATALOGUE: dict[str, Code] = {
         rank=CONSEQUENCE,
         first=DIAGNOSE,
     ),
-    "LEADER_DISAGREEMENT": Code(
+    "LEADER_DISAGREEMENT": CatalogueEntry(
         "critical",
         "The voters disagree on the leader",
         "`stabilize` restarts the nodes that disagree, one at a time. The evidence lists them, or explains why a "
         "restart would not help.",
         'See "Leaders" in operating.md.',
-        repair=RESTART,
+        repair=STAGE_RESTART,
         rank=CONSEQUENCE,
         first=STABILIZE,
     ),
-    "LEADER_DOWN": Code(
+    "LEADER_DOWN": CatalogueEntry(
         "critical",
         "The preferred leader is down or does not lead",
         "Start its orchestrator, or make another node the leader. The command proposes a suitable one.",
@@ -130,7 +130,7 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first=f"{STABILIZE} -e p2p_leader=<node>",
     ),
-    "LEADER_UNMANAGED": Code(
+    "LEADER_UNMANAGED": CatalogueEntry(
         "critical",
         "An unmanaged machine acts as a second leader",
         "Run the printed commands on that machine, or hand leadership to it.",
@@ -138,33 +138,33 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first=f"{STABILIZE} -e p2p_leader=NODE",
     ),
-    "RAFT_ELECTS": Code(
+    "RAFT_ELECTS": CatalogueEntry(
         "high",
         "Raft elects a second leader",
         "`stabilize` sets RINGRIFT_RAFT_ENABLED=false on a majority of the voters, one at a time. The other voters "
         "need no restart.",
         "Remove RINGRIFT_RAFT_ENABLED from `orchestrator_environment`.",
-        repair=CONFIGURE,
+        repair=STAGE_CONFIGURE,
         rank=CAUSE,
         first=STABILIZE,
     ),
-    "LEADER_ASTRAY": Code(
+    "LEADER_ASTRAY": CatalogueEntry(
         "high",
         "The node acts as a second leader or follows the wrong one",
         "`stabilize` restarts the orchestrator when the quorum guard allows it.",
         "Check whether the node also has COORDINATOR_ENV or LEADER_FORCED.",
-        repair=RESTART,
+        repair=STAGE_RESTART,
         rank=CONSEQUENCE,
     ),
-    "SERVICE_DOWN": Code(
+    "SERVICE_DOWN": CatalogueEntry(
         "critical",
         "The orchestrator is not running",
         "`stabilize` configures and starts the service.",
         "Read its log with `journalctl -u ringrift-p2p -n 50`. In a container, read "
         "`/var/log/ringrift/orchestrator.log`.",
-        repair=RESTART,
+        repair=STAGE_RESTART,
     ),
-    "NO_ORCHESTRATOR": Code(
+    "NO_ORCHESTRATOR": CatalogueEntry(
         "medium",
         "No orchestrator is installed, so runs skip the node",
         "Install yours from its repository (`orchestrator_source: git`) or from a directory on the controller "
@@ -173,15 +173,15 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first=DEPLOY,
     ),
-    "NOT_STARTED": Code(
+    "NOT_STARTED": CatalogueEntry(
         "high",
         "The run could not bring the node back into the cluster",
         "Fix the cause shown in the evidence on the node, then run `stabilize` again.",
         "Each run tries again and restores the old configuration if it fails. Other nodes are still repaired.",
         rank=CAUSE,
-        first=LOG,
+        first=SHOW_LOG,
     ),
-    "BUSY": Code(
+    "BUSY": CatalogueEntry(
         "medium",
         "The run skipped the node because a restart would kill its jobs",
         f"Run again when the jobs have finished. To restart now and lose them, run `{STABILIZE_NODE} -e "
@@ -189,15 +189,15 @@ CATALOGUE: dict[str, Code] = {
         "Each run waits up to `p2p_busy_wait` seconds. Files that it wrote take effect at the next start.",
         rank=CAUSE,
     ),
-    "SERVICE_HUNG": Code(
+    "SERVICE_HUNG": CatalogueEntry(
         "critical",
         "The orchestrator is running but does not respond",
         "`stabilize` restarts the orchestrator when the quorum guard allows it.",
         "Check the node for LOOP_BLOCKED, DISK_LOW and MEMORY_KILLS. If it hangs again, the orchestrator has a bug.",
-        repair=RESTART,
+        repair=STAGE_RESTART,
         rank=CONSEQUENCE,
     ),
-    "SERVICE_SLOW": Code(
+    "SERVICE_SLOW": CatalogueEntry(
         "low",
         "The orchestrator responds too slowly",
         "Reduce the load on the node. Runs do not restart it, because a timeout does not prove that it hangs.",
@@ -205,32 +205,32 @@ CATALOGUE: dict[str, Code] = {
         "quorum.",
         first=f"{DIAGNOSE} -l NODE",
     ),
-    "STATUS_UNREADABLE": Code(
+    "STATUS_UNREADABLE": CatalogueEntry(
         "high",
         "The orchestrator responds, but its /status cannot be read",
         "Reduce the state that the orchestrator reports, or upgrade it. Runs do not restart a node for this.",
         "Without /status, runs cannot see which heartbeats the node receives. docs/reports.md lists the size limit.",
         rank=CAUSE,
-        first=on_node("curl -sS -m 10 -o /dev/null -w %{http_code},%{size_download} http://127.0.0.1:8770/status"),
+        first=node_command("curl -sS -m 10 -o /dev/null -w %{http_code},%{size_download} http://127.0.0.1:8770/status"),
     ),
-    "PORT_TAKEN": Code(
+    "PORT_TAKEN": CatalogueEntry(
         "high",
         "Another program is listening on the orchestrator's port",
         "Stop that program or move it to another port, then run `stabilize`.",
         "The orchestrator cannot start while the port is taken. Runs never stop other programs.",
         rank=CAUSE,
-        first=on_node("ss -ltnp"),
+        first=node_command("ss -ltnp"),
     ),
-    "START_LIMIT_HIT": Code(
+    "START_LIMIT_HIT": CatalogueEntry(
         "high",
         "systemd has stopped restarting the service, because it failed too often",
         "`stabilize` resets the unit's failed state and starts it. If it fails again, fix the error at the end of "
         "its log.",
         "Check the node for IMPORTS_BROKEN, STALE_LOCK, PORT_TAKEN and DISK_LOW.",
-        repair=RESTART,
+        repair=STAGE_RESTART,
         rank=CAUSE,
     ),
-    "STARTING": Code(
+    "STARTING": CatalogueEntry(
         "low",
         "The orchestrator has just started and may need more time",
         "Check again in a few minutes.",
@@ -238,92 +238,92 @@ CATALOGUE: dict[str, Code] = {
         rank=CONSEQUENCE,
         first=f"{DIAGNOSE} -l NODE",
     ),
-    "STALE_LOCK": Code(
+    "STALE_LOCK": CatalogueEntry(
         "high",
         "A stale lock keeps the orchestrator from starting",
         "`stabilize` resets the lock, or moves it to quarantine if it is a PID file. Every later start does the same.",
         "Something recreates the lock. Check the node for RIVAL_MANAGER and DUPLICATE_PROCESS.",
-        repair=CONFIGURE,
+        repair=STAGE_CONFIGURE,
         rank=CAUSE,
     ),
-    "LOCK_UNDECIDED": Code(
+    "LOCK_UNDECIDED": CatalogueEntry(
         "medium",
         "Cannot determine whether the owner of a lock file is alive",
         "Inspect the file, and delete it if its owner is gone.",
         "Runs never touch this file. If the orchestrator does not start, its log shows which lock it waits for.",
-        first=on_node("ls -l <file>"),
+        first=node_command("ls -l <file>"),
     ),
-    "DUPLICATE_PROCESS": Code(
+    "DUPLICATE_PROCESS": CatalogueEntry(
         "high",
         "More than one orchestrator is running on the node",
         "`stabilize` gracefully stops every orchestrator except the one that belongs to the service.",
         "Something starts them again. See RIVAL_MANAGER, START_CONFLICT and REMOTE_HEALER.",
-        repair=RESTART,
+        repair=STAGE_RESTART,
         rank=CAUSE,
     ),
-    "RIVAL_MANAGER": Code(
+    "RIVAL_MANAGER": CatalogueEntry(
         "high",
         "Another watchdog restarts or kills the orchestrator",
         "`stabilize` pauses the watchdog while it works on the node. To disable it permanently, set "
         "`orchestrator_disable_rivals` or remove it yourself.",
         "Remove the watchdog shown in the evidence.",
-        repair=CONFIGURE,
+        repair=STAGE_CONFIGURE,
         first=f"{STABILIZE_NODE} -e orchestrator_disable_rivals=true",
     ),
-    "NODE_ID_MISMATCH": Code(
+    "NODE_ID_MISMATCH": CatalogueEntry(
         "high",
         "The node ID differs from the name in the hosts file",
         "`stabilize` writes the correct ID to /etc/ringrift/node-id.",
         "Look for `--node-id` and `RINGRIFT_NODE_ID` in the node's original startup configuration.",
-        repair=CONFIGURE,
+        repair=STAGE_CONFIGURE,
         rank=CAUSE,
     ),
-    "SEEDS_OVERLAY_ONLY": Code(
+    "SEEDS_OVERLAY_ONLY": CatalogueEntry(
         "high",
         "The node is not on Tailscale, but all its seeds are Tailscale addresses",
         "`stabilize` puts public seeds first in the node's command line, environment and source code.",
         "No public seed responds to the node (see SEED_DEAD and SEEDS_REFUSED). Add others to `p2p_pinned_seeds`.",
-        repair=CONFIGURE,
+        repair=STAGE_CONFIGURE,
         rank=CAUSE,
     ),
-    "SEEDS_UNREACHABLE": Code(
+    "SEEDS_UNREACHABLE": CatalogueEntry(
         "high",
         "The node cannot reach any of its first six seeds",
         "`stabilize` gives the node seeds that similar nodes can reach.",
         "Run `curl -m 3 http://<seed>/health` on the node, then check its firewalls.",
-        repair=CONFIGURE,
+        repair=STAGE_CONFIGURE,
     ),
-    "SEED_DEAD": Code(
+    "SEED_DEAD": CatalogueEntry(
         "medium",
         "A seed was left out because no node that needs it can reach it",
         "Check its address in the hosts file or in `p2p_pinned_seeds`. Public addresses can change.",
         "This is harmless while enough other seeds respond. Remove the address from `p2p_pinned_seeds`.",
         first="curl -m 3 http://<address>/health",
     ),
-    "GPU_COORDINATOR": Code(
+    "GPU_COORDINATOR": CatalogueEntry(
         "medium",
         "A GPU node has the coordinator role, which disables training on it",
         "`stabilize` corrects `role` and `training_enabled` in the hosts file and in the nodes' copies of it.",
         "The hosts file could not be written. The `why` lines at the end of the run show the error.",
-        repair=FILE,
+        repair=STAGE_HOSTS_FILE,
         first=f"{STABILIZE} --check --diff",
     ),
-    "COORDINATOR_ENV": Code(
+    "COORDINATOR_ENV": CatalogueEntry(
         "medium",
         "RINGRIFT_IS_COORDINATOR is not set on exactly the right node",
         "`stabilize` sets the variable on the node that should lead, and removes it from all others.",
         "It is set in a file that runs do not change. The evidence shows where.",
-        repair=CONFIGURE,
+        repair=STAGE_CONFIGURE,
         rank=CAUSE,
     ),
-    "NAT_WITHOUT_RELAY": Code(
+    "NAT_WITHOUT_RELAY": CatalogueEntry(
         "high",
         "The node cannot accept connections and has no relay",
         "`stabilize` assigns a primary and a secondary relay.",
         "No relay is available for the node. See RELAY_SHORTAGE.",
-        repair=CONFIGURE,
+        repair=STAGE_CONFIGURE,
     ),
-    "RELAY_SHORTAGE": Code(
+    "RELAY_SHORTAGE": CatalogueEntry(
         "medium",
         "There are too few relays for the nodes behind NAT",
         "Set `p2p_add_relays` to mark the listed candidates `relay_capable: true`, or add public nodes.",
@@ -331,41 +331,41 @@ CATALOGUE: dict[str, Code] = {
         "many clients, give some clients another `relay_primary` in the hosts file.",
         first=f"{STABILIZE} -e p2p_add_relays=true",
     ),
-    "LOOP_BLOCKED": Code(
+    "LOOP_BLOCKED": CatalogueEntry(
         "medium",
         "The orchestrator's event loop was blocked for too long",
         "If the machine is overloaded, give it more CPU. Otherwise, upgrade to an orchestrator that sends only "
         "changes, or reduce the state that it serializes at once.",
         "On an idle machine, the orchestrator itself is the cause, and only an upgrade helps.",
-        first=on_node("uptime"),
+        first=node_command("uptime"),
     ),
-    "CONFIG_DRIFT": Code(
+    "CONFIG_DRIFT": CatalogueEntry(
         "medium",
         "The node's configuration differs from the desired state",
         "`stabilize` rewrites the managed files as one generation.",
         "Something reverts the files, such as another tool, a cron job or the container's on-start script.",
-        repair=CONFIGURE,
+        repair=STAGE_CONFIGURE,
         rank=DIFFERENCE,
         first=f"{STABILIZE_NODE} --check --diff",
     ),
-    "RESTART_PENDING": Code(
+    "RESTART_PENDING": CatalogueEntry(
         "medium",
         "The orchestrator has not been restarted since its configuration or code changed",
         "`stabilize` restarts the orchestrator when the quorum guard allows it.",
         "The `why` lines at the end of the run show whether the guard refused or jobs were running. To restart now "
         f"and lose the jobs, run `{STABILIZE_NODE} -e p2p_busy=restart`.",
-        repair=RESTART,
+        repair=STAGE_RESTART,
         rank=CONSEQUENCE,
     ),
-    "NOT_CONNECTED": Code(
+    "NOT_CONNECTED": CatalogueEntry(
         "high",
         "The orchestrator is running, but no other node receives its heartbeats",
         "`stabilize` fixes the node's other findings, such as seeds, relays, node ID and token, and then restarts it.",
         "Run `curl -m 3 http://<voter>/health` on the node. Then see TOKEN_MISMATCH, CLOCK_SKEW and NODE_ID_MISMATCH.",
-        repair=RESTART,
+        repair=STAGE_RESTART,
         rank=CONSEQUENCE,
     ),
-    "NOT_HEARD": Code(
+    "NOT_HEARD": CatalogueEntry(
         "low",
         "Cannot determine whether the node is connected",
         "Check again. Too few other nodes responded in time, which is common on a busy cluster.",
@@ -373,7 +373,7 @@ CATALOGUE: dict[str, Code] = {
         rank=CONSEQUENCE,
         first=DIAGNOSE,
     ),
-    "VOTER_NOT_VOTING": Code(
+    "VOTER_NOT_VOTING": CatalogueEntry(
         "high",
         "A voter responds but does not vote",
         "A voter that lost its state votes again as soon as a majority of all voters agrees on a leader without it.",
@@ -381,64 +381,64 @@ CATALOGUE: dict[str, Code] = {
         rank=CONSEQUENCE,
         first=STABILIZE,
     ),
-    "VOTER_UNFIT": Code(
+    "VOTER_UNFIT": CatalogueEntry(
         "high",
         "A node in the voter list cannot be a voter",
         "Choose another voter in `p2p_voters`, or correct the entry.",
         "The node counts as a voter that is down, so the cluster can lose one voter fewer.",
         first=f"{STABILIZE} --check --diff",
     ),
-    "TOKEN_MISMATCH": Code(
+    "TOKEN_MISMATCH": CatalogueEntry(
         "critical",
         "The cluster token differs between nodes, or is missing on some",
         "Set `orchestrator_cluster_token` in a vault file to the token that most nodes have. Run without --limit so "
         "that every node gets it. Later runs need the same setting.",
         "A node's original startup configuration sets another token. Remove it on the node shown in the evidence.",
-        repair=CONFIGURE,
+        repair=STAGE_CONFIGURE,
         rank=CAUSE,
         first=f"{STABILIZE} -e @<vault-file>",
     ),
-    "CLOCK_SKEW": Code(
+    "CLOCK_SKEW": CatalogueEntry(
         "medium",
         "The node's clock is wrong",
         "Start a time service on the node.",
         "A container uses the clock of its host, which only the provider can set.",
         rank=CAUSE,
-        first=on_node("timedatectl set-ntp true"),
+        first=node_command("timedatectl set-ntp true"),
     ),
-    "DISK_LOW": Code(
+    "DISK_LOW": CatalogueEntry(
         "medium",
         "The orchestrator's disk is almost full",
         "Free space on the node.",
         "When the disk is full, the orchestrator cannot save its state or start again.",
         rank=CAUSE,
-        first=on_node("df -h"),
+        first=node_command("df -h"),
     ),
-    "FILE_CONTRADICTION": Code(
+    "FILE_CONTRADICTION": CatalogueEntry(
         "low",
         "Two entries in the hosts file contradict each other",
         "Correct the entry in the hosts file.",
         "Runs use the value shown in the evidence.",
         first=f"{STABILIZE} --check --diff",
     ),
-    "FILE_MISSPELT": Code(
+    "FILE_MISSPELT": CatalogueEntry(
         "medium",
         "The hosts file has a misspelling that RingRift would misread",
         "`stabilize` uses the intended value and corrects the hosts file.",
         "Either the intended value is ambiguous and the evidence shows the line, or the hosts file could not be "
         "written and the `why` lines at the end of the run show the error.",
-        repair=FILE,
+        repair=STAGE_HOSTS_FILE,
         rank=CAUSE,
         first=f"{STABILIZE} --check --diff",
     ),
-    "FILE_BY_HAND": Code(
+    "FILE_BY_HAND": CatalogueEntry(
         "medium",
         "An entry in the hosts file needs a manual correction",
         "Make the change shown in the evidence, or rewrite the entry with one key per line.",
         "Runs continue without this change.",
         first=f"{STABILIZE} --check --diff",
     ),
-    "ENGINE_UNSAFE": Code(
+    "ENGINE_UNSAFE": CatalogueEntry(
         "high",
         "The node has a version or setting that is known to be unsafe",
         "Upgrade or disable the component shown in the evidence.",
@@ -446,22 +446,22 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first=f"{DIAGNOSE} -l NODE",
     ),
-    "SEEDS_NOT_LASTING": Code(
+    "SEEDS_NOT_LASTING": CatalogueEntry(
         "low",
         "The node updates its own checkout, which reverts the seeds in its source code",
         "No action is needed. The seeds on the command line and in the environment are kept.",
         "This is harmless.",
         first=f"{DIAGNOSE} -l NODE",
     ),
-    "IMPORTS_BROKEN": Code(
+    "IMPORTS_BROKEN": CatalogueEntry(
         "high",
         "The orchestrator cannot start because an import fails",
         "Install the missing package for the interpreter shown in the evidence.",
         "The node stays down until the package is installed.",
         rank=CAUSE,
-        first=on_node("env PIP_BREAK_SYSTEM_PACKAGES=1 <python> -m pip install <package>"),
+        first=node_command("env PIP_BREAK_SYSTEM_PACKAGES=1 <python> -m pip install <package>"),
     ),
-    "OBSERVATION_INVALID": Code(
+    "OBSERVATION_INVALID": CatalogueEntry(
         "high",
         "The node returned an invalid response, so its state is unknown",
         "Inspect the node. Something on it alters the module's output, or it ran out of time or memory.",
@@ -469,32 +469,32 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first="ansible NODE -b -m ringrift.p2p.node_info -a node_id=NODE -vvv",
     ),
-    "START_CONFLICT": Code(
+    "START_CONFLICT": CatalogueEntry(
         "high",
         "Several services or scripts start an orchestrator on the node",
         "Keep only the service. Disable the other units in the evidence, and remove the start command from other "
         "scripts.",
         "At the next boot, whichever starts first gets the port.",
         rank=CAUSE,
-        first=on_node("systemctl disable --now <unit>"),
+        first=node_command("systemctl disable --now <unit>"),
     ),
-    "NOT_ENABLED": Code(
+    "NOT_ENABLED": CatalogueEntry(
         "medium",
         "The orchestrator is running but will not start after a reboot",
         "Enable its unit.",
         "After its next reboot, the node stays disconnected until a run starts it.",
-        first=on_node("systemctl enable ringrift-p2p"),
+        first=node_command("systemctl enable ringrift-p2p"),
     ),
-    "HOSTS_FILE_SPREADING": Code(
+    "HOSTS_FILE_SPREADING": CatalogueEntry(
         "medium",
         "The node has a newer hosts file, which RingRift will copy to all other nodes",
         "Compare it with yours, because someone may have edited it on the node. Merge the changes into your file, "
         "or replace the node's copy.",
         "Something on the node keeps rewriting the file.",
         rank=CAUSE,
-        first=on_node("cat <path>"),
+        first=node_command("cat <path>"),
     ),
-    "HOSTS_FILE_OLDER": Code(
+    "HOSTS_FILE_OLDER": CatalogueEntry(
         "high",
         "The voters have a newer hosts file than this run",
         "Compare the files and merge what is missing into yours. If yours is correct, `touch` it. Until then, runs "
@@ -503,32 +503,32 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first=DIAGNOSE,
     ),
-    "PORT_CLOSED": Code(
+    "PORT_CLOSED": CatalogueEntry(
         "high",
         "The node's firewall blocks other nodes",
         "Open the orchestrator's port in the node's firewall. The rule in the evidence lasts until the next boot, "
         "so add it to the firewall's configuration too.",
         "Check the provider's console for another firewall in front of the machine.",
         rank=CAUSE,
-        first=on_node("nft list ruleset"),
+        first=node_command("nft list ruleset"),
     ),
-    "SAME_MACHINE": Code(
+    "SAME_MACHINE": CatalogueEntry(
         "high",
         "Two entries in the hosts file point to the same machine",
         "Remove the entry or correct its address. Until then, runs skip it.",
         "The provider may have reassigned the address of a terminated machine.",
         rank=CAUSE,
-        first=on_node("hostname"),
+        first=node_command("hostname"),
     ),
-    "STARTED_ELSEWHERE": Code(
+    "STARTED_ELSEWHERE": CatalogueEntry(
         "low",
         "The orchestrator runs outside the node's process tree, for example in a container",
         "Manage it where it was started. Runs skip the node.",
         "To let runs manage it, stop it there and set `orchestrator_source` for the node.",
         rank=CAUSE,
-        first=on_node("ss -ltnp"),
+        first=node_command("ss -ltnp"),
     ),
-    "VOTERS_DIFFER": Code(
+    "VOTERS_DIFFER": CatalogueEntry(
         "medium",
         "The node's voter list differs from the hosts file",
         "A run without --limit gives all voters the list from the hosts file and removes RINGRIFT_P2P_VOTERS.",
@@ -536,17 +536,17 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first=STABILIZE,
     ),
-    "LEADER_FORCED": Code(
+    "LEADER_FORCED": CatalogueEntry(
         "high",
         "The node has the forced-leader flag but is not the coordinator",
         "The flag survives restarts. `stabilize` clears it if there are several leaders, or if you set "
         "`orchestrator_reset_leader`.",
         "Something sets the flag again. See RIVAL_MANAGER and REMOTE_HEALER.",
-        repair=LEADER,
+        repair=STAGE_LEADER,
         rank=CAUSE,
         first=f"{STABILIZE_NODE} -e orchestrator_reset_leader=true",
     ),
-    "LEADER_UNKNOWN": Code(
+    "LEADER_UNKNOWN": CatalogueEntry(
         "high",
         "The preferred leader is not in the hosts file, and no node sees it",
         "Correct or remove `preferred_leader` in the hosts file. If it is your own machine, start its orchestrator. "
@@ -555,75 +555,75 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first=f"{STABILIZE} --check --diff",
     ),
-    "REVISION_SKEW": Code(
+    "REVISION_SKEW": CatalogueEntry(
         "low",
         "The nodes run different revisions of the orchestrator",
         f"Run `{STABILIZE} -e orchestrator_update=true` to bring all checkouts to one revision.",
         "This is harmless as long as the revisions use the same protocol.",
         first=f"{STABILIZE} -e orchestrator_update=true --check --diff",
     ),
-    "MEMORY_KILLS": Code(
+    "MEMORY_KILLS": CatalogueEntry(
         "medium",
         "The kernel's OOM killer has killed processes on the node",
         "Run fewer jobs on the node, or give it more memory.",
         "The orchestrator may be killed next.",
         rank=CAUSE,
-        first=on_node("journalctl -k -n 50"),
+        first=node_command("journalctl -k -n 50"),
     ),
-    "RESTART_LOOP": Code(
+    "RESTART_LOOP": CatalogueEntry(
         "high",
         "The service is in a restart loop",
         "Fix the error at the end of its log. The finding is resolved once the service has run for ten minutes.",
         "Check the node for IMPORTS_BROKEN, STALE_LOCK, DISK_LOW and MEMORY_KILLS.",
-        first=LOG,
+        first=SHOW_LOG,
     ),
-    "DESCRIPTORS_LOW": Code(
+    "DESCRIPTORS_LOW": CatalogueEntry(
         "medium",
         "The orchestrator is running out of file descriptors",
         "Raise the limit. The command lasts until the next restart; set LimitNOFILE in the unit to make it permanent.",
         "New connections will fail and the node will disconnect. If the orchestrator leaks descriptors, a restart "
         "frees them.",
         rank=CAUSE,
-        first=on_node("prlimit --nofile=65536 --pid <pid>"),
+        first=node_command("prlimit --nofile=65536 --pid <pid>"),
     ),
-    "ZOMBIES": Code(
+    "ZOMBIES": CatalogueEntry(
         "low",
         "Zombie processes are accumulating on the node",
         "Restart their parent process. Start containers with an init process.",
         "Each zombie holds a process ID. When none are left, no new process can start.",
-        first=on_node("ps -eo ppid,stat,comm"),
+        first=node_command("ps -eo ppid,stat,comm"),
     ),
-    "GPU_UNUSABLE": Code(
+    "GPU_UNUSABLE": CatalogueEntry(
         "high",
         "A GPU is unusable",
         "Run nvidia-smi on the node, then reboot the machine. For a rented container, contact the provider.",
         "You are paying for a GPU that does no work. Replace the machine.",
-        first=on_node("nvidia-smi"),
+        first=node_command("nvidia-smi"),
     ),
-    "GPU_UNKNOWN": Code(
+    "GPU_UNKNOWN": CatalogueEntry(
         "medium",
         "Cannot determine whether the GPUs work",
         "Run nvidia-smi on the node.",
         "The GPUs are not counted as ready, and open alerts about them stay open.",
-        first=on_node("nvidia-smi"),
+        first=node_command("nvidia-smi"),
     ),
-    "TORCH_WITHOUT_CUDA": Code(
+    "TORCH_WITHOUT_CUDA": CatalogueEntry(
         "high",
         "The node's PyTorch build has no CUDA support",
         "When no job is running on the node, install the CUDA build of the same version.",
         "Training runs on the CPU. https://pytorch.org/get-started/previous-versions/ lists all builds.",
-        first=on_node(
+        first=node_command(
             "<python> -m pip install torch==<version>+cu128 --index-url https://download.pytorch.org/whl/cu128"
         ),
     ),
-    "TORCH_INCOMPATIBLE": Code(
+    "TORCH_INCOMPATIBLE": CatalogueEntry(
         "high",
         "The node's PyTorch build does not support its GPU or driver",
         "When no job is running on the node, install a build that matches both.",
         "Training fails or runs on the CPU. https://pytorch.org/get-started/previous-versions/ lists all builds.",
-        first=on_node("nvidia-smi"),
+        first=node_command("nvidia-smi"),
     ),
-    "TRAINING_KILLED": Code(
+    "TRAINING_KILLED": CatalogueEntry(
         "high",
         "RingRift's orphan cleaner has killed a job",
         "The cleaner takes any long-running process with `selfplay` in its command line for an orphan, including a "
@@ -631,66 +631,66 @@ CATALOGUE: dict[str, Code] = {
         "through a symbolic link, and start it again.",
         "The cleaner kills such a training about 15 minutes after it starts. The finding is resolved when the line "
         "is no longer among the orchestrator's recent log lines.",
-        first=LOG,
+        first=SHOW_LOG,
     ),
-    "OVERLAY_DOWN": Code(
+    "OVERLAY_DOWN": CatalogueEntry(
         "high",
         "The node is not on Tailscale at the address in the hosts file",
         "Run the command from the evidence on the node, or correct the entry in the hosts file. If the daemon is "
         "merely stopped, `stabilize` starts it.",
         "The node still works over public addresses. Nodes that know only its Tailscale address cannot reach it.",
         rank=CAUSE,
-        first=on_node("tailscale status"),
+        first=node_command("tailscale status"),
     ),
-    "OVERLAY_STOPPED": Code(
+    "OVERLAY_STOPPED": CatalogueEntry(
         "high",
         "Someone has disconnected the node from Tailscale",
         "Run `tailscale up` on the node.",
         "Someone ran `tailscale down`, perhaps on purpose. Ask before you reconnect it.",
         rank=CAUSE,
-        first=on_node("tailscale up"),
+        first=node_command("tailscale up"),
     ),
-    "OVERLAY_OFFLINE": Code(
+    "OVERLAY_OFFLINE": CatalogueEntry(
         "high",
         "Tailscale is running on the node but is not connected to its network",
         "Check in Tailscale's admin console whether the machine was removed. If so, log the node in again. "
         "Otherwise, check that it can reach the coordination server.",
         "Restarting the orchestrator does not help, so runs do not restart it for this.",
         rank=CAUSE,
-        first=on_node("tailscale status"),
+        first=node_command("tailscale status"),
     ),
-    "OVERLAY_KEY_EXPIRED": Code(
+    "OVERLAY_KEY_EXPIRED": CatalogueEntry(
         "high",
         "The node's Tailscale key has expired",
         "Log the node in again, or disable key expiry for it in Tailscale's admin console.",
         "A Tailscale admin can renew the key without access to the node.",
         rank=CAUSE,
-        first=on_node("tailscale up --force-reauth --auth-key=<key>"),
+        first=node_command("tailscale up --force-reauth --auth-key=<key>"),
     ),
-    "OVERLAY_KEY_EXPIRING": Code(
+    "OVERLAY_KEY_EXPIRING": CatalogueEntry(
         "high",
         "The node's Tailscale key expires within a week",
         "Extend the key or disable its expiry in Tailscale's admin console. This cannot be done on the node.",
         "When the key expires, the node drops off Tailscale and must log in again.",
         rank=CAUSE,
-        first=on_node("tailscale status"),
+        first=node_command("tailscale status"),
     ),
-    "OVERLAY_NOT_APPROVED": Code(
+    "OVERLAY_NOT_APPROVED": CatalogueEntry(
         "high",
         "The node is waiting for approval to join Tailscale",
         "Ask an admin to approve the machine in Tailscale's admin console. This cannot be done on the node.",
         "No admin has approved the machine yet.",
         rank=CAUSE,
-        first=on_node("tailscale status"),
+        first=node_command("tailscale status"),
     ),
-    "FIREWALL_MISSING": Code(
+    "FIREWALL_MISSING": CatalogueEntry(
         "medium",
         "`orchestrator_firewall` is set, but the firewall is not active",
         "Fix what the evidence reports as missing.",
         "Anyone can reach the orchestrator's port on the node.",
         first=f"{STABILIZE_NODE} -e orchestrator_firewall=true",
     ),
-    "REMOTE_HEALER": Code(
+    "REMOTE_HEALER": CatalogueEntry(
         "low",
         "Nodes can restart each other's orchestrators over SSH, even during a run",
         "Set RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED and RINGRIFT_CLUSTER_HEALING_ENABLED to 0 in "
@@ -700,7 +700,7 @@ CATALOGUE: dict[str, Code] = {
         "can restart nodes.",
         first=STABILIZE,
     ),
-    "HANG_RECOVERED": Code(
+    "HANG_RECOVERED": CatalogueEntry(
         "low",
         "The keeper restarted a hung orchestrator in the last 24 hours",
         "No action is needed if it happened once. The evidence shows what the process was doing.",
@@ -708,14 +708,14 @@ CATALOGUE: dict[str, Code] = {
         "`orchestrator_hang_seconds`.",
         first=f"{DIAGNOSE} -l NODE",
     ),
-    "UNPROTECTED": Code(
+    "UNPROTECTED": CatalogueEntry(
         "info",
         "The node would not recover from every failure by itself",
         "`protect` gives it the keeper without restarting anything.",
         "`protect` reports why it skipped the node. Its next restart by a run protects it, too.",
         first=PROTECT,
     ),
-    "LEADER_WITHOUT_STANDBY": Code(
+    "LEADER_WITHOUT_STANDBY": CatalogueEntry(
         "info",
         "The leader is a single point of failure",
         "RingRift's orchestrator does not fail over. Choose a successor now and give it `role: standby_coordinator`. "
@@ -723,7 +723,7 @@ CATALOGUE: dict[str, Code] = {
         "Schedule `diagnose` with `p2p_notify`, so that you learn of a dead leader at once.",
         first=DIAGNOSE,
     ),
-    "PIPELINE_MANAGER": Code(
+    "PIPELINE_MANAGER": CatalogueEntry(
         "low",
         "The training pipeline's manager can restart orchestrators",
         "Leave it running; runs never touch it. In its environment, RINGRIFT_P2P_MAX_FAILURES=1000000 and "
@@ -732,7 +732,7 @@ CATALOGUE: dict[str, Code] = {
         "It can restart the orchestrator at any time without checking quorum, and it does so when quorum is lost.",
         first=f"{DIAGNOSE} -l NODE",
     ),
-    "SEEDS_REFUSED": Code(
+    "SEEDS_REFUSED": CatalogueEntry(
         "high",
         "Too few seeds are reachable for a class of nodes, so none were written",
         "Give more nodes an address that these nodes can reach (`p2p_public_host` in the hosts file), or add such "
@@ -741,7 +741,7 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first=f"{STABILIZE} --check --diff",
     ),
-    "PAUSED": Code(
+    "PAUSED": CatalogueEntry(
         "info",
         "Runs are paused and change nothing",
         "When the pause is no longer needed, resume the runs or remove `p2p_paused`.",
@@ -749,7 +749,7 @@ CATALOGUE: dict[str, Code] = {
         rank=CAUSE,
         first="ansible-playbook ringrift.p2p.resume",
     ),
-    "MAINTENANCE": Code(
+    "MAINTENANCE": CatalogueEntry(
         "info",
         "The node is in maintenance, so runs check it but do not change it",
         "When maintenance is finished, remove the node's `p2p_maintenance` and run again.",

@@ -12,7 +12,7 @@ import re
 import shlex
 import typing as t
 
-from .._base._causes import Cause
+from .._base._failure_causes import FailureCause
 from ._catalogue import CATALOGUE, SEVERITIES
 
 Severity = t.Annotated[str, {"enum": list(SEVERITIES)}]
@@ -60,7 +60,7 @@ class Finding(BasicFinding, _Details):
     """A finding, including the keys that only some findings have."""
 
 
-class Details(_Details, total=False):
+class FindingDetails(_Details, total=False):
     """The optional keys that `make` accepts."""
 
     first: str | None
@@ -75,7 +75,7 @@ def make(
     summary: str | None = None,
     remedy: str | None = None,
     severity: str | None = None,
-    **details: t.Unpack[Details],
+    **details: t.Unpack[FindingDetails],
 ) -> Finding:
     """Create a finding. Texts that are not passed come from the catalogue. Raises KeyError for an unknown code."""
     entry = CATALOGUE[code]
@@ -92,7 +92,7 @@ def make(
     return t.cast(Finding, {**finding, **details})
 
 
-def with_cause(finding: Finding, cause: Cause | None) -> Finding:
+def with_cause(finding: Finding, cause: FailureCause | None) -> Finding:
     """Return the finding with the reason why a node can't be checked, if that is known."""
     return {**finding, "cause": {"meaning": cause.meaning, "remedy": cause.remedy}} if cause else finding
 
@@ -102,12 +102,12 @@ def without_repair(finding: Finding) -> Finding:
     return {**finding, "repairable": False, "repair": None}
 
 
-def for_person(finding: Finding, first: str) -> Finding:
+def requiring_operator(finding: Finding, first: str) -> Finding:
     """Return a copy of the finding that only an operator can resolve, with `first` as the command to start with."""
     return {**without_repair(finding), "first": first, "missed": True}
 
 
-def order(findings: t.Iterable[Finding]) -> list[Finding]:
+def sort_findings(findings: t.Iterable[Finding]) -> list[Finding]:
     """Sort findings as all output shows them: the most severe first, causes before consequences, then by node."""
     return sorted(
         findings, key=lambda finding: (*_priority(finding), finding["node"] or "", finding["code"], finding["evidence"])
@@ -128,10 +128,10 @@ def first_command(findings: t.Sequence[BasicFinding]) -> str:
     nodes = list(
         dict.fromkeys(finding["node"] for finding in findings if finding["node"] and finding.get("first") == command)
     )
-    return on_nodes(command or CATALOGUE[findings[0]["code"]].first, nodes)
+    return with_node_names(command or CATALOGUE[findings[0]["code"]].first, nodes)
 
 
-def on_nodes(command: str, nodes: t.Sequence[str]) -> str:
+def with_node_names(command: str, nodes: t.Sequence[str]) -> str:
     """Replace NODE in a command with these nodes. The names are quoted, because they may come from other nodes."""
     pattern = shlex.quote(",".join(nodes)) if nodes else "<node>"
     return re.sub(r"\bNODE\b", lambda _match: pattern, command)
@@ -174,6 +174,6 @@ def as_markdown() -> str:
             "",
             f"- Remedy: {entry.remedy}",
             f"- First command: `{entry.first}`",
-            f"- If it remains: {entry.stays}",
+            f"- If it remains: {entry.if_unresolved}",
         ]
-    return on_nodes("\n".join(lines) + "\n", [])
+    return with_node_names("\n".join(lines) + "\n", [])

@@ -12,16 +12,16 @@ import re
 import typing as t
 
 from ...module_utils._node import address as addresses
-from .._base import _names, _providers
+from .._base import _name_matching, _providers
 from .._base._host import Host
 from .._findings import _findings
 from .._findings._findings import Finding
 from . import _gpu_roles, _values
 from ._hosts_edit import Edits
-from ._shapes import Cluster
 from ._spelling import Correction
+from ._types import Cluster
 from ._values import EXCLUDING_STATUS
-from ._yaml_lines import Fault
+from ._yaml_tree import ValidationError
 
 _AS_WRITTEN = "Runs use it as written, as RingRift does. Correct it, or mute the finding if it is intended."
 _GONE_WORDS = re.compile(r"\b(terminated|destroyed|decommissioned|retired|deleted)\b", re.IGNORECASE)
@@ -66,16 +66,16 @@ def find(
     return findings + _shared_address_findings(cluster)
 
 
-def misspelt(corrections: t.Iterable[Correction], source: str) -> list[Finding]:
+def misspelling_findings(corrections: t.Iterable[Correction], source: str) -> list[Finding]:
     """Return a finding for each misspelt name, key or value."""
     findings = []
     for correction in corrections:
-        summary = f"{_names.quoted(correction.before)} should be {_values.shown(correction.after)}"
+        summary = f"{_name_matching.quote_name(correction.before)} should be {_values.format_value(correction.after)}"
         findings.append(_finding(source, "FILE_MISSPELT", None, correction.line, correction.path, summary))
     return findings
 
 
-def accepted(errors: t.Iterable[Fault], source: str) -> list[Finding]:
+def accepted_error_findings(errors: t.Iterable[ValidationError], source: str) -> list[Finding]:
     """Return a finding for each value that may be a mistake, but that runs use as written and don't correct."""
     return [
         _findings.without_repair(
@@ -100,11 +100,13 @@ def repeated_names(repeated: t.Mapping[str, t.Mapping[str, int]], source: str) -
     return findings
 
 
-def by_hand(blocked: t.Mapping[str, t.Sequence[str]], edits: Edits) -> list[Finding]:
+def manual_edit_findings(blocked: t.Mapping[str, t.Sequence[str]], edits: Edits) -> list[Finding]:
     """Return a finding for each host whose entry can't be edited. `blocked` has the reasons for each such host."""
     return [
         _findings.make(
-            "FILE_BY_HAND", name, [*(f"{key}: {_values.shown(value)}" for key, value in edits[name].items()), *problems]
+            "FILE_BY_HAND",
+            name,
+            [*(f"{key}: {_values.format_value(value)}" for key, value in edits[name].items()), *problems],
         )
         for name, problems in blocked.items()
     ]
@@ -144,8 +146,10 @@ def _contradictions(host: Host, hosts: t.Mapping[str, Host]) -> t.Iterator[_Cont
 
 def _provider_contradictions(host: Host) -> t.Iterator[_Contradiction]:
     provider, source = host["provider"], host["provider_evidence"]
-    others = [f"{key} says {other}" for key, other in _providers.of_ids(host["entry"]).items() if other != provider]
-    by_name = _providers.of_name(host["name"])
+    others = [
+        f"{key} says {other}" for key, other in _providers.from_id_keys(host["entry"]).items() if other != provider
+    ]
+    by_name = _providers.from_host_name(host["name"])
     if source not in ("option providers", "name", "none") and by_name and by_name != provider:
         others.append(f"the name says {by_name}")
     if others:
@@ -200,15 +204,17 @@ def _status_contradictions(host: Host) -> t.Iterator[_Contradiction]:
 def _address_contradictions(host: Host) -> t.Iterator[_Contradiction]:
     entry = host["entry"]
     if host["lacks_address"]:
-        address_keys = [key for key, value in entry.items() if addresses.is_number(addresses.split(str(value))[1])]
+        address_keys = [
+            key for key, value in entry.items() if addresses.is_ip_address(addresses.split_ssh_target(str(value))[1])
+        ]
         advice = "Write it as ssh_host." if address_keys else "Set its address in ssh_host."
         summary = f"The node is excluded, because {host['excluded_reason']}"
         summary += f"; {address_keys[0]} is not read" if address_keys else ""
         remedy = f"{advice} To exclude it on purpose, set a status such as offline."
         yield _Contradiction(address_keys[0] if address_keys else None, summary, remedy, severity="medium")
     target = str(entry.get("ssh_host") or "")
-    command = _values.pasted(target)
-    user, _host, port = addresses.split(command.target if command else target)
+    command = _values.parse_ssh_command(target)
+    user, _host, port = addresses.split_ssh_target(command.target if command else target)
     for key, part, in_host, used in (
         ("ssh_user", "user", user, host["ssh_user"]),
         ("ssh_port", "port", port, host["ssh_port"]),
@@ -216,7 +222,7 @@ def _address_contradictions(host: Host) -> t.Iterator[_Contradiction]:
         if in_host and entry.get(key) and in_host != used:
             yield _Contradiction(key, f"ssh_host has the {part} {in_host}, but {key} is {used}; {key} takes precedence")
     for key, kind, meaning in (
-        ("tailscale_ip", addresses.OVERLAY, "a Tailscale address (100.64.0.0/10 or fd7a:115c:a1e0::/48)"),
+        ("tailscale_ip", addresses.TAILSCALE, "a Tailscale address (100.64.0.0/10 or fd7a:115c:a1e0::/48)"),
         ("p2p_public_host", addresses.PUBLIC, "a public address"),
     ):
         value = str(entry.get(key) or "").strip()

@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 import typing as t
 
-from .._base import _names, _switch
+from .._base import _booleans, _name_matching
 from .._base._host import Host
 from .._base._settings import GpuRole
 from ._hosts_edit import Edits
@@ -33,7 +33,7 @@ def is_discrete(gpu: str | None, vram_gb: float | None) -> bool:
     """Return whether a host has a discrete GPU, by the GPU's name or, if that is inconclusive, by its video memory."""
     if gpu is None:
         return bool(vram_gb)
-    name, switch = _names.bare(gpu), _switch.meant(gpu)
+    name, switch = _name_matching.strip_punctuation(gpu), _booleans.parse_boolean(gpu)
     if switch is not None:
         return switch
     if _NO_GPU.match(name) or _APPLE.search(name):
@@ -41,10 +41,10 @@ def is_discrete(gpu: str | None, vram_gb: float | None) -> bool:
     return bool(_GPU.search(name) and not _BUILT_IN.search(name)) or bool(vram_gb)
 
 
-def role_faults(gpu_role: object) -> list[str]:
+def validate_gpu_role(gpu_role: object) -> list[str]:
     """Return the validation errors of the setting `p2p_gpu_role`."""
     if isinstance(gpu_role, str):
-        if gpu_role.strip() and _names.folded(gpu_role) != "coordinator":
+        if gpu_role.strip() and _name_matching.canonical_form(gpu_role) != "coordinator":
             return []
         return [f"p2p_gpu_role is {gpu_role!r}; expected a role other than coordinator"]
     if not isinstance(gpu_role, dict) or not gpu_role:
@@ -55,7 +55,7 @@ def role_faults(gpu_role: object) -> list[str]:
             float(minimum)
         except (TypeError, ValueError):
             errors.append(f"p2p_gpu_role has the key {minimum!r}; expected a number, the minimum video memory in GB")
-        if not isinstance(role, str) or not role.strip() or _names.folded(role) == "coordinator":
+        if not isinstance(role, str) or not role.strip() or _name_matching.canonical_form(role) == "coordinator":
             errors.append(f"p2p_gpu_role[{minimum!r}] is {role!r}; expected a role other than coordinator")
     return errors
 

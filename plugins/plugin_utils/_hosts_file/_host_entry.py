@@ -12,10 +12,10 @@ import re
 import typing as t
 
 from ...module_utils._node import address as addresses
-from .._base import _providers, _switch
+from .._base import _booleans, _providers
 from .._base._host import Host
 from . import _gpu_roles, _values
-from ._yaml_lines import Fault, Node
+from ._yaml_tree import ValidationError, YamlNode
 
 DEFAULT_PORT = 8770
 DEFAULT_SSH_PORT = 22
@@ -31,7 +31,7 @@ class _SshTarget(t.NamedTuple):
     kind: str
 
 
-class Values(t.TypedDict, total=False):
+class EntryValues(t.TypedDict, total=False):
     """The keys of an entry that `_values.KINDS` converts. A value that is empty or invalid is None."""
 
     tailscale_ip: str | None
@@ -72,9 +72,9 @@ class Values(t.TypedDict, total=False):
 class Entry:
     """An entry with converted values. Invalid values are reported in `errors` and count as missing."""
 
-    def __init__(self, name: str, line: int, node: Node, patterns: t.Iterable[tuple[re.Pattern[str], str]]) -> None:
+    def __init__(self, name: str, line: int, node: YamlNode, patterns: t.Iterable[tuple[re.Pattern[str], str]]) -> None:
         self.name, self.line, self.node = name, line, node
-        self.faults: list[Fault] = []
+        self.errors: list[ValidationError] = []
         values = dict(node.data)
         for key, (_key, value) in node.members.items():
             if key in _values.KINDS:
@@ -83,13 +83,13 @@ class Entry:
                 except ValueError as exc:
                     values[key] = None
                     self._add_error(key, str(exc))
-        self.values = t.cast(Values, values)
-        self.provider, self.provider_evidence = _providers.decide(name, values, patterns)
+        self.values = t.cast(EntryValues, values)
+        self.provider, self.provider_evidence = _providers.detect(name, values, patterns)
 
     def _add_error(self, key: str, message: str, line_of: str | None = None, accepted: bool = False) -> None:
         """Record a validation error. Pass `line_of` if the invalid value is under a key other than `key`."""
         line = self.node.lines.get(line_of or key, self.line)
-        self.faults.append(Fault(f"hosts.{self.name}.{key}", line, 1, message, accepted))
+        self.errors.append(ValidationError(f"hosts.{self.name}.{key}", line, 1, message, accepted))
 
     def host(self, voter: bool, coordinator: bool) -> Host:
         """Build the host. `voter` and `coordinator` are true if any part of the file gives it that role."""
@@ -97,8 +97,8 @@ class Entry:
         ssh = self._ssh_target()
         self._check_paths()
         tailscale = values.get("tailscale_ip")
-        if tailscale is None or addresses.kind(tailscale) != addresses.OVERLAY:
-            tailscale = ssh.host if ssh.kind == addresses.OVERLAY else None
+        if tailscale is None or addresses.kind(tailscale) != addresses.TAILSCALE:
+            tailscale = ssh.host if ssh.kind == addresses.TAILSCALE else None
         behind_gateway = self.provider in _providers.CONTAINER_PROVIDERS or ssh.kind == addresses.GATEWAY
         public = self._public_address(ssh, behind_gateway)
         port, container = values.get("p2p_port") or DEFAULT_PORT, values.get("is_container")
@@ -149,7 +149,7 @@ class Entry:
             "path": values.get("ringrift_path"),
             "venv_activate": values.get("venv_activate"),
             "userspace_tailscale": bool(values.get("needs_userspace_tailscale")),
-            "maintenance": _switch.reason("p2p_maintenance", values.get("p2p_maintenance")),
+            "maintenance": _booleans.enabled_reason("p2p_maintenance", values.get("p2p_maintenance")),
             "entry": self.node.data,
             "lines": self.node.lines,
         }
@@ -165,7 +165,7 @@ class Entry:
         if host is not None:
             host = re.sub(r"\Assh://(.*?)/?\Z", r"\1", host)
             if "@" in host or ":" in host:
-                user_in_host, host, port_in_host = addresses.split(host)
+                user_in_host, host, port_in_host = addresses.split_ssh_target(host)
                 user, port = user or user_in_host, port or port_in_host
                 if port_in_host is not None and not 0 < port_in_host < 65536:
                     self._add_error("ssh_host", f"the port {port_in_host} is not a number from 1 to 65535")
@@ -190,7 +190,7 @@ class Entry:
         if path and re.match(r"[\w.-][\w./-]*\Z", path):
             # As with SSH, a relative path starts in the user's home directory.
             self.values["ringrift_path"] = path = f"~/{path}"
-        error = path_fault(path)
+        error = validate_path(path)
         if error:
             self._add_error("ringrift_path", error)
 
@@ -224,7 +224,7 @@ class Entry:
         return None
 
 
-def path_fault(path: str | None) -> str | None:
+def validate_path(path: str | None) -> str | None:
     """Return why a path can't be used in units, shell scripts and command lines, or None if it can."""
     if path is None:
         return None

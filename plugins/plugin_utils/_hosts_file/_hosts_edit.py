@@ -18,8 +18,8 @@ import typing as t
 import yaml
 
 from .._base import _settings
-from . import _yaml_lines
-from ._yaml_lines import LINE_BREAK, Node, Scalar
+from . import _yaml_tree
+from ._yaml_tree import LINE_BREAK, Scalar, YamlNode
 
 # A lone surrogate can't be encoded in any file.
 _SURROGATE = re.compile("[\ud800-\udfff]")
@@ -37,7 +37,7 @@ class HostsEditError(Exception):
         super().__init__("\n".join([f"{source} was not changed:", *(f"  {problem}" for problem in self.problems)]))
 
 
-class Change(t.TypedDict):
+class KeyChange(t.TypedDict):
     """One changed key."""
 
     # None for a key at the top level of the file.
@@ -49,26 +49,26 @@ class Change(t.TypedDict):
     after: object
 
 
-class Edited(t.NamedTuple):
+class EditedFile(t.NamedTuple):
     """The edited file, and the changes that were made."""
 
     content: bytes
-    changes: list[Change]
+    changes: list[KeyChange]
 
 
 def edit(
     content: bytes, edits: Edits, source: str, voters: t.Sequence[str] | None = None, leader: str | None = None
-) -> Edited:
+) -> EditedFile:
     """Return the file with these edits, and with new `p2p_voters` and `preferred_leader`. Raises HostsEditError."""
     problems = _argument_errors(edits)
     if problems:
         raise HostsEditError(source, problems)
     try:
-        text, has_bom = _yaml_lines.decode(content)
-        tree = _yaml_lines.load(text)
-    except _yaml_lines.YamlError as exc:
+        text, has_bom = _yaml_tree.decode(content)
+        tree = _yaml_tree.load(text)
+    except _yaml_tree.YamlError as exc:
         raise HostsEditError(
-            source, [f"line {error.line}, column {error.column}: {error.message}" for error in exc.faults]
+            source, [f"line {error.line}, column {error.column}: {error.message}" for error in exc.errors]
         ) from exc
     if not isinstance(tree.root, dict) or not isinstance(tree.root.get("hosts"), dict):
         raise HostsEditError(source, ["it has no mapping `hosts`"])
@@ -82,12 +82,12 @@ def edit(
     result = editor.result()
     if editor.problems:
         raise HostsEditError(source, editor.problems)
-    return Edited(
+    return EditedFile(
         ("\ufeff" * has_bom + result).encode("utf-8"), sorted(editor.changes, key=lambda change: change["line"])
     )
 
 
-def possible(content: bytes, edits: Edits, source: str) -> tuple[Edits, dict[str, list[str]]]:
+def split_editable(content: bytes, edits: Edits, source: str) -> tuple[Edits, dict[str, list[str]]]:
     """Return the edits that can be made, and for each remaining host the reasons why its edits can't."""
     blocked = _blocked(content, list(edits.items()), source)
     return {name: values for name, values in edits.items() if name not in blocked}, blocked
@@ -129,7 +129,7 @@ def _is_writable(value: object) -> bool:
     return value is None or isinstance(value, int) or (isinstance(value, str) and not _SURROGATE.search(value))
 
 
-def same(left: object, right: object) -> bool:
+def yaml_equal(left: object, right: object) -> bool:
     """Return whether two YAML values are equal. Unlike in Python, true, 1 and 1.0 all differ."""
     return json.dumps(left, sort_keys=True) == json.dumps(right, sort_keys=True)
 
@@ -137,24 +137,24 @@ def same(left: object, right: object) -> bool:
 class _Editor:
     """An editor that collects the edits of one file, and the reasons why some can't be made."""
 
-    def __init__(self, text: str, tree: _yaml_lines.Tree) -> None:
+    def __init__(self, text: str, tree: _yaml_tree.YamlTree) -> None:
         self.tree = tree
         # A last line without a line break gets a temporary one.
         line_break = LINE_BREAK.search(text)
         self.added_line_break = "" if LINE_BREAK.match(text[-1:]) else line_break.group() if line_break else "\n"
         self.text = text + self.added_line_break
-        self.sections: dict[str, Node] = {key.text: value for key, value in tree.node.pairs} if tree.node else {}
+        self.sections: dict[str, YamlNode] = {key.text: value for key, value in tree.node.pairs} if tree.node else {}
         # The data that the edited file must contain.
         self.hosts: dict[str, t.Any] = dict(tree.root["hosts"])
         self.expected: dict[str, t.Any] = {**tree.root, "hosts": self.hosts}
         self.splices: list[Splice] = []
-        self.changes: list[Change] = []
+        self.changes: list[KeyChange] = []
         self.problems = [
             f"line {error.line}: {error.path}: {error.message}" for error in tree.duplicates if "." not in error.path
         ]
 
     @functools.cached_property
-    def _written_entries(self) -> dict[str, tuple[Node, Node]]:
+    def _written_entries(self) -> dict[str, tuple[YamlNode, YamlNode]]:
         """Return the name and the entry of each host that is written out, and does not come from an anchor."""
         return {name.text: (name, entry) for name, entry in self.sections["hosts"].pairs if entry.style != "*"}
 
@@ -172,7 +172,7 @@ class _Editor:
         values = {
             key: value
             for key, value in values.items()
-            if (key in before if value is None else key not in before or not same(before[key], value))
+            if (key in before if value is None else key not in before or not yaml_equal(before[key], value))
         }
         if not values:
             return
@@ -184,7 +184,7 @@ class _Editor:
         self._edit_entry(*self._written_entries[name], before, values)
 
     def _edit_entry(
-        self, name: Node, entry: Node, before: t.Mapping[str, object], values: t.Mapping[str, Scalar]
+        self, name: YamlNode, entry: YamlNode, before: t.Mapping[str, object], values: t.Mapping[str, Scalar]
     ) -> None:
         if not before or not self.hosts[name.text]:
             problem = "would have no keys left; remove the host" if before else "has no keys yet; write it"
@@ -217,7 +217,7 @@ class _Editor:
             start = self._line_prefix(last)
             self._add_lines(last_value, [f"{start}{render(key)}: {render(value)}" for key, value in added.items()])
 
-    def _why_not_editable(self, entry: Node, key: Node, old: Node | None, value: Scalar) -> str | None:
+    def _why_not_editable(self, entry: YamlNode, key: YamlNode, old: YamlNode | None, value: Scalar) -> str | None:
         """Return why a key can't get this value. `key` is the one to change, or the one after which a key is added."""
         own_line = not entry.style and not self._line_prefix(key).strip(" ")
         if old is None:
@@ -230,7 +230,7 @@ class _Editor:
 
     def edit_voters(self, names: list[str]) -> None:
         before = self.tree.root.get("p2p_voters")
-        if same(before, names):
+        if yaml_equal(before, names):
             return
         self.expected["p2p_voters"] = names
         line = self.tree.node.lines.get("p2p_voters", 1) if self.tree.node else 1
@@ -253,9 +253,9 @@ class _Editor:
 
     def edit_leader(self, name: str) -> None:
         """Set `preferred_leader`. If the key is missing, add it at the end of the file."""
-        key, root = "preferred_leader", t.cast(Node, self.tree.node)
+        key, root = "preferred_leader", t.cast(YamlNode, self.tree.node)
         before, old = self.tree.root.get(key), self.sections.get(key)
-        if same(before, name):
+        if yaml_equal(before, name):
             return
         self.expected[key] = name
         line = root.lines.get(key) or len(LINE_BREAK.findall(self.text)) + 1
@@ -272,18 +272,18 @@ class _Editor:
             end, line_break = len(self.text), self._line_end(first).group()
             self.splices.append((end, end, f"{self._line_prefix(first)}{key}: {render(name)}{line_break}"))
 
-    def _line_prefix(self, node: Node) -> str:
+    def _line_prefix(self, node: YamlNode) -> str:
         """Return the text before a value on its line."""
         return self.text[node.start - node.column + 1 : node.start]
 
-    def _line_end(self, node: Node) -> re.Match[str]:
+    def _line_end(self, node: YamlNode) -> re.Match[str]:
         """Return the line break after a value."""
         return t.cast("re.Match[str]", LINE_BREAK.search(self.text, node.end))
 
-    def _remove_lines(self, first: Node, last: Node) -> None:
+    def _remove_lines(self, first: YamlNode, last: YamlNode) -> None:
         self.splices.append((first.start - first.column + 1, self._line_end(last).end(), ""))
 
-    def _add_lines(self, last: Node, lines: t.Iterable[str]) -> None:
+    def _add_lines(self, last: YamlNode, lines: t.Iterable[str]) -> None:
         line_break = self._line_end(last)
         self.splices.append((line_break.end(), line_break.end(), "".join(line + line_break.group() for line in lines)))
 
@@ -291,11 +291,11 @@ class _Editor:
         """Return the edited text. It is parsed again, and any difference beyond the requested edits is a problem."""
         if self.problems:
             return ""
-        result = spliced(self.text, self.splices)
+        result = apply_splices(self.text, self.splices)
         result = result[: len(result) - len(self.added_line_break)]
         try:
-            path = _first_difference(_yaml_lines.load(result).root, self.expected)
-        except _yaml_lines.YamlError as exc:
+            path = _first_difference(_yaml_tree.load(result).root, self.expected)
+        except _yaml_tree.YamlError as exc:
             self.problems.append(f"the edits would have made it unreadable: {exc}")
             return result
         if path is not None:
@@ -310,12 +310,12 @@ def render(value: object, style: str = "") -> str:
     if isinstance(value, str) and not value.isprintable():
         quotes = '"'
     # Inside a flow sequence, the dumper quotes everything that would need quotes in any context.
-    listed = [_settings.plain(value)]
+    listed = [_settings.to_builtin(value)]
     text = yaml.safe_dump(listed, default_flow_style=True, default_style=quotes, allow_unicode=True, width=math.inf)
     return text.strip()[1:-1]
 
 
-def spliced(text: str, splices: t.Iterable[Splice]) -> str:
+def apply_splices(text: str, splices: t.Iterable[Splice]) -> str:
     """Apply the replacements to the text."""
     parts = []
     position = 0
@@ -328,7 +328,7 @@ def spliced(text: str, splices: t.Iterable[Splice]) -> str:
 
 def _first_difference(left: object, right: object) -> str | None:
     """Return the path of the first key that differs, or None if there is no difference."""
-    if same(left, right):
+    if yaml_equal(left, right):
         return None
     if isinstance(left, dict) and isinstance(right, dict):
         for key in [*left, *right]:

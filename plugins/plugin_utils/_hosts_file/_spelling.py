@@ -16,10 +16,10 @@ import re
 import typing as t
 
 from ...module_utils._node import address as addresses
-from .._base import _providers, _switch
-from .._base._names import KEYS, MACHINES, WORDS, Names, quoted
-from . import _hosts_edit, _values, _yaml_lines
-from ._yaml_lines import Fault, Node
+from .._base import _booleans, _providers
+from .._base._name_matching import HOST_NAMES, KEY_NAMES, WORD_NAMES, NameMatcher, quote_name
+from . import _hosts_edit, _values, _yaml_tree
+from ._yaml_tree import ValidationError, YamlNode
 
 # An unknown key that resembles one of these may be a typo.
 ENTRY_KEYS = tuple(_values.KINDS)
@@ -67,7 +67,7 @@ class ReportedCorrection(t.TypedDict):
     path: str
     line: int
     before: str
-    after: _yaml_lines.Scalar | list[str]
+    after: _yaml_tree.Scalar | list[str]
 
 
 class Correction(t.NamedTuple):
@@ -77,29 +77,31 @@ class Correction(t.NamedTuple):
     path: str
     line: int
     before: str
-    after: _yaml_lines.Scalar | list[str]
+    after: _yaml_tree.Scalar | list[str]
 
     def for_report(self) -> ReportedCorrection:
         """Return the correction as plain data."""
         return {"path": self.path, "line": self.line, "before": self.before, "after": self.after}
 
 
-def corrected(text: str) -> tuple[str, list[Correction], list[Fault]]:
+def correct_text(text: str) -> tuple[str, list[Correction], list[ValidationError]]:
     """Return the corrected text, the corrections, and errors for what can't be corrected. Raises YamlError."""
     text, corrections, errors = _correct_cached(text)
     return text, list(corrections), list(errors)
 
 
 @functools.lru_cache(maxsize=4)
-def _correct_cached(text: str) -> tuple[str, list[Correction], list[Fault]]:
+def _correct_cached(text: str) -> tuple[str, list[Correction], list[ValidationError]]:
     text, unreadable = _make_readable(text)
-    check = _SpellingCheck(text, _yaml_lines.load(text).node)
-    text, keys, errors = _add_ssh_keys(_hosts_edit.spliced(text, check.splices.values()), check.private_keys)
+    check = _SpellingCheck(text, _yaml_tree.load(text).node)
+    text, keys, errors = _add_ssh_keys(_hosts_edit.apply_splices(text, check.splices.values()), check.private_keys)
     corrections = [check.corrections[start] for start in sorted(check.corrections)]
-    return text, [*unreadable, *corrections, *keys], check.faults + errors
+    return text, [*unreadable, *corrections, *keys], check.errors + errors
 
 
-def _add_ssh_keys(text: str, commands: t.Mapping[str, tuple[Node, str]]) -> tuple[str, list[Correction], list[Fault]]:
+def _add_ssh_keys(
+    text: str, commands: t.Mapping[str, tuple[YamlNode, str]]
+) -> tuple[str, list[Correction], list[ValidationError]]:
     """Add `ssh_key` to each host whose `ssh_host` was a command with `-i`. `commands` is `{host: (command, key)}`."""
     corrections, errors = [], []
     for host, (command, key) in commands.items():
@@ -109,7 +111,9 @@ def _add_ssh_keys(text: str, commands: t.Mapping[str, tuple[Node, str]]) -> tupl
             corrections.append(Correction(path, command.line, f"-i {key}", f"ssh_key: {key}"))
         except _hosts_edit.HostsEditError:
             errors.append(
-                Fault(path, command.line, command.column, f"write the key in a line of its own: ssh_key: {key}")
+                ValidationError(
+                    path, command.line, command.column, f"write the key in a line of its own: ssh_key: {key}"
+                )
             )
     return text, corrections, errors
 
@@ -119,50 +123,50 @@ def _make_readable(text: str) -> tuple[str, list[Correction]]:
 
     Otherwise, the orchestrator rejects the whole file, and the node knows no voters.
     """
-    tabs = _yaml_lines.refused_tabs(text)
+    tabs = _yaml_tree.rejected_tabs(text)
     lines = dict.fromkeys(text.count("\n", 0, position) + 1 for position in tabs)
     corrections = [Correction("blanks", line, "a tab", "a space") for line in lines]
-    text = _hosts_edit.spliced(text, [(position, position + 1, " ") for position in tabs])
+    text = _hosts_edit.apply_splices(text, [(position, position + 1, " ") for position in tabs])
     splices = []
-    for path, node in _yaml_lines.load(text).misread:
+    for path, node in _yaml_tree.load(text).misread:
         if text[node.start] == "&":
             problem = f"RingRift's software can't read {node.text!r} without quotes"
-            raise _yaml_lines.YamlError([Fault(path, node.line, node.column, problem)])
+            raise _yaml_tree.YamlError([ValidationError(path, node.line, node.column, problem)])
         splices.append((node.start, node.end, _hosts_edit.render(node.text, "'")))
         corrections.append(Correction(path, node.line, node.text, "the same in quotes"))
-    text = _hosts_edit.spliced(text, splices)
-    _yaml_lines.check_readable(text)
+    text = _hosts_edit.apply_splices(text, splices)
+    _yaml_tree.check_readable(text)
     return text, corrections
 
 
-def corrected_file(content: bytes) -> tuple[bytes, list[Correction]]:
+def correct_file(content: bytes) -> tuple[bytes, list[Correction]]:
     """Return the corrected file and its corrections. A file that is not valid YAML is returned unchanged."""
     try:
-        text, has_bom = _yaml_lines.decode(content)
-        text, corrections, _errors = corrected(text)
-    except _yaml_lines.YamlError:
+        text, has_bom = _yaml_tree.decode(content)
+        text, corrections, _errors = correct_text(text)
+    except _yaml_tree.YamlError:
         return content, []
     return ("\ufeff" * has_bom + text).encode("utf-8"), corrections
 
 
 # A function that returns the effect of a value under a known key. See `_effect`.
-Effect = t.Callable[[str, str, Node], t.Optional[bool]]
+Effect = t.Callable[[str, str, YamlNode], t.Optional[bool]]
 
 
 class _SpellingCheck:
     """The spelling check of one file, which collects corrections and validation errors."""
 
-    def __init__(self, text: str, root: Node | None) -> None:
+    def __init__(self, text: str, root: YamlNode | None) -> None:
         self.text = text
         # These are keyed by position in the text, because an alias causes the same value to be checked several times.
         self.corrections: dict[int, Correction] = {}
         self.splices: dict[int, _hosts_edit.Splice] = {}
-        self.faults: list[Fault] = []
+        self.errors: list[ValidationError] = []
         # {host: (its ssh_host, the private key in it)}
-        self.private_keys: dict[str, tuple[Node, str]] = {}
+        self.private_keys: dict[str, tuple[YamlNode, str]] = {}
         # A run would remove a voter that has no entry from the active voter list.
         self.voters = {item.text for key, value in _pairs(root) if key.text == "p2p_voters" for item in value.items}
-        keys = Names((*TOP_KEYS, *OTHER_TOP_KEYS), TOP_KEYS, KEYS._replace(min_part_length=6))
+        keys = NameMatcher((*TOP_KEYS, *OTHER_TOP_KEYS), TOP_KEYS, KEY_NAMES._replace(min_part_length=6))
         top = self._check_keys(root, "", keys, _effect_at_top)
         entries = _pairs(top.get("hosts"))
         hosts = self._host_names(entries)
@@ -170,17 +174,17 @@ class _SpellingCheck:
         self._check_entries(entries, hosts)
 
     @staticmethod
-    def _host_names(entries: t.Sequence[tuple[Node, Node]]) -> Names:
+    def _host_names(entries: t.Sequence[tuple[YamlNode, YamlNode]]) -> NameMatcher:
         """Return a matcher for the host names. It includes addresses, which people write instead of names."""
         names = {
-            addresses.split(value.text)[1]: name.text
+            addresses.split_ssh_target(value.text)[1]: name.text
             for name, entry in entries
             for key, value in entry.pairs
             if _values.KINDS.get(key.text) in (_values.HOST, _values.SSH_TARGET) and value.text
         }
-        return Names([key.text for key, _entry in entries], kind=MACHINES, hints=names)
+        return NameMatcher([key.text for key, _entry in entries], kind=HOST_NAMES, hints=names)
 
-    def _check_top_level(self, top: t.Mapping[str, Node], hosts: Names) -> None:
+    def _check_top_level(self, top: t.Mapping[str, YamlNode], hosts: NameMatcher) -> None:
         """Check the host names outside the entries."""
         for key in _LISTS:
             names = top.get(key)
@@ -195,31 +199,31 @@ class _SpellingCheck:
             if name.text == "coordinator":
                 self._check_name(value, "elo_sync.coordinator", hosts)
 
-    def _check_entries(self, entries: t.Sequence[tuple[Node, Node]], hosts: Names) -> None:
-        keys = Names((*ENTRY_KEYS, *OTHER_ENTRY_KEYS), ENTRY_KEYS, KEYS, hints=ENTRY_KEY_HINTS)
-        providers = Names(_providers.PROVIDERS)
+    def _check_entries(self, entries: t.Sequence[tuple[YamlNode, YamlNode]], hosts: NameMatcher) -> None:
+        keys = NameMatcher((*ENTRY_KEYS, *OTHER_ENTRY_KEYS), ENTRY_KEYS, KEY_NAMES, hints=ENTRY_KEY_HINTS)
+        providers = NameMatcher(_providers.PROVIDERS)
         matchers = {
             # YAML reads `off` as a boolean, which no release has accepted.
-            "status": Names(STATUSES, kind=WORDS, aliases={"off": "offline"}, hints=STATUS_HINTS),
-            "role": Names((*ROLES, *OTHER_ROLES), ROLES, WORDS),
+            "status": NameMatcher(STATUSES, kind=WORD_NAMES, aliases={"off": "offline"}, hints=STATUS_HINTS),
+            "role": NameMatcher((*ROLES, *OTHER_ROLES), ROLES, WORD_NAMES),
             **dict.fromkeys((*_values.RELAY_KEYS, "ssh_proxy"), hosts),
         }
 
-        def effect(key: str, written: str, value: Node) -> bool | None:
+        def effect(key: str, written: str, value: YamlNode) -> bool | None:
             matcher = matchers.get(key)
-            return None if matcher and not any(matcher.meant(value.text)) else _effect(key, written, value)
+            return None if matcher and not any(matcher.match(value.text)) else _effect(key, written, value)
 
         for name, entry in entries:
             path = f"hosts.{name.text}"
             values = self._check_keys(entry, path, keys, effect)
-            command = _values.pasted(values["ssh_host"].text) if "ssh_host" in values else None
+            command = _values.parse_ssh_command(values["ssh_host"].text) if "ssh_host" in values else None
             if command and command.key and "ssh_key" not in values:
                 self.private_keys[name.text] = values["ssh_host"], command.key
             for key, value in values.items():
                 key_path = f"{path}.{key}"
                 if key in matchers:
                     self._check_name(value, key_path, matchers[key])
-                elif key == "provider" and _providers.of_key(value.text) == "other":
+                elif key == "provider" and _providers.from_provider_key(value.text) == "other":
                     self._intended_name(value, key_path, providers)
                 elif key == "ssh_host" and command and command.ignored_options:
                     # A correction would drop these options from the operator's file.
@@ -231,10 +235,10 @@ class _SpellingCheck:
                         if _values.is_misread(_values.KINDS[key], value, intended):
                             self._add_correction(value, key_path, intended)
 
-    def _check_keys(self, node: Node | None, path: str, keys: Names, effect: Effect) -> dict[str, Node]:
+    def _check_keys(self, node: YamlNode | None, path: str, keys: NameMatcher, effect: Effect) -> dict[str, YamlNode]:
         """Check the keys of a mapping, and return its values under their correct keys."""
         written = {key.text for key, _value in _pairs(node)}
-        values: dict[str, Node] = {}
+        values: dict[str, YamlNode] = {}
         for key, value in _pairs(node):
             key_path = f"{path}.{key.text}" if path else key.text
             # A mapping with an anchor may be a template for hosts.
@@ -242,7 +246,7 @@ class _SpellingCheck:
                 message = "this host is not below hosts; if it belongs to the cluster, move it there"
                 self._add_error(key, key_path, message, accepted=key.text not in self.voters)
                 continue
-            correct = keys.meant(key.text).name or key.text
+            correct = keys.match(key.text).name or key.text
             if correct == key.text:
                 self._check_unknown_key(key, value, key_path, keys.missing(key.text, written), effect)
             elif correct in {*written, *values}:
@@ -254,7 +258,7 @@ class _SpellingCheck:
         return values
 
     def _check_unknown_key(
-        self, key: Node, value: Node, path: str, suggestions: t.Sequence[str], effect: Effect
+        self, key: YamlNode, value: YamlNode, path: str, suggestions: t.Sequence[str], effect: Effect
     ) -> None:
         """Report a key that resembles known ones, unless its value shows that it is the operator's own."""
         effects = {name: effect(name, key.text, value) for name in suggestions}
@@ -266,10 +270,10 @@ class _SpellingCheck:
             message += f" If {key.text} is your own key, add {plausible[0]} as well"
         self._add_error(key, path, message, accepted=not is_critical)
 
-    def _check_name(self, node: Node, path: str, matcher: Names, is_critical: bool = False) -> None:
+    def _check_name(self, node: YamlNode, path: str, matcher: NameMatcher, is_critical: bool = False) -> None:
         if not node.text or node.tag == "null":
             return
-        if _switch.means_none(node.text) and node.text not in matcher.known:
+        if _booleans.means_none(node.text) and node.text not in matcher.known:
             if not path.endswith("]"):
                 self._add_correction(node, path, None)
             return
@@ -278,22 +282,22 @@ class _SpellingCheck:
         if correct != node.text and not (path.endswith((".role", ".status")) and correct == node.text.lower()):
             self._add_correction(node, path, correct)
 
-    def _check_names_in_text(self, node: Node, path: str, matcher: Names) -> None:
+    def _check_names_in_text(self, node: YamlNode, path: str, matcher: NameMatcher) -> None:
         """Convert a string of names, such as `a, b`, to a list."""
         words = [word.lstrip("-") for word in re.split(r"[^\w.+@~-]+", node.text)]
         names = [word for word in words if re.search(r"\w", word) and word.lower() != "and"]
-        correct = [intended for intended in (matcher.meant(name).name for name in names) if intended]
+        correct = [intended for intended in (matcher.match(name).name for name in names) if intended]
         if names and len(correct) == len(names):
             self._add_correction(node, path, correct)
 
-    def _intended_name(self, node: Node, path: str, matcher: Names, is_critical: bool = False) -> str:
+    def _intended_name(self, node: YamlNode, path: str, matcher: NameMatcher, is_critical: bool = False) -> str:
         """Return the intended name, or the name as written if that is ambiguous."""
-        match = matcher.meant(node.text)
-        if match.close:
-            self._add_error(node, path, _unknown_name_message(node.text, match.close), accepted=not is_critical)
+        match = matcher.match(node.text)
+        if match.suggestions:
+            self._add_error(node, path, _unknown_name_message(node.text, match.suggestions), accepted=not is_critical)
         return match.name or node.text
 
-    def _add_correction(self, node: Node, path: str, correct: _yaml_lines.Scalar | list[str]) -> None:
+    def _add_correction(self, node: YamlNode, path: str, correct: _yaml_tree.Scalar | list[str]) -> None:
         if node.style in ("|", ">") or self.text[node.start] in "&!*":
             self._add_error(node, path, f"{node.text!r} means {correct}; write that instead", accepted=True)
             return
@@ -302,20 +306,20 @@ class _SpellingCheck:
         self.corrections[node.start] = Correction(path, node.line, written, correct)
         self.splices[node.start] = (node.start, node.end, _hosts_edit.render(correct, node.style))
 
-    def _add_error(self, node: Node, path: str, message: str, accepted: bool) -> None:
+    def _add_error(self, node: YamlNode, path: str, message: str, accepted: bool) -> None:
         """Record a validation error. An `accepted` one only becomes a finding."""
-        self.faults.append(Fault(path, node.line, node.column, message, accepted))
+        self.errors.append(ValidationError(path, node.line, node.column, message, accepted))
 
 
 def _unknown_name_message(written: str, suggestions: t.Sequence[str]) -> str:
-    return f"{quoted(written)} is unknown. Did you mean {' or '.join(suggestions)}?"
+    return f"{quote_name(written)} is unknown. Did you mean {' or '.join(suggestions)}?"
 
 
-def _effect_at_top(key: str, _written: str, value: Node) -> bool | None:
+def _effect_at_top(key: str, _written: str, value: YamlNode) -> bool | None:
     return key in _CRITICAL_TOP_KEYS if value.data or key == "hosts" else None
 
 
-def _effect(key: str, written: str, value: Node) -> bool | None:
+def _effect(key: str, written: str, value: YamlNode) -> bool | None:
     """Return the effect that the value would have under the known `key` instead of the `written` one.
 
     The result is True if the run would change other machines or count other votes, False for any other effect, and None
@@ -336,5 +340,5 @@ def _effect(key: str, written: str, value: Node) -> bool | None:
     return key in _CRITICAL_KEYS and (parsed is True or key != "p2p_maintenance" or written.startswith("p2p"))
 
 
-def _pairs(node: Node | None) -> t.Sequence[tuple[Node, Node]]:
+def _pairs(node: YamlNode | None) -> t.Sequence[tuple[YamlNode, YamlNode]]:
     return node.pairs if node else ()

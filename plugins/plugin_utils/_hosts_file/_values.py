@@ -15,9 +15,9 @@ import re
 import typing as t
 
 from ...module_utils._node import address as addresses
-from .._base import _names, _switch
-from . import _hosts_edit, _ssh_command, _yaml_lines
-from ._yaml_lines import Node, Scalar
+from .._base import _booleans, _name_matching
+from . import _hosts_edit, _ssh_command, _yaml_tree
+from ._yaml_tree import Scalar, YamlNode
 
 # The statuses that exclude a host from the cluster, with their meanings.
 EXCLUDING_STATUS = {
@@ -49,47 +49,47 @@ _SURROUNDING_CHARACTERS = " \t\n\u00a0\u200b,;\"'`\u201c\u201d\u2018\u2019<>"
 _SCHEME = re.compile(r"(ssh|tcp|https?)://([^/]*).*", re.IGNORECASE)
 
 
-class Kind(t.NamedTuple):
+class ValueKind(t.NamedTuple):
     """The type of value that a key accepts."""
 
     expected: str
     # Parses a text that is neither empty nor null. Raises ValueError if it is ambiguous.
-    parse: t.Callable[[str, Node], Scalar]
+    parse: t.Callable[[str, YamlNode], Scalar]
 
 
-def _text(text: str, node: Node) -> str:
+def _text(text: str, node: YamlNode) -> str:
     if node.tag == "bool":
-        raise ValueError(f"expected text, found {described(node)}; put it in quotes if it is meant as text")
+        raise ValueError(f"expected text, found {describe_value(node)}; put it in quotes if it is meant as text")
     return text
 
 
-def _word(text: str, node: Node) -> str | None:
+def _word(text: str, node: YamlNode) -> str | None:
     word = _text(text, node).strip(_SURROUNDING_CHARACTERS)
     # `<user>` is a placeholder.
-    return text if text.startswith("<") else None if word.lower() in _switch.NONE else word
+    return text if text.startswith("<") else None if word.lower() in _booleans.NONE_WORDS else word
 
 
-def _gpu(text: str, _node: Node) -> str:
+def _gpu(text: str, _node: YamlNode) -> str:
     # This also accepts `gpu: no`, which YAML reads as a boolean.
     return text
 
 
-def _port(text: str, _node: Node) -> int | None:
-    if _switch.means_none(text):
+def _port(text: str, _node: YamlNode) -> int | None:
+    if _booleans.means_none(text):
         return None
-    match = re.match(r"0*(\d{1,5})(\.0)?\Z", _names.bare(text), re.ASCII)
+    match = re.match(r"0*(\d{1,5})(\.0)?\Z", _name_matching.strip_punctuation(text), re.ASCII)
     if not match or not 0 < int(match.group(1)) < 65536:
         raise ValueError
     return int(match.group(1))
 
 
-def _gigabytes(text: str, node: Node) -> int | float | None:
+def _gigabytes(text: str, node: YamlNode) -> int | float | None:
     """Convert an amount such as 96, 96G or 81920 MiB to gigabytes."""
-    if _switch.means_none(text):
+    if _booleans.means_none(text):
         return None
     if node.tag == "float":
         return float(node.data)
-    match = _AMOUNT.match(_names.bare(text))
+    match = _AMOUNT.match(_name_matching.strip_punctuation(text))
     if not match:
         raise ValueError
     number = float(match.group(1)) * (1024 if match.group(2) else 1) / (1024 if match.group(4) else 1)
@@ -100,30 +100,30 @@ def _gigabytes(text: str, node: Node) -> int | float | None:
     return int(number) if number.is_integer() else round(number, 1)
 
 
-def _flag(text: str, _node: Node) -> bool:
+def _flag(text: str, _node: YamlNode) -> bool:
     # `p2p_enabled: none` could mean true or false.
-    switch = _switch.meant(text)
+    switch = _booleans.parse_boolean(text)
     if switch is None:
         raise ValueError
     return switch
 
 
-def _flag_or_reason(text: str, node: Node) -> bool | str | None:
-    if _switch.means_none(text):
+def _flag_or_reason(text: str, node: YamlNode) -> bool | str | None:
+    if _booleans.means_none(text):
         return None
-    switch = _switch.meant(text)
+    switch = _booleans.parse_boolean(text)
     if switch is None and node.tag != "str":
         raise ValueError
     return text if switch is None else switch
 
 
-def _address(text: str, node: Node, host_only: bool) -> str:
+def _address(text: str, node: YamlNode, host_only: bool) -> str:
     """Extract `[user@]host[:port]`, or only the host, from text copied from a browser, a terminal or a dialog."""
-    command = pasted(_text(text, node))
+    command = parse_ssh_command(_text(text, node))
     if not command:
         return text
     scheme = _SCHEME.match(command.target)
-    user, host, port = addresses.split(scheme.group(2) if scheme else command.target)
+    user, host, port = addresses.split_ssh_target(scheme.group(2) if scheme else command.target)
     ports = {int(number) for number in (command.port, port) if number is not None}
     # `gpu 22` may be the host gpu-22.
     is_ambiguous = command.port_follows and "." not in host
@@ -131,7 +131,7 @@ def _address(text: str, node: Node, host_only: bool) -> str:
         return text
     port = ports.pop() if ports else None
     host = _without_prefix_length(host)
-    if addresses.is_number(host.rstrip(".")):
+    if addresses.is_ip_address(host.rstrip(".")):
         host = host.rstrip(".")
     elif addresses.kind(text.strip()) == addresses.PLACEHOLDER:
         return text
@@ -146,14 +146,14 @@ def _address(text: str, node: Node, host_only: bool) -> str:
     return (f"{user}@" if user else "") + (addresses.join_host_port(host, port) if port else host)
 
 
-def pasted(text: str) -> _ssh_command.SshCommand | None:
+def parse_ssh_command(text: str) -> _ssh_command.SshCommand | None:
     """Parse a text as an SSH command or a part of one. Return None if it is something else."""
-    return _ssh_command.parse(_names.ordinary(text).strip(_SURROUNDING_CHARACTERS))
+    return _ssh_command.parse(_name_matching.normalize_unicode(text).strip(_SURROUNDING_CHARACTERS))
 
 
 def ignored_ssh_options(value: object) -> tuple[str, ...]:
     """Return the options that are not applied, if the value is an SSH command."""
-    command = pasted(value) if isinstance(value, str) else None
+    command = parse_ssh_command(value) if isinstance(value, str) else None
     return command.ignored_options if command else ()
 
 
@@ -166,14 +166,14 @@ def _without_prefix_length(host: str) -> str:
     return host
 
 
-TEXT = Kind("text", _text)
+TEXT = ValueKind("text", _text)
 # A user or a path, which has no quotes or commas around it.
-WORD = Kind("text", _word)
+WORD = ValueKind("text", _word)
 # `host`, and `[user@]host[:port]`.
-HOST = Kind("text", functools.partial(_address, host_only=True))
-SSH_TARGET = Kind("text", functools.partial(_address, host_only=False))
-PORT = Kind("a port, a number from 1 to 65535", _port)
-FLAG = Kind("true or false", _flag)
+HOST = ValueKind("text", functools.partial(_address, host_only=True))
+SSH_TARGET = ValueKind("text", functools.partial(_address, host_only=False))
+PORT = ValueKind("a port, a number from 1 to 65535", _port)
+FLAG = ValueKind("true or false", _flag)
 RELAY_KEYS: t.Final = ("relay_primary", "relay_secondary", "relay_tertiary", "relay_quaternary")
 KINDS = {
     **dict.fromkeys(("tailscale_ip", "p2p_public_host"), HOST),
@@ -185,18 +185,18 @@ KINDS = {
     **dict.fromkeys("is_container is_ephemeral nat_blocked force_relay_mode relay_capable".split(), FLAG),
     "needs_userspace_tailscale": FLAG,
     **dict.fromkeys(("ssh_port", "p2p_port", "p2p_public_port"), PORT),
-    "gpu": Kind("text", _gpu),
-    "gpu_vram_gb": Kind("a number of gigabytes", _gigabytes),
-    "p2p_maintenance": Kind("true, false, or a text with the reason", _flag_or_reason),
+    "gpu": ValueKind("text", _gpu),
+    "gpu_vram_gb": ValueKind("a number of gigabytes", _gigabytes),
+    "p2p_maintenance": ValueKind("true, false, or a text with the reason", _flag_or_reason),
 }
 
 
-def read(kind: Kind, node: Node) -> Scalar:
+def read(kind: ValueKind, node: YamlNode) -> Scalar:
     """Return the intended value. Raises ValueError if it is ambiguous.
 
     The value is parsed from its text, because YAML reads 02222 as an octal number and 22:22 as a base-60 number.
     """
-    if kind in (HOST, SSH_TARGET) and len(node.items) == 1 and addresses.is_number(node.items[0].text):
+    if kind in (HOST, SSH_TARGET) and len(node.items) == 1 and addresses.is_ip_address(node.items[0].text):
         # YAML reads an IPv6 address in brackets as a list.
         node = node.items[0]
     text = node.text.strip(" \t\n")
@@ -205,10 +205,10 @@ def read(kind: Kind, node: Node) -> Scalar:
             raise ValueError
         return None if node.tag == "null" or not text else kind.parse(text, node)
     except ValueError as exc:
-        raise ValueError(str(exc) or f"expected {kind.expected}, found {described(node)}") from None
+        raise ValueError(str(exc) or f"expected {kind.expected}, found {describe_value(node)}") from None
 
 
-def is_misread(kind: Kind, node: Node, intended: Scalar) -> bool:
+def is_misread(kind: ValueKind, node: YamlNode, intended: Scalar) -> bool:
     """Return whether RingRift's orchestrator would read something other than the intended value."""
     if isinstance(intended, bool):
         # It reads any quoted word as true.
@@ -220,34 +220,34 @@ def is_misread(kind: Kind, node: Node, intended: Scalar) -> bool:
     return node.text.strip(" \t\n") != str(intended) and (kind == PORT or node.data != intended)
 
 
-def fault(key: str, value: object) -> str | None:
+def validate_value(key: str, value: object) -> str | None:
     """Return why a key of an entry can't be set to this value. Return None if it can, or if the key is unknown."""
     if key not in KINDS:
         return None
     try:
-        node = t.cast(Node, _yaml_lines.load(_hosts_edit.render(value)).node)
+        node = t.cast(YamlNode, _yaml_tree.load(_hosts_edit.render(value)).node)
         intended = read(KINDS[key], node)
-    except (ValueError, _yaml_lines.YamlError) as exc:
+    except (ValueError, _yaml_tree.YamlError) as exc:
         return str(exc)
     if not is_misread(KINDS[key], node, intended):
         return None
     if isinstance(intended, bool):
         return "expected true or false without quotes (the cluster's software reads any quoted word as true)"
-    return f"expected {KINDS[key].expected}, found {described(node)}" if intended is None else None
+    return f"expected {KINDS[key].expected}, found {describe_value(node)}" if intended is None else None
 
 
-def shown(value: object) -> str:
+def format_value(value: object) -> str:
     """Format a value as it appears in the file, without quotes."""
     if isinstance(value, bool):
         return "true" if value else "false"
     return ", ".join(map(str, value)) if isinstance(value, list) else "none" if value is None else str(value)
 
 
-def described(node: Node) -> str:
+def describe_value(node: YamlNode) -> str:
     """Describe a value for a message about a wrong type."""
     if node.tag in ("null", "map", "seq"):
         return {"null": "nothing", "map": "a mapping", "seq": "a list"}[node.tag]
     if node.tag == "bool":
-        return f"the boolean {shown(node.data)}"
+        return f"the boolean {format_value(node.data)}"
     text = repr(node.text) if isinstance(node.data, str) else node.text
     return text if len(text) < 60 else text[:57] + "..."

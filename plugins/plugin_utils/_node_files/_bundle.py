@@ -50,16 +50,16 @@ PLATFORMS = (*(f"manylinux_2_{minor}" for minor in range(28, 4, -1)), "manylinux
 # that BUILD_TOOLS pins.
 SOURCE_ONLY = ("pysyncobj",)
 BUILD_TOOLS = "requirements-build.txt"
-LIBRARIES_TIMEOUT = 600.0
+PIP_TIMEOUT = 600.0
 # Parts of wheels that nothing reads at run time.
-NOT_NEEDED = frozenset((".c", ".h", ".pyx", ".pxd", ".pyi", ".hash", ".pyc"))
+UNNEEDED_SUFFIXES = frozenset((".c", ".h", ".pyx", ".pxd", ".pyi", ".hash", ".pyc"))
 
 
 class BundleError(Exception):
     """A bundle can't be planned or built. The message says what is wrong and what to do."""
 
 
-class Plan(t.NamedTuple):
+class BundlePlan(t.NamedTuple):
     """The content of a bundle that may not be built yet."""
 
     kind: str
@@ -75,7 +75,7 @@ class Plan(t.NamedTuple):
     machine: str
 
 
-class Bundle(t.NamedTuple):
+class BuiltBundle(t.NamedTuple):
     """A built archive."""
 
     path: str
@@ -99,7 +99,9 @@ def machine_name(machine: str) -> str:
         return MACHINES[str(machine).lower()]
     except KeyError:
         supported = ", ".join(sorted(set(MACHINES.values())))
-        raise BundleError(f"machine {machine!r} has no locked dependencies; supported machines are {supported}") from None
+        raise BundleError(
+            f"machine {machine!r} has no locked dependencies; supported machines are {supported}"
+        ) from None
 
 
 def select_requirements(text: str, python_version: str, machine: str, only: t.Container[str] | None = None) -> str:
@@ -156,7 +158,7 @@ def plan(
     machine: str,
     source: Path = SOURCE,
     package: t.Callable[[], t.Mapping[str, bytes]] = _node_code.package,
-) -> Plan:
+) -> BundlePlan:
     """Plan a bundle for this Python and machine, without building it. Raises BundleError."""
     if kind not in KINDS:
         raise BundleError(f"kind {kind!r} is not one of {', '.join(KINDS)}")
@@ -184,13 +186,13 @@ def plan(
     }
     release = digest(json.dumps(description, sort_keys=True).encode("utf-8"))[:16]
     manifest = json.dumps(dict(description, release=release), indent=1, sort_keys=True) + "\n"
-    return Plan(kind, release, manifest, files, requirements, build_tools, python_version, machine)
+    return BundlePlan(kind, release, manifest, files, requirements, build_tools, python_version, machine)
 
 
 _PIP = "install --quiet --disable-pip-version-check --no-input --no-deps --no-compile --require-hashes".split()
 
 
-def pip_arguments(bundle_plan: Plan, requirements: str, target: str) -> list[str]:
+def pip_arguments(bundle_plan: BundlePlan, requirements: str, target: str) -> list[str]:
     """Return the arguments with which pip installs a bundle's locked dependencies into a folder."""
     digits = bundle_plan.python_version.replace(".", "")
     arguments = [
@@ -229,7 +231,7 @@ def archive(files: t.Mapping[str, bytes]) -> bytes:
     return packed.getvalue()
 
 
-def obstacle(bundle_plan: Plan, cache: str) -> str | None:
+def why_unbuildable(bundle_plan: BundlePlan, cache: str) -> str | None:
     """Return why this controller can't build a bundle and what to do, or None if it can or has it cached."""
     if importlib.util.find_spec("pip") or any(Path(os.path.expanduser(cache)).glob(f"*-{bundle_plan.release}*.tar.gz")):
         return None
@@ -239,7 +241,7 @@ def obstacle(bundle_plan: Plan, cache: str) -> str | None:
     )
 
 
-def build(bundle_plan: Plan, cache: str) -> Bundle:
+def build(bundle_plan: BundlePlan, cache: str) -> BuiltBundle:
     """Build the bundle in the folder `cache`, or find it there.
 
     Several processes may request the same bundle at once. Raises BundleError.
@@ -250,22 +252,22 @@ def build(bundle_plan: Plan, cache: str) -> Bundle:
     path = folder / f"{bundle_plan.kind}-{bundle_plan.release}{'-compiled' if compiled else ''}.tar.gz"
     try:
         folder.mkdir(parents=True, exist_ok=True)
-        with exclusively(folder / (path.name + ".lock")):
+        with cache_lock(folder / (path.name + ".lock")):
             cached_digest = _cached_digest(path)
             if cached_digest:
-                return Bundle(str(path), cached_digest, bundle_plan.release, False)
+                return BuiltBundle(str(path), cached_digest, bundle_plan.release, False)
             with tempfile.TemporaryDirectory(dir=str(folder), prefix=".building-") as build_dir:
                 content = archive(_collect(bundle_plan, Path(build_dir), compiled))
             sha256 = digest(content)
-            write(path, content)
-            write(path.with_name(path.name + ".sha256"), (sha256 + "\n").encode("ascii"))
-            return Bundle(str(path), sha256, bundle_plan.release, True)
+            write_cache_file(path, content)
+            write_cache_file(path.with_name(path.name + ".sha256"), (sha256 + "\n").encode("ascii"))
+            return BuiltBundle(str(path), sha256, bundle_plan.release, True)
     except OSError as exc:
         raise BundleError(f"the bundle can't be written to {folder}: {exc}; choose another cache folder") from exc
 
 
 @contextlib.contextmanager
-def exclusively(path: Path) -> t.Iterator[None]:
+def cache_lock(path: Path) -> t.Iterator[None]:
     """Lock a file in the cache, because several processes may build the same release at once."""
     with open(path, "a", encoding="ascii") as handle:
         fcntl.flock(handle, fcntl.LOCK_EX)
@@ -281,14 +283,14 @@ def _cached_digest(path: Path) -> str | None:
         return None
 
 
-def write(path: Path, content: bytes) -> None:
+def write_cache_file(path: Path, content: bytes) -> None:
     """Write a file in the cache atomically. Raises OSError."""
     temporary = path.with_name(f"{path.name}.{os.getpid()}")
     temporary.write_bytes(content)
     os.replace(temporary, path)
 
 
-def _collect(bundle_plan: Plan, build_dir: Path, compiled: bool) -> dict[str, bytes]:
+def _collect(bundle_plan: BundlePlan, build_dir: Path, compiled: bool) -> dict[str, bytes]:
     """Install the dependencies in `build_dir`, and return all files of the bundle."""
     release, tools = build_dir / "release", build_dir / "tools"
     requirements, build_tools = build_dir / "requirements.txt", build_dir / BUILD_TOOLS
@@ -305,7 +307,7 @@ def _collect(bundle_plan: Plan, build_dir: Path, compiled: bool) -> dict[str, by
     files = {"RELEASE.json": bundle_plan.manifest.encode("utf-8")}
     for path in sorted(release.rglob("*")):
         relative = path.relative_to(release)
-        needed = path.suffix not in NOT_NEEDED and not {"__pycache__", "tests"} & set(relative.parts)
+        needed = path.suffix not in UNNEEDED_SUFFIXES and not {"__pycache__", "tests"} & set(relative.parts)
         if path.is_symlink() or not path.is_file() or not needed:
             continue
         name = relative.as_posix()
@@ -344,13 +346,13 @@ def _run_pip(arguments: list[str], tools: Path) -> None:
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
-            timeout=LIBRARIES_TIMEOUT,
+            timeout=PIP_TIMEOUT,
             check=False,
             env={**os.environ, "PYTHONPATH": os.pathsep.join(filter(None, [str(tools), os.environ.get("PYTHONPATH")]))},
         )
     except subprocess.TimeoutExpired as exc:
         raise BundleError(
-            f"pip took longer than {LIBRARIES_TIMEOUT:.0f} s to fetch the dependencies; repeat the run"
+            f"pip took longer than {PIP_TIMEOUT:.0f} s to fetch the dependencies; repeat the run"
         ) from exc
     if process.returncode != 0:
         lines = process.stderr.splitlines()

@@ -14,20 +14,20 @@ import yaml
 from ...module_utils._node import formats, signing
 from ...module_utils._node import secrets as masker
 from ...module_utils._observation import process
-from ...module_utils._observation.shapes import Observation
-from .._base import _names
-from .._base._results import ConfigResult
+from ...module_utils._observation.schema import Observation
+from .._base import _name_matching
 from .._base._settings import Rotation
+from .._base._task_results import ConfigResult
 from .._observation._facts import Observations, has_file
 from . import _paths
-from ._shapes import Generation, NodeSettings
+from ._types import Generation, NodeSettings
 
 NAMES: t.Final = ("cluster_token", "election_password")
 # The phases of a rotation: first old and new secrets are accepted, then only new ones. `p2p_rotation` selects one.
 BOTH: Rotation = "both"
 NEW: Rotation = "new"
 FORMAT = 1
-HEAD = (
+FILE_HEADER = (
     "# Secrets of the cluster, made by ringrift.p2p: who has them can speak for each node. Every run reads them here.\n"
 )
 
@@ -59,7 +59,7 @@ def read(text: str) -> Secrets:
     if len(values) < len(NAMES):
         raise ValueError(f"it must contain {' and '.join(NAMES)}, both as strings")
     for name, value in values.items():
-        if _names.FROM_EDITORS.search(value):
+        if _name_matching.EDITOR_ARTIFACTS.search(value):
             raise ValueError(f"{name} contains a curly quote or an invisible character: type it again")
     rotation = data.get("rotation")
     if rotation not in (None, BOTH, NEW):
@@ -70,7 +70,7 @@ def read(text: str) -> Secrets:
 def as_text(content: Secrets) -> str:
     """Return the text of the secrets file. Values are written as JSON strings, which are valid YAML."""
     lines = {formats.KEY: FORMAT, **content.values, **({"rotation": content.rotation} if content.rotation else {})}
-    return HEAD + "".join(f"{name}: {json.dumps(value)}\n" for name, value in lines.items())
+    return FILE_HEADER + "".join(f"{name}: {json.dumps(value)}\n" for name, value in lines.items())
 
 
 def start_rotation(content: Secrets) -> Secrets:
@@ -97,7 +97,7 @@ def uses_generated(settings: NodeSettings) -> bool:
     return any(settings.get(name) == value for name, value in settings["made_secrets"].items())
 
 
-def rotation_faults(nodes: t.Mapping[str, NodeSettings]) -> list[str]:
+def validate_rotation(nodes: t.Mapping[str, NodeSettings]) -> list[str]:
     """Return why a rotation can't change the secrets of these nodes. `nodes` has the settings of each."""
     others = [name for name, settings in nodes.items() if settings["source"] != "embedded"]
     if others:
@@ -144,7 +144,7 @@ def _signs(observation: Observation) -> bool | None:
     return health["signs"]
 
 
-def held_by_first_release(
+def blocked_by_first_release(
     connected: t.Container[str], has_quorum: bool, observations: Observations
 ) -> dict[str, list[str]]:
     """Return why the nodes of a cluster that runs the first release are skipped: nodes that sign can't join it."""
@@ -160,7 +160,7 @@ def held_by_first_release(
     }
 
 
-def back_to_first_release(previews: t.Mapping[str, ConfigResult], observations: Observations) -> dict[str, list[str]]:
+def blocked_rollbacks(previews: t.Mapping[str, ConfigResult], observations: Observations) -> dict[str, list[str]]:
     """Return why nodes can't roll back to the first release while others sign their messages.
 
     `previews` has what a rollback would do on each node.
@@ -172,7 +172,8 @@ def back_to_first_release(previews: t.Mapping[str, ConfigResult], observations: 
         name: [reason]
         for name, preview in previews.items()
         # Only generations of the first release lack this file.
-        if preview.get("generation") and {"path": _paths.GUARD, "action": "removed"} in (preview.get("files") or ())
+        if preview.get("generation")
+        and {"path": _paths.LOCK_GUARD, "action": "removed"} in (preview.get("files") or ())
         if name in observations and observations[name]["token"]["fingerprint"]
     }
 
@@ -195,7 +196,7 @@ def would_lose_token(
     }
 
 
-def would_cut_off(
+def would_be_cut_off(
     nodes: t.Mapping[str, NodeSettings], connected: t.Container[str], observations: Observations
 ) -> dict[str, list[str]]:
     """Return why nodes are skipped if their new token would cut them off from the others.

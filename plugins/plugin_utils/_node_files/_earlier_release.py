@@ -12,22 +12,22 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._generation import entries
-from ...module_utils._generation.entries import Entry
+from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node import firewall
-from ...module_utils._observation.shapes import Observation
-from ...module_utils._starts import invocation, our_options
-from ...module_utils._starts.environment import is_true
+from ...module_utils._observation.schema import Observation
+from ...module_utils._starts import invocation, managed_options
+from ...module_utils._starts.environment_files import is_true
 from .._base._node_plan import NodePlan
 from .._observation._facts import file_digest, has_file, reported_voters
-from . import _adopted, _paths, _requested, _saved_command
-from ._shapes import NodeSettings
+from . import _original_startup, _paths, _requested_options, _saved_command
+from ._types import NodeSettings
 
 # These options must always match. The others only matter if the operator has changed them, because earlier releases had
 # different defaults.
-ALWAYS = ("node_id", "port", "source")
+ALWAYS_COMPARED = ("node_id", "port", "source")
 
 
-class Desired(t.NamedTuple):
+class DesiredProcess(t.NamedTuple):
     """What the running process is compared with."""
 
     name: str
@@ -35,15 +35,15 @@ class Desired(t.NamedTuple):
     plan: NodePlan
     # The arguments that the start script adds, and the files that hold secrets.
     arguments: list[str]
-    secrets: list[Entry]
+    secrets: list[FileEntry]
     embedded: bool
     has_firewall: bool
     has_secret_variables: bool
 
 
-def differences(desired: Desired, observation: Observation) -> list[str]:
+def differences(desired: DesiredProcess, observation: Observation) -> list[str]:
     """Return the options in which the running process differs from the desired state."""
-    relevant = {*desired.settings["asked"], *ALWAYS}
+    relevant = {*desired.settings["asked"], *ALWAYS_COMPARED}
     startup_options = [
         name for name, differs in _startup_differences(desired, observation).items() if differs and name in relevant
     ]
@@ -52,10 +52,10 @@ def differences(desired: Desired, observation: Observation) -> list[str]:
     ]
 
 
-def _startup_differences(desired: Desired, observation: Observation) -> dict[str, bool]:
+def _startup_differences(desired: DesiredProcess, observation: Observation) -> dict[str, bool]:
     """Return for each option that affects how the process is started whether it differs."""
     settings, running, unit = desired.settings, observation["running"], observation["written"]["unit"]
-    options = invocation.options(running["argv"])
+    options = invocation.parse_options(running["argv"])
     paths = (
         observation["orchestrator"]["path"],
         observation["orchestrator"]["folder"],
@@ -85,29 +85,34 @@ def _written_files(observation: Observation) -> list[str]:
     return [path for path, digest in observation["written"]["files"].items() if digest]
 
 
-def _has_removed_arguments(desired: Desired, observation: Observation) -> bool:
+def _has_removed_arguments(desired: DesiredProcess, observation: Observation) -> bool:
     """Return whether the process has an extra argument that the operator has removed since."""
     parts = _saved_command.running_parts(observation)
-    planned = {*our_options.PLANNED, _adopted.ADVERTISE_PORT, "--no-zombie-check"}
-    return bool(parts and our_options.names(parts.added) - planned - our_options.names(desired.settings["extra_args"]))
+    planned = {*managed_options.PLANNED_OPTIONS, _original_startup.ADVERTISE_PORT, "--no-zombie-check"}
+    return bool(
+        parts
+        and managed_options.option_names(parts.added)
+        - planned
+        - managed_options.option_names(desired.settings["extra_args"])
+    )
 
 
-def _advertised_port_differs(desired: Desired, observation: Observation) -> bool:
+def _advertised_port_differs(desired: DesiredProcess, observation: Observation) -> bool:
     """Return whether the port that the collection advertises for the process has been changed, added or removed."""
     running = observation["running"]
     current, planned = (
-        [word for word in map(str, words) if word.startswith(f"{_adopted.ADVERTISE_PORT}=")]
+        [word for word in map(str, words) if word.startswith(f"{_original_startup.ADVERTISE_PORT}=")]
         for words in (running["argv"], desired.arguments)
     )
     # The first releases, whose generations have no prefix, did not always pass the port. That alone is not a change.
     return current != planned and bool(current or "-" in (running["generation"] or ""))
 
 
-def _configuration_differences(desired: Desired, observation: Observation) -> dict[str, bool]:
+def _configuration_differences(desired: DesiredProcess, observation: Observation) -> dict[str, bool]:
     """Return for each of the process's arguments, variables and files whether it differs."""
     settings = desired.settings
     running = observation["running"]
-    (variables, arguments), environment = _requested.given_start(settings), running["environment"]
+    (variables, arguments), environment = _requested_options.masked_start_options(settings), running["environment"]
     address = desired.plan["advertise_host"]
     voters = reported_voters(observation)
     keeps_secrets_file = settings["service_manager"] == "systemd" or desired.has_secret_variables
@@ -120,7 +125,7 @@ def _configuration_differences(desired: Desired, observation: Observation) -> di
         or any(name.startswith(("RINGRIFT_", "P2P_")) and name not in environment for name in variables),
         "advertise_host": bool(address) and "--advertise-host" in running["argv"] and address not in running["argv"],
         "voters": not desired.embedded and bool(voters) and {*(desired.plan["voters"] or voters)} != {*voters},
-        "firewall": desired.has_firewall != has_file(observation, firewall.RULES),
+        "firewall": desired.has_firewall != has_file(observation, firewall.RULES_FILE),
         "secrets": any(
             file_digest(observation, entry["path"]) != entries.digest(entries.content_of(entry))
             for entry in desired.secrets

@@ -7,19 +7,19 @@ from __future__ import annotations
 
 import functools
 
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._observation.schema import Observation
 from ...module_utils._release.installed import SCRIPT
 from .._base._node_plan import NodePlan
 from .._observation._facts import file_digest
-from . import _adopted, _bundle, _paths, _rendering, _wanted
-from ._shapes import Dependencies, NodeSettings, ReleaseArguments, Start
-from ._source_tree import Packed
+from . import _bundle, _desired_state, _original_startup, _paths, _rendering
+from ._source_tree import PackedRelease
+from ._types import NodeSettings, ProcessDependencies, ReleaseArguments, StartOptions
 
 # Most nodes have the same Python and machine.
 _plan_bundle = functools.lru_cache(maxsize=None)(_bundle.plan)
 
 
-class EmbeddedNode(_wanted.Node):
+class EmbeddedNode(_desired_state.DesiredNode):
     """The desired state of a node with the embedded orchestrator instead of RingRift's."""
 
     embedded = True
@@ -32,20 +32,20 @@ class EmbeddedNode(_wanted.Node):
         plan: NodePlan,
         observation: Observation,
         hosts_content: str,
-        deployment: Packed | None = None,
+        deployment: PackedRelease | None = None,
         rewrite: bool = False,
     ) -> None:
         """Prepare the node. The parameters are those of `DesiredNode`."""
         super().__init__(name, settings, plan, observation, hosts_content, deployment, rewrite)
         self.bundled = _plan_bundle("embedded", observation["python"]["version"], observation["machine"])
         # systemd reads the secret variables as root.
-        self.hidden_owner = "root" if self.systemd else settings["user"]
-        self.adopted = _adopted.nothing_adopted()
+        self.secret_owner = "root" if self.systemd else settings["user"]
+        self.original_startup = _original_startup.empty_startup()
 
-    def start(self) -> Start:
+    def start(self) -> StartOptions:
         """Return the folder, script and arguments with which the installed release starts."""
         extra_args, path = self.settings["extra_args"], self.settings["path"]
-        planned = _adopted.planned_arguments(extra_args, self.plan["advertise_port"], zombie_check=True)
+        planned = _original_startup.planned_arguments(extra_args, self.plan["advertise_port"], zombie_check=True)
         return {"folder": path, "script": SCRIPT, "ringrift_path": path, "arguments": [*planned, *extra_args]}
 
     def written_paths(self) -> list[str]:
@@ -63,7 +63,7 @@ class EmbeddedNode(_wanted.Node):
             "PYTHONUNBUFFERED": "1",
         }
         variables = {**{name: value for name, value in managed.items() if value}, **self.settings["environment"]}
-        return {name: str(value) for name, value in variables.items() if name not in self.hidden_environment}
+        return {name: str(value) for name, value in variables.items() if name not in self.secret_environment}
 
     def release(self, keeps_other_files: bool) -> str:
         """Return the release to run.
@@ -79,7 +79,7 @@ class EmbeddedNode(_wanted.Node):
         root, release = self.settings["path"], self.bundled.release
         installed = file_digest(self.observation, f"{root}/current/RELEASE.json")
         is_installed = release == self.software["release"] or installed == _rendering.digest(self.bundled.manifest)
-        if self.files_stay or is_installed:
+        if self.files_are_current or is_installed:
             return []
         # Root owns it, so that the orchestrator's user can't change it.
         return [{"root": root, "release": release, "launcher": True, "owner": "root"}]
@@ -92,7 +92,7 @@ class EmbeddedNode(_wanted.Node):
         """Return the source files with editable seed lists, including the launcher."""
         return [*super().files_with_seeds(), f"{self.settings['path']}/{SCRIPT}"]
 
-    def depends_on(self, release: str | None) -> Dependencies:
+    def depends_on(self, release: str | None) -> ProcessDependencies:
         """Return what the process depends on. Voters are excluded, because it reads them without a restart."""
         values = super().depends_on(release)
         return {**values, "start": [self.settings["python"], *values["start"][1:]], "voters": []}
@@ -118,5 +118,7 @@ class EmbeddedNode(_wanted.Node):
                 "the embedded orchestrator does not accept connections from other nodes without a token: set "
                 "orchestrator_cluster_token, or add --insecure-public to orchestrator_extra_args"
             )
-        build_problem = _bundle.obstacle(self.bundled, settings["cache_dir"]) if self.releases_to_install() else None
+        build_problem = (
+            _bundle.why_unbuildable(self.bundled, settings["cache_dir"]) if self.releases_to_install() else None
+        )
         return [*reasons, build_problem] if build_problem else reasons

@@ -13,24 +13,24 @@ import ipaddress
 import typing as t
 
 from ...module_utils._node import address, firewall
-from ...module_utils._observation.shapes import Observation
-from .._hosts_file._shapes import Cluster
+from ...module_utils._observation.schema import Observation
+from .._hosts_file._types import Cluster
 from .._observation._facts import Observations
-from ._shapes import Allowed, NodeSettings
+from ._types import AllowedSources, NodeSettings
 
 
-class Missing(t.NamedTuple):
+class InactiveFirewall(t.NamedTuple):
     """Why a firewall is not active, and the command on the node that activates it, if there is one."""
 
     reason: str
     command: str | None = None
 
 
-LOAD = f"nft -f {firewall.RULES}"
-TAKEN_OUT = Missing(
+LOAD_COMMAND = f"nft -f {firewall.RULES_FILE}"
+RULES_REMOVED = InactiveFirewall(
     "its rules were removed while the orchestrator was running, or their trial period expired before a run confirmed "
-    f"that they block no member: {LOAD}",
-    LOAD,
+    f"that they block no member: {LOAD_COMMAND}",
+    LOAD_COMMAND,
 )
 
 
@@ -57,24 +57,26 @@ def has_nft(observation: Observation) -> bool:
     return observation["firewall"] is not None
 
 
-def missing(settings: NodeSettings, observation: Observation, generation: str) -> Missing | None:
+def why_inactive(settings: NodeSettings, observation: Observation, generation: str) -> InactiveFirewall | None:
     """Return why the firewall is not active, or None if it is active or off. `generation` is the desired one."""
     members = settings["allowed"]
     if not members:
         return None
     if settings["service_manager"] != "systemd":
-        return Missing("a container without systemd can't run its own firewall: close the ports at its provider")
+        return InactiveFirewall(
+            "a container without systemd can't run its own firewall: close the ports at its provider"
+        )
     if not has_nft(observation):
-        return Missing("there is no nft on the node: install the package nftables")
+        return InactiveFirewall("there is no nft on the node: install the package nftables")
     if members.unknown:
-        return Missing(
+        return InactiveFirewall(
             f"it would block {', '.join(members.unknown)}: the hosts file has no public address for them; add their "
             "source addresses to orchestrator_firewall_sources"
         )
-    return None if observation["firewall"] or observation["running"]["generation"] != generation else TAKEN_OUT
+    return None if observation["firewall"] or observation["running"]["generation"] != generation else RULES_REMOVED
 
 
-def allowed(cluster: Cluster, extra_sources: t.Iterable[object] = ()) -> Allowed:
+def allowed_sources(cluster: Cluster, extra_sources: t.Iterable[object] = ()) -> AllowedSources:
     """Return the members' addresses and the operator's `extra_sources`. Raises ValueError.
 
     If the hosts file has no public address for a member, its source address is unknown. The operator's sources are
@@ -89,7 +91,7 @@ def allowed(cluster: Cluster, extra_sources: t.Iterable[object] = ()) -> Allowed
         if not host["belongs"]:
             continue
         public, tailscale = host["public_address"], host["tailscale_address"]
-        ip_addresses = [value for value in (public, tailscale) if value and address.is_number(value)]
+        ip_addresses = [value for value in (public, tailscale) if value and address.is_ip_address(value)]
         networks.update(ipaddress.ip_network(value) for value in ip_addresses)
         if public not in ip_addresses and not has_sources:
             unknown.append(name)
@@ -97,4 +99,4 @@ def allowed(cluster: Cluster, extra_sources: t.Iterable[object] = ()) -> Allowed
     ipv4 = ipaddress.collapse_addresses(value for value in networks if isinstance(value, ipaddress.IPv4Network))
     ipv6 = ipaddress.collapse_addresses(value for value in networks if isinstance(value, ipaddress.IPv6Network))
     sources = {4: sorted(map(str, ipv4)), 6: sorted(map(str, ipv6))}
-    return Allowed(sources, unknown)
+    return AllowedSources(sources, unknown)

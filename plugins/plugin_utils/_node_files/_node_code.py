@@ -21,7 +21,7 @@ from pathlib import Path
 PACKAGE = "ringrift_node"
 _MODULE_UTILS = Path(__file__).resolve().parents[2] / "module_utils"
 # The parts of `_node` that the lock guard needs. Changes to the other parts don't change the lock guard.
-_NEEDED_BY_LOCKS = ("__init__", "command", "files", "places", "procfs", "records", "rights", "users")
+_NEEDED_BY_LOCKS = ("__init__", "command", "files", "safe_paths", "procfs", "records", "privileges", "users")
 _MAIN = """# As root: see {0}/{1}/program.py.
 from {0}.{1} import program
 
@@ -56,7 +56,7 @@ def undo() -> bytes:
     return _archive("_undo", _all_sources(), zipfile.ZIP_DEFLATED)
 
 
-def for_look() -> str:
+def for_observation() -> str:
     """Return the sources that `_observation/bootstrap.py` imports, as compressed JSON in base64. Raises OSError."""
     texts = {path: content.decode("utf-8") for path, content in _all_sources().items()}
     return base64.b64encode(zlib.compress(json.dumps(texts).encode("ascii"))).decode("ascii")

@@ -5,17 +5,17 @@
 
 from __future__ import annotations
 
-from ...module_utils._observation.shapes import Observation
-from . import _embedded, _image_program, _wanted
-from ._shapes import NodeSettings
+from ...module_utils._observation.schema import Observation
+from . import _desired_state, _embedded, _image_supervisord
+from ._types import NodeSettings
 
 
-class EmbeddedImageNode(_image_program.ImageNode, _embedded.EmbeddedNode):
+class EmbeddedImageNode(_image_supervisord.ImageNode, _embedded.EmbeddedNode):
     """A node with the embedded orchestrator in place of a program of its image's supervisord."""
 
 
-def kind_of(settings: NodeSettings, observation: Observation) -> type[_wanted.Node]:
+def class_for(settings: NodeSettings, observation: Observation) -> type[_desired_state.DesiredNode]:
     """Return the class for a node with these settings."""
-    if _image_program.programs(observation):
-        return EmbeddedImageNode if settings["source"] == "embedded" else _image_program.ImageNode
-    return _embedded.EmbeddedNode if settings["source"] == "embedded" else _wanted.Node
+    if _image_supervisord.programs(observation):
+        return EmbeddedImageNode if settings["source"] == "embedded" else _image_supervisord.ImageNode
+    return _embedded.EmbeddedNode if settings["source"] == "embedded" else _desired_state.DesiredNode

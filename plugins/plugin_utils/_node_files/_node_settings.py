@@ -8,12 +8,12 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._observation.schema import Observation
 from .._base import _providers
 from .._base._host import Host
-from . import _adopted
-from ._options import defaults, options
-from ._shapes import Neighbours, NodeSettings
+from . import _original_startup
+from ._role_options import defaults, options
+from ._types import NodeSettings, ProviderPathUsage
 
 DEFAULT_PYTHON = "/usr/bin/python3"
 _PREFIX = "orchestrator_"
@@ -61,7 +61,7 @@ def node_settings(
     software = observation["orchestrator"]
     node_python = observation["python"]
     python = node_python["in_use"] or node_python["executable"] or DEFAULT_PYTHON
-    original = _adopted.adopted_start(observation)
+    original = _original_startup.read_original_startup(observation)
 
     def set_default(name: str, *candidates: object) -> None:
         """Set an option that has no value to the first of the `candidates` that is not empty."""
@@ -83,7 +83,7 @@ def node_settings(
     set_default("python", None if embedded else software["interpreter"], python)
     set_default("service_manager", "systemd" if observation["init"] == "systemd" else "supervisord")
     set_default("on_start_hooks", provider_options.get(f"{provider}_on_start_hooks"), ["/root/onstart.sh"])
-    settings.update(user_given=False, unmet=[], update_to=None, allowed=None, neighbours=Neighbours())
+    settings.update(user_given=False, unmet=[], update_to=None, allowed=None, neighbours=ProviderPathUsage())
     if keeps_unit(t.cast(NodeSettings, settings)):
         # The unit keeps its own values for options that the operator doesn't set.
         settings["user_given"] = "user" in settings["asked"]

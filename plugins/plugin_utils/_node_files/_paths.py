@@ -5,15 +5,15 @@
 
 from __future__ import annotations
 
-from ...module_utils._generation import own_command
+from ...module_utils._generation import original_command
 from ...module_utils._node import firewall, secrets
-from . import _adopted, _drop_in
+from . import _drop_in, _original_startup
 
 NODE_ID = "/etc/ringrift/node-id"
 NODE_CONF = "/etc/ringrift/node.conf"
 START = "/etc/ringrift/start"
 KEEPER = "/etc/ringrift/keeper"
-GUARD = "/etc/ringrift/lock_guard.pyz"
+LOCK_GUARD = "/etc/ringrift/lock_guard.pyz"
 UNDO = "/etc/ringrift/undo.pyz"
 TOKEN = secrets.TOKEN_FILE
 PASSWORD = secrets.PASSWORD_FILE
@@ -26,8 +26,8 @@ SUPERVISORCTL = "/etc/ringrift/supervisorctl"
 SUPERVISOR_PROGRAMS = ("/etc/ringrift/supervisord", SUPERVISORCTL)
 ON_START = "/etc/ringrift/on-start"
 UNIT = "/etc/systemd/system/ringrift-p2p.service"
-GUARD_UNIT = "/etc/systemd/system/ringrift-p2p-lock-guard.service"
-ENABLED = "/etc/systemd/system/multi-user.target.wants/ringrift-p2p.service"
+LOCK_GUARD_UNIT = "/etc/systemd/system/ringrift-p2p-lock-guard.service"
+ENABLED_LINK = "/etc/systemd/system/multi-user.target.wants/ringrift-p2p.service"
 NEEDRESTART, NEEDRESTART_EXCEPTION = "/etc/needrestart/needrestart.conf", "/etc/needrestart/conf.d/ringrift-p2p.conf"
 RUNTIME = "/var/lib/ringrift-p2p/runtime"
 QUARANTINE = "/var/lib/ringrift-p2p/quarantine"
@@ -38,26 +38,26 @@ OPTIONAL = (
     SUPERVISORD,
     *SUPERVISOR_PROGRAMS,
     SECRETS,
-    own_command.PATH,
-    own_command.SETTINGS,
+    original_command.PATH,
+    original_command.SETTINGS,
     _drop_in.DROP_IN_PATH,
-    firewall.RULES,
-    firewall.MEMBERS,
+    firewall.RULES_FILE,
+    firewall.MEMBERS_FILE,
 )
 # The files whose digests every node reports.
 MANAGED = (
     NODE_ID,
     NODE_CONF,
     START,
-    GUARD,
+    LOCK_GUARD,
     UNDO,
     TOKEN,
     PASSWORD,
     ON_START,
     UNIT,
-    GUARD_UNIT,
+    LOCK_GUARD_UNIT,
     NEEDRESTART,
     *OPTIONAL,
-    _adopted.KEPT_PATH,
+    _original_startup.LEGACY_DROP_IN_PATH,
     f"{RUNTIME}/current/RELEASE.json",
 )

@@ -9,13 +9,13 @@ runs with an option that is no longer desired.
 
 from __future__ import annotations
 
-from ...module_utils._observation.shapes import Observation
-from ...module_utils._starts import our_options
-from ...module_utils._starts.actions import start_of
-from . import _adopted, _paths
+from ...module_utils._observation.schema import Observation
+from ...module_utils._starts import managed_options
+from ...module_utils._starts.command_actions import parse_start_command
+from . import _original_startup, _paths
 
 # This variable changes the identity of the generation, which causes one restart. It is kept from then on.
-CORRECTED = "ORCHESTRATOR_COMMAND_CORRECTED"
+CORRECTED_VARIABLE = "ORCHESTRATOR_COMMAND_CORRECTED"
 
 
 def needs_correction(observation: Observation) -> bool:
@@ -23,17 +23,17 @@ def needs_correction(observation: Observation) -> bool:
     return bool(observation["written"]["command_has_our_options"])
 
 
-def running_parts(observation: Observation) -> our_options.Parts | None:
+def running_parts(observation: Observation) -> managed_options.SplitArguments | None:
     """Return the parts of the running command line, or None if the start script did not produce it."""
     running = observation["running"]
-    start = start_of(running["argv"]) if running["generation"] else None
-    return our_options.split(list(start.arguments)) if start else None
+    start = parse_start_command(running["argv"]) if running["generation"] else None
+    return managed_options.split_arguments(list(start.arguments)) if start else None
 
 
-def _saved_parts(observation: Observation) -> our_options.Parts | None:
+def _saved_parts(observation: Observation) -> managed_options.SplitArguments | None:
     """Return the parts of the saved command with which the orchestrator runs, if that is a managed command."""
     running = running_parts(observation)
-    saved = our_options.split(running.own) if running else None
+    saved = managed_options.split_arguments(running.original) if running else None
     was_managed = _paths.NODE_CONF in observation["written"]["files"]
     return saved if saved and saved.whole_command and was_managed else None
 
@@ -41,7 +41,7 @@ def _saved_parts(observation: Observation) -> our_options.Parts | None:
 def has_saved_port(observation: Observation) -> bool:
     """Return whether the running `--advertise-port` was added by an earlier release, not by the operator."""
     saved = _saved_parts(observation)
-    return saved is not None and _adopted.ADVERTISE_PORT in (*saved.own, *saved.added)
+    return saved is not None and _original_startup.ADVERTISE_PORT in (*saved.original, *saved.added)
 
 
 def needs_restart(observation: Observation) -> bool:
@@ -50,4 +50,4 @@ def needs_restart(observation: Observation) -> bool:
     if not (running and saved and needs_correction(observation)):
         return False
     # Old seeds do no harm to a running orchestrator.
-    return bool(our_options.names(saved.added) - our_options.names(running.added) - {"--peers"})
+    return bool(managed_options.option_names(saved.added) - managed_options.option_names(running.added) - {"--peers"})

@@ -20,10 +20,10 @@ import typing as t
 from pathlib import Path
 
 from ...module_utils._node import procfs
+from ...module_utils._release.layout import validate_shared_path
 from ...module_utils._release.requirements import without_password
-from ...module_utils._release.rules import shared_fault
 from . import _bundle, _source_tree
-from ._source_tree import Packed, Source, SourceError
+from ._source_tree import PackedRelease, SourceError, SourceTree
 
 _GIT_TIMEOUT = 300.0
 _FULL_REVISION = re.compile(r"[0-9a-f]{40}([0-9a-f]{24})?\Z")
@@ -31,7 +31,7 @@ _FULL_REVISION = re.compile(r"[0-9a-f]{40}([0-9a-f]{24})?\Z")
 _Output = t.Union[int, t.IO[bytes]]
 
 
-class Settings(t.TypedDict, total=False):
+class SourceSettings(t.TypedDict, total=False):
     # Paths that all releases of a node share.
     shared: t.Sequence[str]
     # For `git`.
@@ -43,16 +43,16 @@ class Settings(t.TypedDict, total=False):
     path: str
 
 
-def release(source: str, settings: Settings, cache: str) -> Packed:
+def release(source: str, settings: SourceSettings, cache: str) -> PackedRelease:
     """Make a release in the folder `cache`, or find it there. `source` is `git` or `local`. Raises SourceError."""
     shared = [str(path) for path in settings.get("shared") or []]
-    errors = [*_validate(source, settings), *filter(None, map(shared_fault, shared))]
+    errors = [*_validate(source, settings), *filter(None, map(validate_shared_path, shared))]
     if errors:
         raise SourceError("; ".join(errors))
     folder = Path(os.path.expanduser(cache)) / "sources"
     try:
         folder.mkdir(parents=True, exist_ok=True, mode=0o700)
-        with _bundle.exclusively(folder / ".lock"):
+        with _bundle.cache_lock(folder / ".lock"):
             if source == "git":
                 return _from_git(settings, shared, folder)
             return _from_path(Path(os.path.expanduser(str(settings["path"]))), shared, folder)
@@ -60,7 +60,7 @@ def release(source: str, settings: Settings, cache: str) -> Packed:
         raise SourceError(f"{exc.filename or folder}: {exc.strerror or exc}") from exc
 
 
-def _validate(source: str, settings: Settings) -> t.Iterator[str]:
+def _validate(source: str, settings: SourceSettings) -> t.Iterator[str]:
     if source == "git" and not settings.get("repository"):
         yield "orchestrator_source is git, but orchestrator_repository is not set"
     revision = str(settings.get("revision") or "")
@@ -73,15 +73,15 @@ def _validate(source: str, settings: Settings) -> t.Iterator[str]:
         )
 
 
-def _from_path(path: Path, shared: list[str], folder: Path) -> Packed:
+def _from_path(path: Path, shared: list[str], folder: Path) -> PackedRelease:
     if not path.exists():
         raise SourceError(
             f"{path} does not exist on the controller; set orchestrator_local_path to a folder or a tar archive"
         )
-    opened: t.ContextManager[Source] = (
-        contextlib.nullcontext(_source_tree.in_folder(path))
+    opened: t.ContextManager[SourceTree] = (
+        contextlib.nullcontext(_source_tree.read_folder(path))
         if path.is_dir()
-        else _source_tree.in_archive(str(path), str(path))
+        else _source_tree.open_archive(str(path), str(path))
     )
     with opened as source:
         files = [[name, *file[:3]] for name, file in sorted(source.files.items())]
@@ -94,10 +94,10 @@ def _cache_record_path(folder: Path, kind: str, signature: list[object]) -> Path
     return folder / f"{kind}-{hashlib.sha256(json.dumps(signature).encode('utf-8')).hexdigest()[:32]}.json"
 
 
-def _cached_release(record_path: Path) -> Packed | None:
+def _cached_release(record_path: Path) -> PackedRelease | None:
     """Return the recorded release if its archive is still intact, or else None."""
     try:
-        packed: Packed = json.loads(record_path.read_text(encoding="utf-8"))
+        packed: PackedRelease = json.loads(record_path.read_text(encoding="utf-8"))
         with open(packed["path"], "rb") as stream:
             is_intact = _source_tree.digest(stream) == packed["sha256"]
     except (OSError, ValueError, KeyError, TypeError):
@@ -105,16 +105,16 @@ def _cached_release(record_path: Path) -> Packed | None:
     return packed if is_intact else None
 
 
-def _pack_and_record(source: Source, revision: str | None, shared: list[str], record_path: Path) -> Packed:
+def _pack_and_record(source: SourceTree, revision: str | None, shared: list[str], record_path: Path) -> PackedRelease:
     packed = _source_tree.pack(source, revision, shared, record_path.parent)
-    _bundle.write(record_path, json.dumps(packed).encode("utf-8"))
+    _bundle.write_cache_file(record_path, json.dumps(packed).encode("utf-8"))
     return packed
 
 
 # --- git -------------------------------------------------------------------------------------------------------------
 
 
-def _from_git(settings: Settings, shared: list[str], folder: Path) -> Packed:
+def _from_git(settings: SourceSettings, shared: list[str], folder: Path) -> PackedRelease:
     repository, revision = str(settings["repository"]), str(settings["revision"])
     url = without_password(repository)
     mirror = folder / f"{hashlib.sha256(repository.encode('utf-8')).hexdigest()[:16]}.git"
@@ -136,7 +136,9 @@ def _from_git(settings: Settings, shared: list[str], folder: Path) -> Packed:
         names = [revision, f"refs/heads/{revision}", *names]
     commit = next(filter(None, (_resolve_commit(mirror, name) for name in names)), None)
     if not commit:
-        raise SourceError(f"{url} has no branch, tag or commit {revision!r}; set orchestrator_revision to an existing one")
+        raise SourceError(
+            f"{url} has no branch, tag or commit {revision!r}; set orchestrator_revision to an existing one"
+        )
     record_path = _cache_record_path(folder, "git", [commit, shared])
     cached = _cached_release(record_path)
     if cached:
@@ -144,7 +146,7 @@ def _from_git(settings: Settings, shared: list[str], folder: Path) -> Packed:
     with tempfile.NamedTemporaryFile(dir=str(folder), prefix=".archive-") as stream:
         _git(mirror, ["archive", "--format=tar", commit], output=stream)
         stream.flush()
-        with _source_tree.in_archive(stream.name, f"{url} at {commit}") as source:
+        with _source_tree.open_archive(stream.name, f"{url} at {commit}") as source:
             return _pack_and_record(source, commit, shared, record_path)
 
 
@@ -183,7 +185,9 @@ def _git(mirror: Path | None, arguments: t.Sequence[str], key_file: str = "", ou
             check=False,
         )
     except FileNotFoundError as exc:
-        raise SourceError("git is not installed on the controller; install it, or use orchestrator_source: local") from exc
+        raise SourceError(
+            "git is not installed on the controller; install it, or use orchestrator_source: local"
+        ) from exc
     except subprocess.TimeoutExpired as exc:
         raise SourceError(
             f"git took longer than {_GIT_TIMEOUT:g} s; is the repository reachable from the controller?"

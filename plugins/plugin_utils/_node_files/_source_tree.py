@@ -18,19 +18,19 @@ import tarfile
 import typing as t
 from pathlib import Path
 
-from ...module_utils._release.rules import LARGEST_RELEASE, SCRIPT
+from ...module_utils._release.layout import MAX_RELEASE_BYTES, SCRIPT
 from .._base import _macos
 
 # Where the orchestrator's folder may be in a source.
 PREFIXES = ("", "ai-service/")
-SKIPPED = frozenset((".git", "__pycache__", ".venv", "venv", "node_modules", ".pytest_cache"))
+SKIPPED_FOLDERS = frozenset((".git", "__pycache__", ".venv", "venv", "node_modules", ".pytest_cache"))
 
 
 class SourceError(Exception):
     """A release can't be made. The message says what is wrong and what to do."""
 
 
-class Packed(t.TypedDict):
+class PackedRelease(t.TypedDict):
     """A packed release."""
 
     release: str
@@ -45,7 +45,7 @@ class Packed(t.TypedDict):
     left_out: list[str]
 
 
-class File(t.NamedTuple):
+class SourceFile(t.NamedTuple):
     """A file of a source."""
 
     size: int
@@ -55,42 +55,42 @@ class File(t.NamedTuple):
     open: t.Callable[[], t.IO[bytes]]
 
 
-class Source(t.NamedTuple):
+class SourceTree(t.NamedTuple):
     """The files of a folder or an archive. Links are followed if they lead to files inside it."""
 
     location: str
-    files: dict[str, File]
+    files: dict[str, SourceFile]
     left_out: list[str]
 
 
-def in_folder(path: Path) -> Source:
+def read_folder(path: Path) -> SourceTree:
     """List the files of a folder."""
-    top, tree = path.resolve(), Source(str(path), {}, [])
+    top, tree = path.resolve(), SourceTree(str(path), {}, [])
     for parent, folders, names in os.walk(top):
-        folders[:] = sorted(name for name in folders if name not in SKIPPED)
+        folders[:] = sorted(name for name in folders if name not in SKIPPED_FOLDERS)
         for name in sorted(names + [folder for folder in folders if os.path.islink(os.path.join(parent, folder))]):
             relative, real = (Path(parent) / name).relative_to(top).as_posix(), (Path(parent) / name).resolve()
             if name.endswith(".pyc"):
                 continue
-            if real.is_file() and top in real.parents and not SKIPPED & set(real.relative_to(top).parts):
+            if real.is_file() and top in real.parents and not SKIPPED_FOLDERS & set(real.relative_to(top).parts):
                 status = real.stat()
                 executable = bool(status.st_mode & stat.S_IXUSR)
                 opener = functools.partial(io.FileIO, real)
-                tree.files[relative] = File(status.st_size, executable, status.st_mtime_ns, opener)
+                tree.files[relative] = SourceFile(status.st_size, executable, status.st_mtime_ns, opener)
             else:
                 tree.left_out.append(relative)
     return tree
 
 
 @contextlib.contextmanager
-def in_archive(path: str, location: str) -> t.Iterator[Source]:
+def open_archive(path: str, location: str) -> t.Iterator[SourceTree]:
     """Yield the files of a tar archive, compressed or not. Raises SourceError, also if it is truncated."""
     try:
         with tarfile.open(path, "r:*") as tar:
-            tree, modified = Source(location, {}, []), os.stat(path).st_mtime_ns
+            tree, modified = SourceTree(location, {}, []), os.stat(path).st_mtime_ns
             members = {os.path.normpath(member.name): member for member in tar.getmembers()}
             for name, member in members.items():
-                if set(name.split("/")) & SKIPPED or name.endswith(".pyc") or member.isdir():
+                if set(name.split("/")) & SKIPPED_FOLDERS or name.endswith(".pyc") or member.isdir():
                     continue
                 # The target of a hard link is relative to the root of the archive.
                 folder = os.path.dirname(name) if member.issym() else ""
@@ -100,7 +100,7 @@ def in_archive(path: str, location: str) -> t.Iterator[Source]:
                 )
                 if target.isreg() and not name.startswith(("/", "..")):
                     opener = t.cast(t.Callable[[], t.IO[bytes]], functools.partial(tar.extractfile, target))
-                    tree.files[name] = File(target.size, bool(target.mode & stat.S_IXUSR), modified, opener)
+                    tree.files[name] = SourceFile(target.size, bool(target.mode & stat.S_IXUSR), modified, opener)
                 else:
                     tree.left_out.append(name)
             yield tree
@@ -108,7 +108,7 @@ def in_archive(path: str, location: str) -> t.Iterator[Source]:
         raise SourceError(f"{location} is neither a folder nor a tar archive: {exc}") from exc
 
 
-def prefix_of(source: Source) -> str:
+def prefix_of(source: SourceTree) -> str:
     """Return the path of the orchestrator's folder in a source. Raises SourceError.
 
     That is the root or `ai-service/`. If the source has a single top-level folder, both are also tried inside it.
@@ -146,7 +146,7 @@ def digest(handle: t.IO[bytes]) -> str:
     return hasher.hexdigest()
 
 
-def pack(source: Source, revision: str | None, shared: list[str], folder: Path) -> Packed:
+def pack(source: SourceTree, revision: str | None, shared: list[str], folder: Path) -> PackedRelease:
     """Pack the orchestrator's folder of a source into an archive in `folder`. Raises SourceError.
 
     `revision` is the commit, if the source comes from git.
@@ -163,9 +163,9 @@ def pack(source: Source, revision: str | None, shared: list[str], folder: Path) 
         for name, file in in_prefix.items()
         if name != "RELEASE.json" and not any(f"{name}/".startswith(f"{path}/") for path in shared)
     }
-    if sum(file.size for file in files.values()) > LARGEST_RELEASE:
+    if sum(file.size for file in files.values()) > MAX_RELEASE_BYTES:
         raise SourceError(
-            f"{source.location} is larger than {LARGEST_RELEASE // 1024 // 1024} MiB; remove data files from it, "
+            f"{source.location} is larger than {MAX_RELEASE_BYTES // 1024 // 1024} MiB; remove data files from it, "
             "because a release should only contain source code"
         )
     digests = {}
@@ -178,7 +178,7 @@ def pack(source: Source, revision: str | None, shared: list[str], folder: Path) 
     path = folder / f"source-{release_id}-{origin_id}.tar.gz"
     temporary = folder / f".{path.name}.{os.getpid()}"
     text = manifest.encode("utf-8")
-    files["RELEASE.json"] = File(len(text), False, 0, functools.partial(io.BytesIO, text))
+    files["RELEASE.json"] = SourceFile(len(text), False, 0, functools.partial(io.BytesIO, text))
     # Without a time and a name in the header, the same files always produce the same archive.
     with open(temporary, "wb") as raw, gzip.GzipFile("", "wb", 6, raw, mtime=0) as zipped, tarfile.open(
         fileobj=zipped, mode="w"

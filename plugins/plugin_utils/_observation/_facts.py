@@ -11,29 +11,29 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._cluster.view import View
-from ...module_utils._observation.shapes import Observation
-from ...module_utils._service.processes import ShownProcess
-from ...module_utils._starts.environment import is_true
-from ...module_utils._starts.found import CoordinatorSetting
-from .._hosts_file._shapes import Cluster
+from ...module_utils._observation.schema import Observation
+from ...module_utils._service.processes import PublicProcess
+from ...module_utils._starts.environment_files import is_true
+from ...module_utils._starts.mechanisms import CoordinatorSetting
+from .._hosts_file._types import Cluster
 
 # {node: what it reports}
 Observations = t.Mapping[str, Observation]
 # {node: its view}. The view is None if the node was queried and did not respond.
 Views = t.Mapping[str, t.Optional[View]]
 # How many voters RingRift's orchestrator needs for an election. Its coordinator leads even without other voters.
-FIELD_VOTERS_NEEDED = 2
-DOTENV = (".env.local", ".env")
+UPSTREAM_MIN_VOTERS = 2
+DOTENV_FILES = (".env.local", ".env")
 # Since February 2026, RingRift's orchestrator reads the coordinator variable only from its process environment.
 DOTENV_IGNORED_SINCE = 1769904000.0
 
 
-def answers(observation: Observation | None) -> bool:
+def responds(observation: Observation | None) -> bool:
     """Return whether the node's orchestrator responded to a local probe."""
     return bool(observation and observation["view"] and observation["view"]["answers"])
 
 
-def has_heard(view: View | None, name: str) -> bool:
+def has_heartbeat(view: View | None, name: str) -> bool:
     """Return whether the view shows a heartbeat of this peer within its window."""
     return view is not None and name in view["peers"] and view["peers"][name]["moved"]
 
@@ -59,13 +59,13 @@ def file_mode(observation: Observation, path: str) -> str | None:
     return observation["files"][path]["mode"] if path in observation["files"] else None
 
 
-def answering_name(observation: Observation) -> str | None:
+def reported_node_id(observation: Observation) -> str | None:
     """Return the node ID that the orchestrator reports, or None if it does not respond."""
     health, view = observation["health"], observation["view"]
     return (health["node_id"] if health else None) or (view["other_name"] if view else None)
 
 
-def orchestrators(observation: Observation) -> list[ShownProcess]:
+def orchestrator_processes(observation: Observation) -> list[PublicProcess]:
     """Return the node's orchestrator processes, without their children."""
     processes = [process for process in observation["processes"] if process["kind"] == "orchestrator"]
     pids = {process["pid"] for process in processes}
@@ -74,21 +74,21 @@ def orchestrators(observation: Observation) -> list[ShownProcess]:
 
 def process_age(observation: Observation) -> float | None:
     """Return the seconds since the newest orchestrator process started, or None if there is none."""
-    start_times = [process["started_at"] for process in orchestrators(observation) if process["started_at"]]
+    start_times = [process["started_at"] for process in orchestrator_processes(observation) if process["started_at"]]
     return max(0.0, observation["time"] - max(start_times)) if start_times else None
 
 
-def is_field(observation: Observation) -> bool:
+def is_upstream(observation: Observation) -> bool:
     """Return whether the node has RingRift's orchestrator (upstream) rather than the embedded one."""
     return observation["orchestrator"]["kind"] == "field"
 
 
 def has_orchestrator(observation: Observation) -> bool:
     """Return whether an orchestrator is installed or running on the node."""
-    return bool(observation["orchestrator"]["kind"] or orchestrators(observation))
+    return bool(observation["orchestrator"]["kind"] or orchestrator_processes(observation))
 
 
-def runs_field(observations: Observations, views: Views) -> bool:
+def runs_upstream(observations: Observations, views: Views) -> bool:
     """Return whether the cluster runs RingRift's orchestrator, which the embedded one can't join.
 
     If no observed node has an orchestrator, the responses of the other nodes decide: only the embedded orchestrator
@@ -100,7 +100,7 @@ def runs_field(observations: Observations, views: Views) -> bool:
     return any(view and view["answers"] and view["voting"] is None for view in views.values())
 
 
-def unknown_leader(cluster: Cluster, observations: Observations) -> str | None:
+def unknown_preferred_leader(cluster: Cluster, observations: Observations) -> str | None:
     """Return the preferred leader if it is not in the hosts file and no node sees it.
 
     Either its name is misspelt, or the machine is off.
@@ -109,20 +109,20 @@ def unknown_leader(cluster: Cluster, observations: Observations) -> str | None:
     if not name or name in cluster["hosts"]:
         return None
     is_seen = any(
-        name in observation["unexpected"] or has_heard(observation["view"], name)
+        name in observation["unexpected"] or has_heartbeat(observation["view"], name)
         for observation in observations.values()
     )
     return None if is_seen else name
 
 
-def coordinates(observation: Observation) -> list[CoordinatorSetting]:
+def coordinator_settings(observation: Observation) -> list[CoordinatorSetting]:
     """Return the settings that make the node a coordinator, now or after its next start."""
     revision_time = observation["orchestrator"]["revision_time"]
-    ignores_dotenv = is_field(observation) and revision_time is not None and revision_time >= DOTENV_IGNORED_SINCE
+    ignores_dotenv = is_upstream(observation) and revision_time is not None and revision_time >= DOTENV_IGNORED_SINCE
     return [
         setting
         for setting in observation["coordinator_environment"]
         if is_true(setting["value"])
         and setting["effective"]
-        and not (ignores_dotenv and setting["location"].rpartition("/")[2] in DOTENV)
+        and not (ignores_dotenv and setting["location"].rpartition("/")[2] in DOTENV_FILES)
     ]

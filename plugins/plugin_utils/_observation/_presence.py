@@ -9,8 +9,8 @@ import enum
 import typing as t
 
 from ...module_utils._cluster.view import View
-from ...module_utils._observation.shapes import Observation
-from ._facts import has_heard
+from ...module_utils._observation.schema import Observation
+from ._facts import has_heartbeat
 
 
 class Presence(enum.Enum):
@@ -21,13 +21,13 @@ class Presence(enum.Enum):
     # It responds, and never acted as leader.
     FOLLOWS = enum.auto()
     # It does not respond, but other nodes receive its heartbeats. Its role is unknown.
-    HEARD = enum.auto()
+    HEARTBEAT_ONLY = enum.auto()
     # It does not respond, and no node received a heartbeat from it.
     SILENT = enum.auto()
 
 
 # A preferred leader in one of these states counts as the active leader.
-MAY_LEAD = (Presence.LEADS, Presence.HEARD)
+MAY_LEAD = (Presence.LEADS, Presence.HEARTBEAT_ONLY)
 
 
 def responding_views(observations: t.Mapping[str, Observation]) -> list[tuple[str, View]]:
@@ -43,17 +43,17 @@ def has_led(view: View) -> bool:
     return "leader" in (view["role"], *view["roles_seen"])
 
 
-def of(name: str, views: t.Sequence[tuple[str, View]]) -> Presence:
+def presence_of(name: str, views: t.Sequence[tuple[str, View]]) -> Presence:
     """Return the presence of a node. `views` is the result of `responding_views`."""
     own_views = [view for observer, view in views if observer == name]
     if any(map(has_led, own_views)):
         return Presence.LEADS
     if own_views:
         return Presence.FOLLOWS
-    has_heartbeats = any(has_heard(view, name) for _observer, view in views)
-    return Presence.HEARD if has_heartbeats else Presence.SILENT
+    has_heartbeats = any(has_heartbeat(view, name) for _observer, view in views)
+    return Presence.HEARTBEAT_ONLY if has_heartbeats else Presence.SILENT
 
 
-def named_leaders(views: t.Sequence[tuple[str, View]]) -> set[str]:
+def reported_leaders(views: t.Sequence[tuple[str, View]]) -> set[str]:
     """Return the nodes that any node reported as leader during the check."""
     return {name for _observer, view in views for name in (view["leader_id"], *view["leaders_seen"]) if name}

@@ -11,39 +11,43 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.view import State, abstains
-from ...module_utils._observation.shapes import Observation
-from . import _proof
-from ._facts import Observations, Views, answers
+from ...module_utils._cluster.view import ClusterState, abstains
+from ...module_utils._observation.schema import Observation
+from . import _failure_detector
+from ._facts import Observations, Views, responds
 
 # These are stored in reports, so they are plain strings.
-Status = t.Literal["ok", "failed", "unknown"]
+HealthStatus = t.Literal["ok", "failed", "unknown"]
 
 
-def of_nodes(state: State, observations: Observations, views: Views) -> dict[str, Status]:
+def node_statuses(state: ClusterState, observations: Observations, views: Views) -> dict[str, HealthStatus]:
     """Return for each node whether it is connected, proven to be disconnected, or neither."""
-    disconnected, evidence = _proof.disconnected(state), _proof.listeners(views)
+    disconnected, evidence = _failure_detector.disconnected_nodes(state), _failure_detector.heartbeat_evidence(views)
 
-    def status(name: str) -> Status:
+    def status(name: str) -> HealthStatus:
         if state["nodes"][name]["connected"]:
             return "ok"
         if name in disconnected:
             return "failed"
         observation = observations.get(name)
-        if observation and (_proof.is_down(observation) or _proof.is_hung(name, observation, evidence)):
+        if observation and (
+            _failure_detector.is_down(observation) or _failure_detector.is_hung(name, observation, evidence)
+        ):
             return "failed"
         return "unknown"
 
     return {name: status(name) for name in state["nodes"]}
 
 
-def spare_voters(state: State, voters: t.Iterable[str], statuses: t.Mapping[str, Status], views: Views) -> int:
+def spare_voters(
+    state: ClusterState, voters: t.Iterable[str], statuses: t.Mapping[str, HealthStatus], views: Views
+) -> int:
     """Return how many voters the cluster could lose if every unknown voter were up. Negative if quorum is lost."""
     lost = {name for name in voters if statuses[name] == "failed" or abstains(views.get(name))}
     return state["quorum"]["voters"] - len(lost) - state["quorum"]["majority"]
 
 
-def of_quorum(state: State, spare: int) -> Status:
+def quorum_status(state: ClusterState, spare: int) -> HealthStatus:
     """Return the status of quorum. `spare` is the result of `spare_voters`."""
     if state["quorum"]["ok"]:
         return "ok"
@@ -53,6 +57,6 @@ def of_quorum(state: State, spare: int) -> Status:
 def failed_probes(observation: Observation) -> list[str]:
     """Return the names of the probes that gave no result. `view` is the probe of the orchestrator itself."""
     failed = set(observation["errors"])
-    if not answers(observation):
+    if not responds(observation):
         failed.add("view")
     return sorted(failed)

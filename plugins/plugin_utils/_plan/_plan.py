@@ -14,28 +14,28 @@ import hashlib
 import json
 import typing as t
 
-from ...module_utils._node.address import is_overlay, join_host_port, split_host_port
-from ...module_utils._node.command import SERVICE
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._node.address import is_tailscale, join_host_port, split_host_port
+from ...module_utils._node.command import SERVICE_NAME
+from ...module_utils._observation.schema import Observation
 from .._base import _providers
 from .._base._host import Host
-from .._base._node_plan import Advertised, NodeClass, NodePlan, PeerLists
+from .._base._node_plan import AdvertisedValues, NodeClass, NodePlan, PeerLists
 from .._base._settings import PinnedSeed
 from .._hosts_file._hosts_edit import Edits
-from .._hosts_file._shapes import Cluster
+from .._hosts_file._types import Cluster
 from .._hosts_file._values import RELAY_KEYS
 from .._observation import _facts, _presence
-from . import _own_addresses, _reach, _relays, _seeds, _succession
-from ._reach import Verdict
-from ._shapes import ClusterPlan, Pin
+from . import _leader_succession, _reachability, _relays, _seeds, _tailscale_addresses
+from ._reachability import AddressStatus
+from ._types import ClusterPlan, SeedPin
 
 DEFAULT_SEEDS_MINIMUM = 3
 # A node keeps its seeds if the live ones among them belong to this many providers.
-SEED_PROVIDERS = 2
+MIN_SEED_PROVIDERS = 2
 # How many addresses a node probes in one call of `node_info`. It probes them in parallel, so the call takes two
 # seconds.
-CANDIDATES_LIMIT = 64
-RELAYS_CHECKED = 16
+MAX_CANDIDATES = 64
+MAX_RELAYS_PROBED = 16
 # Keys of a hosts file's entry that don't matter to the running process.
 _NOT_IN_DIGEST = ("p2p_maintenance", "p2p_voter", "force_relay_mode", *RELAY_KEYS)
 
@@ -43,12 +43,12 @@ _NOT_IN_DIGEST = ("p2p_maintenance", "p2p_voter", "force_relay_mode", *RELAY_KEY
 class PlanError(ValueError):
     """The settings of the plan are invalid. `errors` has one message for each problem."""
 
-    def __init__(self, faults: t.Sequence[str]) -> None:
-        self.faults = list(faults)
-        super().__init__("; ".join(self.faults))
+    def __init__(self, errors: t.Sequence[str]) -> None:
+        self.errors = list(errors)
+        super().__init__("; ".join(self.errors))
 
 
-class Options(t.TypedDict, total=False):
+class PlanOptions(t.TypedDict, total=False):
     """The options of the plan. `_Settings` describes them, and `validate_options` has the defaults."""
 
     pinned_seeds: t.Sequence[PinnedSeed]
@@ -66,7 +66,7 @@ class Options(t.TypedDict, total=False):
 class _Settings(t.NamedTuple):
     """The validated options, with their defaults."""
 
-    pins: list[Pin]
+    pins: list[SeedPin]
     seeds_minimum: int
     seeds_count: int
     # How many clients a relay serves.
@@ -84,19 +84,19 @@ class _Settings(t.NamedTuple):
     unresponsive: t.Collection[str]
 
 
-def checked_settings(settings: Options) -> _Settings:
+def validate_options(settings: PlanOptions) -> _Settings:
     """Validate the options and apply their defaults. Their types are already correct. Raises PlanError."""
     errors: list[str] = []
-    pins: list[Pin] = []
+    pins: list[SeedPin] = []
     for index, seed in enumerate(settings.get("pinned_seeds") or ()):
         try:
             address = join_host_port(*split_host_port(str(seed.get("address"))))
             pins.append({"address": address, "node": seed.get("node")})
         except ValueError as exc:
             errors.append(f"pinned_seeds[{index}].address: {exc}")
-    count, capacity = settings.get("seeds_count", _seeds.SEEDS_TRIED), settings.get("relay_capacity")
+    count, capacity = settings.get("seeds_count", _seeds.MAX_SEEDS), settings.get("relay_capacity")
     limits = (
-        ("seeds_count", count, _seeds.SEEDS_TRIED),
+        ("seeds_count", count, _seeds.MAX_SEEDS),
         ("seeds_minimum", settings.get("seeds_minimum", 1), count),
         ("relay_capacity", 1 if capacity is None else capacity, 1000000),
     )
@@ -120,10 +120,10 @@ def checked_settings(settings: Options) -> _Settings:
 
 
 def plan(
-    cluster: Cluster, observations: t.Mapping[str, Observation] | None = None, settings: Options | None = None
+    cluster: Cluster, observations: t.Mapping[str, Observation] | None = None, settings: PlanOptions | None = None
 ) -> ClusterPlan:
     """Compute the plan for a cluster. The same input always gives the same plan. Raises PlanError."""
-    return _Planner(cluster, observations or {}, checked_settings(settings or {})).result()
+    return _Planner(cluster, observations or {}, validate_options(settings or {})).result()
 
 
 class _Planner:
@@ -135,14 +135,18 @@ class _Planner:
         self.declared_coordinators = cluster["declared_coordinators"]
         self.unmanaged = [name for name, host in cluster["hosts"].items() if host["provider"] in _providers.UNMANAGED]
         self.observations = {name: observations[name] for name in observations if name in self.members}
-        self.is_upstream = _facts.runs_field(self.observations, {})
+        self.is_upstream = _facts.runs_upstream(self.observations, {})
         # The nodes that are coordinators now.
-        self.current_coordinators = sorted(name for name in self.observations if _facts.coordinates(observations[name]))
+        self.current_coordinators = sorted(
+            name for name in self.observations if _facts.coordinator_settings(observations[name])
+        )
         self.working = set(settings.working)
         self.changeable: t.Collection[str] = self.members if settings.touch is None else set(settings.touch)
         # A pinned address with a node's name only counts in clusters that have this node.
         self.pins = [pin for pin in settings.pins if pin["node"] in (None, *cluster["hosts"])]
-        self.reach = _reach.Reach(self.members, self.observations, settings.away, self.working, settings.unresponsive)
+        self.reach = _reachability.Reachability(
+            self.members, self.observations, settings.away, self.working, settings.unresponsive
+        )
         self.ranked = _seeds.ranked_hosts(self.members, self.reach.blocked)
         self.seeds = {
             node_class: _seeds.SeedPlan(
@@ -154,7 +158,7 @@ class _Planner:
                 settings.seeds_count,
                 settings.seeds_minimum,
             )
-            for node_class in _reach.CLASSES
+            for node_class in _reachability.NODE_CLASSES
         }
         self.kept_lists = self._kept_lists()
         may_change = [name for name in self.members if name in self.changeable and not self._keeps_relays(name)]
@@ -171,7 +175,7 @@ class _Planner:
     def result(self) -> ClusterPlan:
         nodes = {name: self._node(name, host) for name, host in self.members.items()}
         if self.leader and self.leader == self.cluster["preferred_leader"]:
-            for name in _succession.former_leaders(self.leader, self.observations):
+            for name in _leader_succession.former_leaders(self.leader, self.observations):
                 nodes[name]["steps_down"] = True
         changeable = {name: observation for name, observation in self.observations.items() if name in self.changeable}
         return {
@@ -183,7 +187,7 @@ class _Planner:
             "edits": self.edits,
             "coordinator": self.coordinator,
             "leader": self.leader,
-            "standby": _succession.standby(self.cluster, changeable, self.reach.blocked),
+            "standby": _leader_succession.choose_standby(self.cluster, changeable, self.reach.blocked),
         }
 
     def _kept_lists(self) -> dict[str, PeerLists]:
@@ -192,7 +196,7 @@ class _Planner:
         kept = {}
         for name in sorted(self.working & self.observations.keys()):
             lists = _lists_in_use(self.observations[name])
-            if self._are_lists_usable(lists, _reach.node_class(self.members[name]), minimum):
+            if self._are_lists_usable(lists, _reachability.node_class(self.members[name]), minimum):
                 kept[name] = lists
         return kept
 
@@ -209,11 +213,11 @@ class _Planner:
         A node without relays needs no live relay.
         """
         verdicts = {address: self.reach.verdict(address, node_class) for address in lists["peers"]}
-        live = {address for address, verdict in verdicts.items() if verdict in _reach.LIVE}
-        usable = live | {address for address, verdict in verdicts.items() if verdict == Verdict.AWAY}
+        live = {address for address, verdict in verdicts.items() if verdict in _reachability.LIVE}
+        usable = live | {address for address, verdict in verdicts.items() if verdict == AddressStatus.AWAY}
         owners = {self.reach.owner(address) for address in usable}
         providers = {self.members[owner]["provider"] for owner in owners if owner and owner in self.members}
-        if not live or len(usable) < minimum or len(providers) < min(SEED_PROVIDERS, minimum):
+        if not live or len(usable) < minimum or len(providers) < min(MIN_SEED_PROVIDERS, minimum):
             return False
         return not lists["relay_peers"] or not live.isdisjoint(lists["relay_peers"])
 
@@ -226,7 +230,7 @@ class _Planner:
             self.relays.edits(),
             {name: {"nat_blocked": True} for name in blocked if not hosts[name]["nat_blocked"]},
             {name: {"relay_capable": True} for name in self.relays.added if self.settings.add_relays},
-            _own_addresses.missing(hosts, self.observations),
+            _tailscale_addresses.missing_address_edits(hosts, self.observations),
         ]
         for correction in corrections:
             for name, values in correction.items():
@@ -248,9 +252,9 @@ class _Planner:
 
     def _may_lead_now(self, name: str) -> bool:
         """Return whether a node leads, or is an unmanaged node that is alive but can't be queried for its role."""
-        presence = _presence.of(name, self.views)
-        if presence is _presence.Presence.HEARD and self._is_managed(name):
-            return name in _presence.named_leaders(self.views)
+        presence = _presence.presence_of(name, self.views)
+        if presence is _presence.Presence.HEARTBEAT_ONLY and self._is_managed(name):
+            return name in _presence.reported_leaders(self.views)
         return presence in _presence.MAY_LEAD
 
     def _drawbacks(self, name: str) -> tuple[int, ...]:
@@ -270,13 +274,13 @@ class _Planner:
             # Its GPU has other work.
             host["discrete_gpu"],
             # A stable tie-breaker.
-            _reach.weight("coordinator", name),
+            _reachability.stable_hash("coordinator", name),
         )
 
     def _possible_coordinators(self) -> t.Sequence[str]:
         """Return the candidates for coordinator. If none of them is managed, no managed node becomes coordinator."""
         preferred, voters = self.cluster["preferred_leader"], self.cluster["voters"]
-        if _facts.unknown_leader(self.cluster, self.observations):
+        if _facts.unknown_preferred_leader(self.cluster, self.observations):
             # The preferred leader may be a machine that is off. The current coordinator stays until it is back.
             return self.current_coordinators
         if preferred:
@@ -290,40 +294,42 @@ class _Planner:
         return voters
 
     def _is_managed(self, name: str) -> bool:
-        return name in self.members and _providers.managed(self.members[name])
+        return name in self.members and _providers.is_managed(self.members[name])
 
     def _can_lead(self, name: str) -> bool:
         """Return whether a node's orchestrator runs, even if it responds too late, or the run can start it."""
         observation = self.observations.get(name)
-        runs = _reach.is_up(observation) or name in self.working
+        runs = _reachability.responds_locally(observation) or name in self.working
         return bool(observation and (runs or (name in self.changeable and _facts.has_orchestrator(observation))))
 
     def _unobserved_leader(self) -> str | None:
         """Return the leader that nodes report and receive heartbeats from, if it could not be observed itself."""
         views = [observation["view"] for observation in self.observations.values() if observation["view"]]
-        alive = {view["leader_id"] for view in views if view["leader_id"] and _facts.has_heard(view, view["leader_id"])}
+        alive = {
+            view["leader_id"] for view in views if view["leader_id"] and _facts.has_heartbeat(view, view["leader_id"])
+        }
         return min(alive - set(self.observations), default=None)
 
     def _candidates(self) -> list[str]:
         """Return the addresses that every node probes, up to the limit: seeds, relays, then possible NAT nodes."""
         relays = {name for pair in self.relays.assignments.values() for name in pair if name in self.members}
-        serving = sorted(relays, key=lambda name: _reach.weight("checked", name))
-        checked_relays = [*serving[:RELAYS_CHECKED], *self.relays.spare[:RELAYS_CHECKED]]
+        serving = sorted(relays, key=lambda name: _reachability.stable_hash("checked", name))
+        checked_relays = [*serving[:MAX_RELAYS_PROBED], *self.relays.spare[:MAX_RELAYS_PROBED]]
         # If one machine of a provider is behind NAT, its others probably are, too.
         nat_providers = {host["provider"] for host in self.members.values() if host["nat_blocked"]}
         others = sorted(
             (host for name, host in self.members.items() if name not in self.relays.assignments),
-            key=lambda host: (host["provider"] not in nat_providers, _reach.weight("nat", host["name"])),
+            key=lambda host: (host["provider"] not in nat_providers, _reachability.stable_hash("nat", host["name"])),
         )
         addresses = [
-            *_seeds.addresses_to_check(self.ranked, self.pins),
-            *(_reach.public_address(self.members[name]) for name in checked_relays),
-            *(address for host in others[: 2 * CANDIDATES_LIMIT] for address in _reach.addresses(host)),
+            *_seeds.addresses_to_probe(self.ranked, self.pins),
+            *(_reachability.public_address(self.members[name]) for name in checked_relays),
+            *(address for host in others[: 2 * MAX_CANDIDATES] for address in _reachability.addresses(host)),
         ]
-        return list(dict.fromkeys(filter(None, addresses)))[:CANDIDATES_LIMIT]
+        return list(dict.fromkeys(filter(None, addresses)))[:MAX_CANDIDATES]
 
     def _node(self, name: str, host: Host) -> NodePlan:
-        node_class = _reach.node_class(host)
+        node_class = _reachability.node_class(host)
         assigned = self.relays.assignments.get(name, [])
         relay_peers = self.relays.addresses(name)
         voters, entry = self.cluster["voters"], {**host["entry"], **self.edits.get(name, {})}
@@ -355,7 +361,7 @@ class _Planner:
             return self.cluster["coordinators"]
         return self.declared_coordinators
 
-    def _before_failover(self, host: Host, entry: t.Mapping[str, object]) -> list[Advertised]:
+    def _before_failover(self, host: Host, entry: t.Mapping[str, object]) -> list[AdvertisedValues]:
         """Return the values that earlier releases may have started a node with. They covered the preferred leader."""
         name, preferred = host["name"], self.cluster["preferred_leader"]
         has_managed_files = name in self.observations and self.observations[name]["written"]["generation"]
@@ -371,7 +377,7 @@ class _Planner:
                 ]
         return variants
 
-    def _advertised(self, host: Host, entry: t.Mapping[str, object], coordinators: list[str]) -> Advertised:
+    def _advertised(self, host: Host, entry: t.Mapping[str, object], coordinators: list[str]) -> AdvertisedValues:
         name, public, tailscale = host["name"], host["public_address"], host["tailscale_address"]
         prefer_public = tailscale is None or (public is not None and name not in self.relays.assignments)
         # The port that other nodes dial comes from the hosts file, or else from the provider's port mapping.
@@ -384,13 +390,18 @@ class _Planner:
             "hosts_digest": self._hosts_digest(entry, coordinators),
         }
 
-    def _before_tailscale(self, host: Host, entry: t.Mapping[str, object], coordinators: list[str]) -> list[Advertised]:
+    def _before_tailscale(
+        self, host: Host, entry: t.Mapping[str, object], coordinators: list[str]
+    ) -> list[AdvertisedValues]:
         """Return the values with which a node was started before the hosts file had its Tailscale address."""
-        if _own_addresses.ADDRESS not in entry:
+        if _tailscale_addresses.ADDRESS_KEY not in entry:
             return []
         ssh_host = host["ssh_host"]
-        previous_host: Host = {**host, "tailscale_address": ssh_host if is_overlay(ssh_host or "") else None}
-        added_keys = (_own_addresses.ADDRESS,), (_own_addresses.ADDRESS, _own_addresses.USERSPACE)
+        previous_host: Host = {**host, "tailscale_address": ssh_host if is_tailscale(ssh_host or "") else None}
+        added_keys = (
+            (_tailscale_addresses.ADDRESS_KEY,),
+            (_tailscale_addresses.ADDRESS_KEY, _tailscale_addresses.USERSPACE_KEY),
+        )
         return [
             self._advertised(
                 previous_host, {key: value for key, value in entry.items() if key not in keys}, coordinators
@@ -400,8 +411,8 @@ class _Planner:
 
     def _peers(self, name: str, host: Host, relay_peers: list[str]) -> list[str]:
         """Return the seeds of one node, without its own addresses."""
-        seeds = self.seeds[_reach.node_class(host)]
-        own_addresses = set(_reach.addresses(host))
+        seeds = self.seeds[_reachability.node_class(host)]
+        own_addresses = set(_reachability.addresses(host))
         peers = [seed.address for seed in seeds.seeds]
         if any(seed.node == name for seed in seeds.seeds) or not own_addresses.isdisjoint(peers):
             peers = [seed.address for seed in seeds.seeds_for(name) if seed.address not in own_addresses]
@@ -434,7 +445,7 @@ def _lists_in_use(observation: Observation) -> PeerLists:
         mechanism for mechanism in observation["start_mechanisms"] if mechanism["active"] and mechanism["arguments"]
     ]
     service_arguments = [
-        mechanism["arguments"] for mechanism in starts if mechanism["name"] in (SERVICE, f"{SERVICE}.service")
+        mechanism["arguments"] for mechanism in starts if mechanism["name"] in (SERVICE_NAME, f"{SERVICE_NAME}.service")
     ]
     argv = [str(word) for word in (service_arguments or [observation["running"]["argv"]])[0] or ()]
     return {"peers": _option_addresses(argv, "--peers"), "relay_peers": _option_addresses(argv, "--relay-peers")}

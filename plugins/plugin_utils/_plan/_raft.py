@@ -8,11 +8,11 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._cluster import view
-from ...module_utils._observation.shapes import Observation
-from ...module_utils._starts.environment import is_true
-from .._observation import _facts, _presence, _proof
+from ...module_utils._observation.schema import Observation
+from ...module_utils._starts.environment_files import is_true
+from .._observation import _facts, _failure_detector, _presence
 
-SWITCH = "RINGRIFT_RAFT_ENABLED"
+RAFT_VARIABLE = "RINGRIFT_RAFT_ENABLED"
 
 
 def raft_voters(voters: t.Sequence[str], observations: t.Mapping[str, Observation]) -> list[str]:
@@ -26,15 +26,15 @@ def runs_raft(observation: Observation) -> bool:
     orchestrator = observation["orchestrator"]
     installed = orchestrator["engines"]["pysyncobj"]
     enabled = is_true(orchestrator["modes"]["raft"])
-    return _facts.is_field(observation) and bool(installed) and enabled
+    return _facts.is_upstream(observation) and bool(installed) and enabled
 
 
 def has_quorum(voters: t.Sequence[str], observations: t.Mapping[str, Observation]) -> bool:
     """Return whether enough voters are known to run Raft for it to elect a leader."""
-    return sum(name in observations for name in raft_voters(voters, observations)) >= view.majority(voters)
+    return sum(name in observations for name in raft_voters(voters, observations)) >= view.quorum_size(voters)
 
 
-def to_switch_off(
+def voters_to_disable(
     voters: t.Sequence[str],
     leader: str | None,
     observations: t.Mapping[str, Observation],
@@ -51,8 +51,8 @@ def to_switch_off(
     `leader` is the node that should lead. Without one, Raft stays on, because it provides the only leader.
     `restartable` are the nodes that the run may restart, and `restarting` those that it restarts anyway.
     """
-    running, max_without_quorum = raft_voters(voters, observations), view.majority(voters) - 1
-    reported_leaders = _presence.named_leaders(_presence.responding_views(observations))
+    running, max_without_quorum = raft_voters(voters, observations), view.quorum_size(voters) - 1
+    reported_leaders = _presence.reported_leaders(_presence.responding_views(observations))
     elected = {
         name for name in running if name in reported_leaders and name != leader and not _is_forced(name, observations)
     }
@@ -62,7 +62,7 @@ def to_switch_off(
     needed = len(running) if elects and len(running) <= max_without_quorum else len(running) - max_without_quorum
 
     def cost(name: str) -> tuple[bool, ...]:
-        restarts_anyway = name in restarting or _proof.is_down(observations[name])
+        restarts_anyway = name in restarting or _failure_detector.is_down(observations[name])
         has_jobs = any(observations[name]["jobs"].values())
         return not restarts_anyway, name == leader, has_jobs, name not in elected
 
@@ -73,4 +73,4 @@ def to_switch_off(
 def _is_forced(name: str, observations: t.Mapping[str, Observation]) -> bool:
     """Return whether a node leads for a reason other than Raft."""
     observation = observations.get(name)
-    return bool(observation and (observation["forced_leader"] or _facts.coordinates(observation)))
+    return bool(observation and (observation["forced_leader"] or _facts.coordinator_settings(observation)))

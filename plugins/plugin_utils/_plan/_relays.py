@@ -15,23 +15,23 @@ import typing as t
 from .._base._host import Host
 from .._base._node_plan import NodeClass
 from .._hosts_file._hosts_edit import Edits
-from .._hosts_file._yaml_lines import Scalar
-from . import _reach, _seeds
-from ._reach import Verdict
-from ._shapes import Relays, Shortage
+from .._hosts_file._yaml_tree import Scalar
+from . import _reachability, _seeds
+from ._reachability import AddressStatus
+from ._types import Relays, RelayShortage
 
 # How many clients a relay serves.
 DEFAULT_CAPACITY = 16
 # One run moves at most a quarter of the clients away from relays that work.
-MOVED_SHARE = 4
-CANDIDATES_NAMED = 20
+MAX_MOVED_DIVISOR = 4
+MAX_CANDIDATES_SHOWN = 20
 # How many relays are compared for each client. The limit keeps large clusters fast.
-WEIGHED = 16
+MAX_RELAYS_COMPARED = 16
 
 
 def needs_relay(host: Host, blocked: t.Container[str]) -> bool:
     """Return whether other nodes can only reach this node through a relay."""
-    return host["name"] in blocked or host["gateway_only"] or host["force_relay"] or not _reach.addresses(host)
+    return host["name"] in blocked or host["gateway_only"] or host["force_relay"] or not _reachability.addresses(host)
 
 
 class RelayPlan:
@@ -39,7 +39,7 @@ class RelayPlan:
 
     def __init__(
         self,
-        reach: _reach.Reach,
+        reach: _reachability.Reachability,
         capacity: int,
         add_relays: bool,
         changeable: t.Container[str],
@@ -68,9 +68,10 @@ class RelayPlan:
         self.added = self._added_relays() if self.clients else []
         self.spare = [name for name in self.spare if name not in self.added]
         # This order mixes the providers, so that the relays compared for a client belong to several of them.
-        self.pool = sorted([*self.pool, *self.added], key=lambda name: _reach.weight("relay", name))
+        self.pool = sorted([*self.pool, *self.added], key=lambda name: _reachability.stable_hash("relay", name))
         self._usable = {
-            node_class: [name for name in self.pool if self._serves(name, node_class)] for node_class in _reach.CLASSES
+            node_class: [name for name in self.pool if self._serves(name, node_class)]
+            for node_class in _reachability.NODE_CLASSES
         }
         # For each relay, how many clients have it as their primary, and how many it takes over if another relay fails.
         self._load: collections.Counter[str] = collections.Counter()
@@ -87,11 +88,12 @@ class RelayPlan:
     def _serves(self, name: str, *node_classes: NodeClass) -> bool:
         """Return whether clients of any of these classes can use a relay now. If that is unknown, assume they can."""
         return any(
-            self._verdicts[name][node_class] not in (Verdict.UNREACHED, Verdict.AWAY) for node_class in node_classes
+            self._verdicts[name][node_class] not in (AddressStatus.UNREACHED, AddressStatus.AWAY)
+            for node_class in node_classes
         )
 
     def _serving(self) -> list[str]:
-        return [name for name in self.pool if self._serves(name, *_reach.CLASSES)]
+        return [name for name in self.pool if self._serves(name, *_reachability.NODE_CLASSES)]
 
     def _relays_needed(self) -> int:
         """Return how many relays are needed to carry all clients after one relay fails."""
@@ -102,11 +104,11 @@ class RelayPlan:
         candidates = [
             name
             for name in self._verdicts.keys() - self.pool
-            if self._provider[name] not in _seeds.NEVER_PROVIDERS
+            if self._provider[name] not in _seeds.EPHEMERAL_PROVIDERS
             and not self._hosts[name]["ephemeral"]
-            and self._serves(name, *_reach.CLASSES)
+            and self._serves(name, *_reachability.NODE_CLASSES)
         ]
-        candidates.sort(key=lambda name: (self._hosts[name]["discrete_gpu"], _reach.weight("relay", name)))
+        candidates.sort(key=lambda name: (self._hosts[name]["discrete_gpu"], _reachability.stable_hash("relay", name)))
         relay_counts = collections.Counter(self._provider[name] for name in self._serving())
         turns = {}
         for name in candidates:
@@ -133,11 +135,11 @@ class RelayPlan:
 
     def _working_relays(self, client: str) -> list[str]:
         """Return a client's relays that work. One that is briefly away is kept as long as another one works."""
-        node_class = _reach.node_class(self._hosts[client])
+        node_class = _reachability.node_class(self._hosts[client])
         relays = [name for name in self._hosts[client]["relays"] if name in self._verdicts]
         if not any(self._serves(name, node_class) for name in relays):
             return []
-        return [name for name in relays if self._verdicts[name][node_class] != Verdict.UNREACHED]
+        return [name for name in relays if self._verdicts[name][node_class] != AddressStatus.UNREACHED]
 
     def _choose_pair(self, client: str, kept: t.Sequence[str]) -> list[str]:
         """Choose two relays, of different providers if possible. Prefer the `kept` ones, then the least loaded."""
@@ -155,11 +157,14 @@ class RelayPlan:
 
     def _least_loaded(self, client: str, primary: str = "", excluded_provider: str = "") -> str | None:
         """Return the relay with the fewest clients after a failure of `primary`, and then after any other failure."""
-        names, start = self._usable[_reach.node_class(self._hosts[client])], _reach.weight("relay", client)
+        names, start = (
+            self._usable[_reachability.node_class(self._hosts[client])],
+            _reachability.stable_hash("relay", client),
+        )
         rotated = (names[(start + step) % len(names)] for step in range(len(names)))
         eligible = (name for name in rotated if name != primary and self._provider[name] != excluded_provider)
         return min(
-            itertools.islice(eligible, WEIGHED),
+            itertools.islice(eligible, MAX_RELAYS_COMPARED),
             key=lambda name: (self._load[name] + self._takeovers[name][primary], self._worst_load(name)),
             default=None,
         )
@@ -183,7 +188,7 @@ class RelayPlan:
         """Replace relays that don't work, and then those with too many clients."""
         for client in self.clients:
             self._assign_pair(client, self.previous.get(client, ()))
-        max_moves = max(1, len(self.clients) // MOVED_SHARE)
+        max_moves = max(1, len(self.clients) // MAX_MOVED_DIVISOR)
         for client in self._changeable:
             previous, kept = self.assignments[client], self._working_relays(client)
             if client in settled and not set(previous).isdisjoint(kept):
@@ -211,9 +216,9 @@ class RelayPlan:
     def addresses(self, client: str) -> list[str]:
         """Return the addresses of a client's relays, including one that is briefly away."""
         relays = [name for name in self.assignments.get(client, ()) if name in self._verdicts]
-        return [str(_reach.public_address(self._hosts[name])) for name in relays]
+        return [str(_reachability.public_address(self._hosts[name])) for name in relays]
 
-    def _shortage(self) -> Shortage | None:
+    def _shortage(self) -> RelayShortage | None:
         stand_ins = [] if self._add_relays else self.added
         declared = [name for name in self._serving() if name not in stand_ins]
         providers = {self._provider[name] for name in declared}
@@ -236,7 +241,7 @@ class RelayPlan:
             return None
         if stand_ins:
             applicable.append(f"used as relays for now, although not marked relay_capable: {', '.join(stand_ins)}")
-        candidates = [*stand_ins, *self.spare][:CANDIDATES_NAMED]
+        candidates = [*stand_ins, *self.spare][:MAX_CANDIDATES_SHOWN]
         return {"missing": max(reasons.values()), "candidates": candidates, "reason": "; ".join(applicable)}
 
     def edits(self) -> Edits:
@@ -262,17 +267,24 @@ class RelayPlan:
         }
 
 
-def _relay_verdicts(reach: _reach.Reach, host: Host) -> dict[NodeClass, Verdict]:
+def _relay_verdicts(reach: _reachability.Reachability, host: Host) -> dict[NodeClass, AddressStatus]:
     """Return a relay's reachability from each class. If no node of a class probed it, use the other class's result."""
-    address = _reach.public_address(host) or ""
-    verdicts = {node_class: reach.verdict(address, node_class, host["name"]) for node_class in _reach.CLASSES}
+    address = _reachability.public_address(host) or ""
+    verdicts = {
+        node_class: reach.verdict(address, node_class, host["name"]) for node_class in _reachability.NODE_CLASSES
+    }
     if host["name"] not in reach.unresponsive and not any(
-        reach.results(address, node_class) for node_class in _reach.CLASSES
+        reach.results(address, node_class) for node_class in _reachability.NODE_CLASSES
     ):
         # A limited run probes no other relay, so it can't treat this one as away.
         verdicts = {
-            node_class: Verdict.UNKNOWN if verdict == Verdict.AWAY else verdict
+            node_class: AddressStatus.UNKNOWN if verdict == AddressStatus.AWAY else verdict
             for node_class, verdict in verdicts.items()
         }
-    fallback = next((verdict for verdict in verdicts.values() if verdict != Verdict.UNKNOWN), Verdict.UNKNOWN)
-    return {node_class: fallback if verdict == Verdict.UNKNOWN else verdict for node_class, verdict in verdicts.items()}
+    fallback = next(
+        (verdict for verdict in verdicts.values() if verdict != AddressStatus.UNKNOWN), AddressStatus.UNKNOWN
+    )
+    return {
+        node_class: fallback if verdict == AddressStatus.UNKNOWN else verdict
+        for node_class, verdict in verdicts.items()
+    }

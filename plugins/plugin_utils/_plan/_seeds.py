@@ -10,24 +10,24 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._node.address import is_overlay
+from ...module_utils._node.address import is_tailscale
 from .._base import _text
 from .._base._host import Host
 from .._base._node_plan import NodeClass
-from . import _reach
-from ._reach import Verdict
-from ._shapes import LeftOut, LeftOutCause, Pin, Seeds
+from . import _reachability
+from ._reachability import AddressStatus
+from ._types import ExcludedSeed, ExclusionCause, SeedPin, Seeds
 
 # The orchestrator tries at most this many addresses in a round.
-SEEDS_TRIED = 6
-PER_PROVIDER = 2
+MAX_SEEDS = 6
+MAX_PER_PROVIDER = 2
 PUBLIC_PROVIDERS = 3
 # With fewer seeds, a node would depend on a single machine, so they are not written.
 MINIMUM_SEEDS = 2
 # Machines of these providers come and go as prices change.
-NEVER_PROVIDERS = frozenset(("vast", "runpod"))
+EPHEMERAL_PROVIDERS = frozenset(("vast", "runpod"))
 # How many hosts every node probes as possible seeds. This leaves enough to replace those that fail.
-SEEDS_CHECKED = 12
+MAX_HOSTS_PROBED = 12
 
 
 class Seed(t.NamedTuple):
@@ -44,7 +44,7 @@ def rank(host: Host) -> tuple[bool, bool, int]:
 
     Voters come first, then machines without a discrete GPU, which are always on. A stable hash breaks ties.
     """
-    return not host["voter"], host["discrete_gpu"], _reach.weight("seed", host["name"])
+    return not host["voter"], host["discrete_gpu"], _reachability.stable_hash("seed", host["name"])
 
 
 def unfit_reason(host: Host, blocked: t.Container[str]) -> str | None:
@@ -55,7 +55,7 @@ def unfit_reason(host: Host, blocked: t.Container[str]) -> str | None:
         return "it is behind NAT"
     if host["gateway_only"] or host["force_relay"]:
         return "it is only reachable through a relay"
-    if host["provider"] in NEVER_PROVIDERS or host["ephemeral"]:
+    if host["provider"] in EPHEMERAL_PROVIDERS or host["ephemeral"]:
         return "it is ephemeral, or at a provider whose machines are"
     return None
 
@@ -66,16 +66,16 @@ class SeedPlan:
     def __init__(
         self,
         node_class: NodeClass,
-        reach: _reach.Reach,
+        reach: _reachability.Reachability,
         all_hosts: t.Mapping[str, Host],
         ranked: t.Sequence[Host],
-        pins: t.Sequence[Pin],
+        pins: t.Sequence[SeedPin],
         count: int,
         minimum: int,
     ) -> None:
         """Choose the seeds. `ranked` has the possible seeds, as `ranked_hosts` returns them."""
         self._node_class, self._reach, self._count = node_class, reach, count
-        self.left_out: list[LeftOut] = []
+        self.left_out: list[ExcludedSeed] = []
         self._pinned = [seed for pin in pins for seed in self._usable_pin(pin, all_hosts)]
         pinned = {pin["address"] for pin in pins}
         self._public: list[Seed] = []
@@ -83,9 +83,9 @@ class SeedPlan:
         self._other: list[Seed] = []
         for host in ranked:
             usable = [
-                Seed(address, host["name"], host["provider"], is_overlay(address))
-                for address in _reach.addresses(host)
-                if (node_class == _reach.OVERLAY or not is_overlay(address))
+                Seed(address, host["name"], host["provider"], is_tailscale(address))
+                for address in _reachability.addresses(host)
+                if (node_class == _reachability.ON_TAILSCALE or not is_tailscale(address))
                 and address not in pinned
                 and self._is_usable(address, host["name"], f"{host['name']} in the hosts file")
             ]
@@ -103,7 +103,7 @@ class SeedPlan:
 
     def _is_usable(self, address: str, node: str | None, origin: str) -> bool:
         """Return whether an address may be a seed. If not, record why it is left out."""
-        if self._reach.verdict(address, self._node_class, node) != Verdict.UNREACHED:
+        if self._reach.verdict(address, self._node_class, node) != AddressStatus.UNREACHED:
             return True
         results = self._reach.results(address, self._node_class)
         errors = ", ".join(sorted({str(result["error"] or "no healthy response") for result in results.values()}))
@@ -111,23 +111,23 @@ class SeedPlan:
         self._leave_out(address, "unreached", reason, sorted(results))
         return False
 
-    def _leave_out(self, address: str, cause: LeftOutCause, reason: str, tried_by: t.Sequence[str] = ()) -> None:
+    def _leave_out(self, address: str, cause: ExclusionCause, reason: str, tried_by: t.Sequence[str] = ()) -> None:
         self.left_out.append({"address": address, "cause": cause, "reason": reason, "tried_by": list(tried_by)})
 
-    def _usable_pin(self, pin: Pin, all_hosts: t.Mapping[str, Host]) -> list[Seed]:
+    def _usable_pin(self, pin: SeedPin, all_hosts: t.Mapping[str, Host]) -> list[Seed]:
         """Return the pinned seed in a list, which is empty if the seed can't be used."""
         address = pin["address"]
         node = self._reach.owner(address) or pin["node"]
         host = all_hosts.get(node) if node else None
         reason = unfit_reason(host, self._reach.blocked) if host else None
-        if is_overlay(address) and self._node_class == _reach.OUTSIDE:
+        if is_tailscale(address) and self._node_class == _reachability.OFF_TAILSCALE:
             self._leave_out(address, "overlay_only", "pinned: a Tailscale address, which these nodes cannot dial")
         elif host and reason:
-            cause: LeftOutCause = "unfit" if host["belongs"] else "not_member"
+            cause: ExclusionCause = "unfit" if host["belongs"] else "not_member"
             self._leave_out(address, cause, f"pinned: {node} cannot be a seed: {reason}")
         elif self._is_usable(address, node, "pinned"):
             # The provider of an unknown machine is unknown, so the machine counts as its own provider.
-            return [Seed(address, node, host["provider"] if host else f"address {address}", is_overlay(address))]
+            return [Seed(address, node, host["provider"] if host else f"address {address}", is_tailscale(address))]
         return []
 
     def seeds_for(self, node: str | None) -> list[Seed]:
@@ -136,7 +136,7 @@ class SeedPlan:
         A machine that is briefly away remains a seed as long as another seed is live.
         """
         chosen = self._choose(node)
-        if any(self._reach.verdict(seed.address, self._node_class, seed.node) in _reach.LIVE for seed in chosen):
+        if any(self._reach.verdict(seed.address, self._node_class, seed.node) in _reachability.LIVE for seed in chosen):
             return chosen
         return self._choose(node, skip_away=True) or chosen
 
@@ -151,9 +151,9 @@ class SeedPlan:
                     return
                 excluded_nodes = {node, *(() if allow_second_address else (other.node for other in chosen))} - {None}
                 provider_count = sum(other.provider == seed.provider for other in chosen)
-                if seed in chosen or seed.node in excluded_nodes or provider_count >= PER_PROVIDER:
+                if seed in chosen or seed.node in excluded_nodes or provider_count >= MAX_PER_PROVIDER:
                     continue
-                if skip_away and self._reach.verdict(seed.address, self._node_class, seed.node) == Verdict.AWAY:
+                if skip_away and self._reach.verdict(seed.address, self._node_class, seed.node) == AddressStatus.AWAY:
                     continue
                 chosen.append(seed)
 
@@ -170,27 +170,27 @@ class SeedPlan:
 
     def _refusal(self, ranked: t.Sequence[Host], minimum: int) -> str | None:
         """Return why there are too few seeds and what to do about it, or None if there are enough."""
-        nodes = [host for host in self._reach.hosts.values() if _reach.node_class(host) == self._node_class]
+        nodes = [host for host in self._reach.hosts.values() if _reachability.node_class(host) == self._node_class]
         remaining = len({seed.node or seed.address for seed in self.seeds})
         if not nodes or remaining >= minimum:
             return None
-        where = "on Tailscale" if self._node_class == _reach.OVERLAY else "without Tailscale"
-        without_public = sorted(host["name"] for host in ranked if not _reach.public_address(host))
+        where = "on Tailscale" if self._node_class == _reachability.ON_TAILSCALE else "without Tailscale"
+        without_public = sorted(host["name"] for host in ranked if not _reachability.public_address(host))
         if self.left_out:
             details = "; ".join(f"{excluded['address']} ({excluded['reason']})" for excluded in self.left_out)
             details = f"; left out: {details}"
-        elif self._node_class == _reach.OUTSIDE and without_public:
+        elif self._node_class == _reachability.OFF_TAILSCALE and without_public:
             details = (
                 ": a public address is missing; set p2p_public_host (and p2p_public_port) for at least "
                 f"{minimum - remaining} of {', '.join(without_public[:10])}"
             )
         else:
-            excluded_providers = " or ".join(sorted(NEVER_PROVIDERS))
+            excluded_providers = " or ".join(sorted(EPHEMERAL_PROVIDERS))
             details = (
                 ": no other host can be a seed. A seed must be a member that accepts connections, and be neither "
                 f"ephemeral nor at {excluded_providers}"
             )
-        affected = f"{_text.count(len(nodes), 'node')} {where}"
+        affected = f"{_text.pluralize(len(nodes), 'node')} {where}"
         return f"only {remaining} of the required {minimum} seeds remain for {affected}{details}"
 
     def result(self) -> Seeds:
@@ -208,13 +208,13 @@ def ranked_hosts(hosts: t.Mapping[str, Host], blocked: t.Container[str]) -> list
     return sorted((host for host in hosts.values() if unfit_reason(host, blocked) is None), key=rank)
 
 
-def addresses_to_check(ranked: t.Sequence[Host], pins: t.Sequence[Pin]) -> list[str]:
+def addresses_to_probe(ranked: t.Sequence[Host], pins: t.Sequence[SeedPin]) -> list[str]:
     """Return the addresses that every node probes before seeds are written: the pinned ones and the best hosts'."""
     chosen: list[Host] = []
     for host in ranked:
-        if len(chosen) == SEEDS_CHECKED:
+        if len(chosen) == MAX_HOSTS_PROBED:
             break
         # Probe more hosts than can be chosen, to have replacements.
-        if sum(other["provider"] == host["provider"] for other in chosen) < 2 * PER_PROVIDER:
+        if sum(other["provider"] == host["provider"] for other in chosen) < 2 * MAX_PER_PROVIDER:
             chosen.append(host)
-    return [pin["address"] for pin in pins] + [address for host in chosen for address in _reach.addresses(host)]
+    return [pin["address"] for pin in pins] + [address for host in chosen for address in _reachability.addresses(host)]

@@ -14,35 +14,35 @@ import collections
 import typing as t
 
 from ...module_utils._cluster import view as _view
-from ...module_utils._cluster.view import State
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._cluster.view import ClusterState
+from ...module_utils._observation.schema import Observation
 from .._base import _text
 from .._hosts_file import _file_findings
-from .._hosts_file._shapes import Cluster
-from .._node_files._adopted import VOTERS
+from .._hosts_file._types import Cluster
+from .._node_files._original_startup import VOTERS_VARIABLE
 from .._observation._facts import Observations, Views
 
-Names = t.Sequence[str]
+NodeNames = t.Sequence[str]
 
 
-class Change(t.NamedTuple):
+class VoterChange(t.NamedTuple):
     """A change from the active voter list to the one in the hosts file."""
 
     former: list[str]
-    wanted: list[str]
+    desired: list[str]
 
     @property
     def new(self) -> list[str]:
         """The nodes that become voters."""
-        return [name for name in self.wanted if name not in self.former]
+        return [name for name in self.desired if name not in self.former]
 
 
 def has_own_voters(observation: Observation) -> bool:
     """Return whether the node's own environment sets the voters, which overrides the hosts file."""
-    return bool(observation["running"]["environment"].get(VOTERS))
+    return bool(observation["running"]["environment"].get(VOTERS_VARIABLE))
 
 
-def current_voters(views: Views, listed: Names) -> list[str]:
+def current_voters(views: Views, listed: NodeNames) -> list[str]:
     """Return the list that most voters use, or the `listed` voters of the hosts file if no voter reports one."""
     reported = [
         tuple(sorted(view["voter_node_ids"]))
@@ -59,7 +59,7 @@ def _most_used(lists: t.Iterable[tuple[str, ...]], preferred: list[str]) -> list
     return list(most_used)
 
 
-def requested_change(cluster: Cluster, views: Views, observations: Observations) -> Change | None:
+def requested_change(cluster: Cluster, views: Views, observations: Observations) -> VoterChange | None:
     """Return the change of voters that the hosts file requests, or None if its list is active or no list is."""
     listed, hosts = list(cluster["voters"]), cluster["hosts"]
     desired = [name for name in listed if name in hosts and hosts[name]["belongs"]]
@@ -70,15 +70,15 @@ def requested_change(cluster: Cluster, views: Views, observations: Observations)
         if votes and not (name in observations and has_own_voters(observations[name])):
             active_lists.append(tuple(desired if _view.same_voters(reported, listed, desired) else sorted(reported)))
     active = _most_used(active_lists, desired) if active_lists else desired
-    return None if active == desired else Change(active, desired)
+    return None if active == desired else VoterChange(active, desired)
 
 
 def refusals(
-    change: Change, members: t.Collection[str], scope: t.Collection[str], reachable: t.Collection[str]
+    change: VoterChange, members: t.Collection[str], scope: t.Collection[str], reachable: t.Collection[str]
 ) -> list[str]:
     """Return why a run may not make the change, one sentence each. `reachable` are the nodes that SSH reaches."""
-    description = f"the hosts file changes the voters from {', '.join(change.former)} to {', '.join(change.wanted)}"
-    involved = [name for name in dict.fromkeys([*change.former, *change.wanted]) if name in members]
+    description = f"the hosts file changes the voters from {', '.join(change.former)} to {', '.join(change.desired)}"
+    involved = [name for name in dict.fromkeys([*change.former, *change.desired]) if name in members]
     excluded = [name for name in involved if name not in scope]
     if len(excluded) == len(involved):
         # The run touches no voter.
@@ -89,15 +89,15 @@ def refusals(
             "Run without --limit, or restore the previous list in p2p_voters"
         ]
     reasons = []
-    for label, names in (("previous", change.former), ("new", change.wanted)):
+    for label, names in (("previous", change.former), ("new", change.desired)):
         reached = [name for name in names if name in reachable]
-        if len(reached) < _view.majority(names):
+        if len(reached) < _view.quorum_size(names):
             reasons.append(
-                f"{description}, but the {label} list has no quorum: SSH must reach {_view.majority(names)} of its "
+                f"{description}, but the {label} list has no quorum: SSH must reach {_view.quorum_size(names)} of its "
                 f"{len(names)} voters, and reaches {', '.join(reached) or 'none'}. Bring the others back, or restore "
                 "the previous list in p2p_voters"
             )
-    if len(change.new) >= _view.majority(change.wanted):
+    if len(change.new) >= _view.quorum_size(change.desired):
         reasons.append(
             f"{description}, but {', '.join(change.new)} would have quorum without any previous voter. "
             "Change fewer voters at a time"
@@ -106,7 +106,7 @@ def refusals(
 
 
 def replacements(
-    cluster: Cluster, state: State, observations: Observations, unfit: Names
+    cluster: Cluster, state: ClusterState, observations: Observations, unfit: NodeNames
 ) -> dict[str, tuple[str, str]]:
     """Return `{voter: (member, explanation)}` with the best replacement for each voter that is gone or `unfit`.
 
@@ -142,12 +142,12 @@ def replacements(
         best = min(candidates, key=preference)
         provider = hosts[best]["provider"]
         voter_count = providers.count(provider)
-        other_voters = _text.count(voter_count, "other voter") if voter_count else "no other voter"
+        other_voters = _text.pluralize(voter_count, "other voter") if voter_count else "no other voter"
         seen_by = state["nodes"][best]["seen_by"]
         proposals[voter] = (
             best,
             f"{best} is fit to be a voter: it is at {provider}, which has {other_voters}; its heartbeats reach "
-            f"{_text.names(seen_by, 4)}; it has been up for {_uptime(observations[best]) / 3600:.0f} h",
+            f"{_text.join_names(seen_by, 4)}; it has been up for {_uptime(observations[best]) / 3600:.0f} h",
         )
         candidates.remove(best)
         providers.append(provider)

@@ -10,14 +10,14 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.view import State
-from .._hosts_file._shapes import Cluster
-from ._shapes import ClusterPlan
+from ...module_utils._cluster.view import ClusterState
+from .._hosts_file._types import Cluster
+from ._types import ClusterPlan
 
 DEFAULT_BATCH_PERCENT = 30
 
 
-class Options(t.NamedTuple):
+class WaveOptions(t.NamedTuple):
     """The inputs that decide the order, in addition to the cluster, its plan and its state."""
 
     # The percentage of workers that restart together.
@@ -42,7 +42,7 @@ def _relay_partners(plan: ClusterPlan) -> dict[str, set[str]]:
 
 
 def waves(
-    names: t.Iterable[str], cluster: Cluster, plan: ClusterPlan, state: State, options: Options
+    names: t.Iterable[str], cluster: Cluster, plan: ClusterPlan, state: ClusterState, options: WaveOptions
 ) -> list[list[str]]:
     """Group the nodes in `names` into waves. A wave starts when the previous one has rejoined.
 
@@ -69,8 +69,8 @@ def waves(
     first_wave = [
         name for name in selected if name in not_responding and not connected[name] and name not in never_in_first_wave
     ]
-    up = sorted(set(selected).difference(first_wave))
-    workers = [name for name in up if name not in voters and name != leader]
+    remaining = sorted(set(selected).difference(first_wave))
+    workers = [name for name in remaining if name not in voters and name != leader]
     workers.sort(key=lambda name: connected.get(name) is not False)
     size = max(1, len(workers) * options.batch_percent // 100)
     partners = _relay_partners(plan)
@@ -80,11 +80,11 @@ def waves(
     ]
     idle = _batches([name for name in workers if name not in busy], size, partners, seeds)
     waiting = _batches([name for name in workers if name in busy], size, partners, seeds)
-    voting = [[name] for name in up if name in voters and name != leader]
+    voting = [[name] for name in remaining if name in voters and name != leader]
     voting.sort(
         key=lambda wave: (wave[0] in former, wave[0] not in listed, wave[0] in busy, wave[0] not in not_responding)
     )
-    last = [[leader]] if leader and leader in up else []
+    last = [[leader]] if leader and leader in remaining else []
     return ([first_wave] if first_wave else []) + idle + voting + waiting + last
 
 
@@ -115,11 +115,11 @@ def _may_join(
     return not any(name in nodes and nodes <= {*batch, name} for nodes in seeds)
 
 
-def first_left(planned: t.Sequence[t.Sequence[str]], done: t.Container[str], leader: str | None) -> list[str]:
+def next_wave(planned: t.Sequence[t.Sequence[str]], done: t.Container[str], leader: str | None) -> list[str]:
     """Return the next of the `planned` waves that is not `done`, or an empty list if there is none.
 
     The leader may have changed since the waves were planned. If the current `leader` would restart alone, other waves
     go first. Every wave still runs exactly once.
     """
-    left = [list(wave) for wave in planned if not any(name in done for name in wave)]
-    return next((wave for wave in left if wave != [leader]), left[0] if left else [])
+    pending = [list(wave) for wave in planned if not any(name in done for name in wave)]
+    return next((wave for wave in pending if wave != [leader]), pending[0] if pending else [])

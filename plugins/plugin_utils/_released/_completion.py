@@ -13,20 +13,20 @@ import functools
 import types
 import typing as t
 
-from ...module_utils._cluster.view import NodeState, State, View
-from ...module_utils._observation import shapes
-from ...module_utils._observation.shapes import Observation
-from ...module_utils._service.reported import Service
-from ...module_utils._starts.found import CoordinatorSetting
-from .._base import _causes
-from .._base._changes import Failure
-from .._diagnosis._shapes import Context, DiagnosisSummary, NodeDiagnosis, Target
+from ...module_utils._cluster.view import ClusterState, NodeState, View
+from ...module_utils._observation import schema
+from ...module_utils._observation.schema import Observation
+from ...module_utils._service.service_status import Service
+from ...module_utils._starts.mechanisms import CoordinatorSetting
+from .._base import _failure_causes
+from .._base._changes import TaskFailure
+from .._diagnosis._types import DiagnosisContext, DiagnosisSummary, NodeDiagnosis, NodeTarget
 from .._findings._findings import Finding
-from .._hosts_file._shapes import Cluster
+from .._hosts_file._types import Cluster
 from .._node_files import _firewall
-from .._plan._shapes import ClusterPlan
+from .._plan._types import ClusterPlan
 from .._report import _report
-from .._report._shapes import Report
+from .._report._types import Report
 
 Partial = t.Mapping[str, t.Any]
 _Record = t.TypeVar("_Record")
@@ -34,14 +34,14 @@ _Record = t.TypeVar("_Record")
 # A missing key gets an empty value, except where that would turn something unknown into a fact.
 _DEFAULTS: dict[tuple[object, str], t.Callable[[Partial], object]] = {
     (Observation, "init"): lambda _given: "systemd",
-    (shapes.Tools, "lsof"): lambda _given: True,
-    (shapes.Rival, "active"): lambda _given: True,
-    (shapes.Health, "signs"): lambda _given: True,
-    (shapes.Candidate, "tries"): lambda _given: 1,
+    (schema.Tools, "lsof"): lambda _given: True,
+    (schema.ReportedWatchdog, "active"): lambda _given: True,
+    (schema.Health, "signs"): lambda _given: True,
+    (schema.CandidateResult, "tries"): lambda _given: 1,
     (CoordinatorSetting, "effective"): lambda _given: True,
     (Service, "notify"): lambda given: bool(given.get("watchdog")),
     (Cluster, "declared_coordinators"): lambda given: given.get("coordinators") or [],
-    (State, "leader_agreed"): lambda _given: True,
+    (ClusterState, "leader_agreed"): lambda _given: True,
     (NodeState, "connected"): lambda given: given.get("answers") is not False,
     (NodeDiagnosis, "status"): lambda given: "ok" if given.get("connected") else "failed",
     (DiagnosisSummary, "quorum_status"): lambda given: "ok" if given["state"]["quorum"]["ok"] else "failed",
@@ -103,26 +103,26 @@ def plan(partial: Partial, cluster: Cluster) -> ClusterPlan:
     return complete(ClusterPlan, {**partial, "nodes": {**members, **(partial.get("nodes") or {})}})
 
 
-def failure(message: str, command: str | None = None) -> Failure:
+def failure(message: str, command: str | None = None) -> TaskFailure:
     """Return the failure for a message of the filter `cluster_unreachable`, which passes on nothing but text."""
-    matching = (cause for cause in _causes.with_variants() if message.startswith(f"{cause.meaning}: "))
+    matching = (cause for cause in _failure_causes.all_causes() if message.startswith(f"{cause.meaning}: "))
     causes = sorted(matching, key=lambda cause: not cause.pattern.search(message))
-    return Failure(message, causes[0] if causes else _causes.of(message), command)
+    return TaskFailure(message, causes[0] if causes else _failure_causes.find_cause(message), command)
 
 
-def context(settings: Partial) -> Context:
+def context(settings: Partial) -> DiagnosisContext:
     """Return the parts of the argument `settings` of the filter `cluster_diagnosis` that are not limits."""
-    fields = {key: value for key, value in settings.items() if key in Context._fields and value is not None}
+    fields = {key: value for key, value in settings.items() if key in DiagnosisContext._fields and value is not None}
     commands = settings.get("ways_out") or {}
     converters: dict[str, t.Callable[[str, t.Any], object]] = {
-        "targets": lambda _name, target: complete(Target, target),
+        "targets": lambda _name, target: complete(NodeTarget, target),
         "unreachable": lambda name, message: failure(message, commands.get(name)),
         "views": lambda _name, view: complete(View, view) if view else None,
-        "unfiltered": lambda _name, reason: _firewall.Missing(reason) if reason else None,
+        "unfiltered": lambda _name, reason: _firewall.InactiveFirewall(reason) if reason else None,
     }
     for key in converters.keys() & fields.keys():
         fields[key] = {name: converters[key](name, value) for name, value in fields[key].items()}
-    return Context(**fields)
+    return DiagnosisContext(**fields)
 
 
 def report(partial: Partial) -> Report:

@@ -10,18 +10,18 @@ import typing as t
 
 from ansible.errors import AnsibleFilterError
 
-from ...module_utils._cluster.view import State
+from ...module_utils._cluster.view import ClusterState
 from .._base import _changes, _settings
 from .._base._changes import RunInfo
-from .._base._data import as_data
-from .._base._settings import Options, Settings
+from .._base._settings import OptionSpecs, Settings
+from .._base._template_safety import as_data
 from .._diagnosis import _diagnosis
-from .._diagnosis._shapes import DiagnosisSummary
-from .._hosts_file import _cluster_file, _gpu_roles, _hosts_edit
-from .._hosts_file._shapes import Cluster
-from .._node_files import _options
-from .._plan import _plan, _reach, _relays, _wave_order
-from .._plan._shapes import ClusterPlan
+from .._diagnosis._types import DiagnosisSummary
+from .._hosts_file import _gpu_roles, _hosts_edit, _parser
+from .._hosts_file._types import Cluster
+from .._node_files import _role_options
+from .._plan import _plan, _reachability, _relays, _wave_order
+from .._plan._types import ClusterPlan
 from .._report import _console, _page, _report
 from . import _completion, _managed_files
 from ._completion import complete
@@ -29,7 +29,7 @@ from ._completion import complete
 Known = t.Mapping[str, t.Any]
 Data = t.Dict[str, t.Any]
 
-PLAN_SETTINGS: Options = {
+PLAN_SETTINGS: OptionSpecs = {
     "pinned_seeds": {"type": "list", "elements": "dict"},
     **{name: {"type": "int"} for name in ("seeds_count", "seeds_minimum", "relay_capacity", "batch_percent")},
     "add_relays": {"type": "bool"},
@@ -40,9 +40,9 @@ PLAN_SETTINGS: Options = {
 LIMITS = {"join_grace": 120.0, "lag_limit_ms": 1000.0, "clock_limit": 5.0, "disk_limit_percent": 5.0}
 
 
-def _validated(options: Options, settings: Known | None) -> Data:
+def _validated(options: OptionSpecs, settings: Known | None) -> Data:
     """Return the settings converted to their types, because a template turns numbers into strings."""
-    values, errors = _settings.checked(options, settings or {})
+    values, errors = _settings.validate(options, settings or {})
     if errors:
         raise AnsibleFilterError("; ".join(errors))
     return values
@@ -52,8 +52,8 @@ def cluster_file(text: str, source: str, providers: dict[str, list[str]] | None 
     """Return the cluster that a hosts file describes. One error lists all problems in the file."""
     try:
         # The content of the operator's file is data, and must never be rendered.
-        return t.cast(Data, as_data(_cluster_file.parse(text, source, providers)))
-    except (_cluster_file.ClusterFileError, ValueError) as exc:
+        return t.cast(Data, as_data(_parser.parse(text, source, providers)))
+    except (_parser.ClusterFileError, ValueError) as exc:
         raise AnsibleFilterError(str(exc)) from exc
 
 
@@ -70,7 +70,7 @@ def cluster_plan(cluster: Known, observations: Known | None = None, settings: Kn
     options = _validated(PLAN_SETTINGS, settings)
     role, observed = options.pop("gpu_role", None), _completion.observations(observations)
     full_cluster = complete(Cluster, cluster)
-    errors = [] if role is None else _gpu_roles.role_faults(role)
+    errors = [] if role is None else _gpu_roles.validate_gpu_role(role)
     if not 1 <= options.get("batch_percent", 1) <= 100:
         errors.append(f"batch_percent: a whole number from 1 to 100 is needed, not {options['batch_percent']}")
     if errors:
@@ -78,7 +78,7 @@ def cluster_plan(cluster: Known, observations: Known | None = None, settings: Kn
     if role is not None:
         full_cluster["gpu_edits"] = _gpu_roles.edits(full_cluster["hosts"], role)
     try:
-        planned = _plan.plan(full_cluster, observed, t.cast(_plan.Options, options))
+        planned = _plan.plan(full_cluster, observed, t.cast(_plan.PlanOptions, options))
     except _plan.PlanError as exc:
         raise AnsibleFilterError(str(exc)) from exc
     plan = t.cast(Data, planned)
@@ -88,17 +88,19 @@ def cluster_plan(cluster: Known, observations: Known | None = None, settings: Kn
     leaders = [observation["view"]["leader_id"] for observation in observed.values() if observation["view"]]
     state = {
         "leader": max(sorted(filter(None, leaders)), key=leaders.count, default=None),
-        "nodes": {name: {"answers": _reach.is_up(observed.get(name))} for name in observations or ()},
+        "nodes": {name: {"answers": _reachability.responds_locally(observed.get(name))} for name in observations or ()},
     }
-    waves = _wave_order.waves(plan["nodes"], full_cluster, planned, complete(State, state), _wave_options(options))
+    waves = _wave_order.waves(
+        plan["nodes"], full_cluster, planned, complete(ClusterState, state), _wave_options(options)
+    )
     order = [name for wave in waves for name in wave]
     voters = [name for name in order if name in cluster["voters"]]
     plan["restarts"] = {"waves": waves, "order": order, "voters": voters}
     return plan
 
 
-def _wave_options(settings: Known) -> _wave_order.Options:
-    return _wave_order.Options(settings.get("batch_percent") or _wave_order.DEFAULT_BATCH_PERCENT)
+def _wave_options(settings: Known) -> _wave_order.WaveOptions:
+    return _wave_order.WaveOptions(settings.get("batch_percent") or _wave_order.DEFAULT_BATCH_PERCENT)
 
 
 def _describe_seeds(plan: Data, observations: Known, settings: Known) -> None:
@@ -121,7 +123,9 @@ def cluster_diagnosis(cluster: Known, plan: Known, observations: Known, settings
     """Return findings, state and work. Here `disk_limit_percent` is the minimum share of free space."""
     limits = {**LIMITS, **_validated({name: {"type": "float"} for name in LIMITS}, settings)}
     limits["disk_limit_percent"] = 100 - limits["disk_limit_percent"]
-    run_settings = t.cast(Settings, {**_options.default_settings(), **{f"p2p_{name}": limits[name] for name in limits}})
+    run_settings = t.cast(
+        Settings, {**_role_options.default_settings(), **{f"p2p_{name}": limits[name] for name in limits}}
+    )
     full_cluster, observed = complete(Cluster, cluster), _completion.observations(observations)
     context = _completion.context(settings or {})
     return dict(
@@ -131,7 +135,7 @@ def cluster_diagnosis(cluster: Known, plan: Known, observations: Known, settings
 
 def cluster_diagnosis_lines(diagnosis: Known) -> list[str]:
     """Return a diagnosis as lines for the terminal."""
-    return _console.judgement_lines(complete(DiagnosisSummary, diagnosis))
+    return _console.diagnosis_lines(complete(DiagnosisSummary, diagnosis))
 
 
 def cluster_waves(
@@ -140,17 +144,21 @@ def cluster_waves(
     """Return the order of restarts, as waves of nodes that may restart together."""
     options = _wave_options(_validated(PLAN_SETTINGS, settings))
     return _wave_order.waves(
-        names, complete(Cluster, cluster), complete(ClusterPlan, plan), complete(State, state), options
+        names, complete(Cluster, cluster), complete(ClusterPlan, plan), complete(ClusterState, state), options
     )
 
 
 def cluster_next_wave(planned: list[list[str]], done: list[str], leader: str | None = None) -> list[str]:
     """Return the wave to restart now. That is the next remaining one, but the current leader goes last."""
-    return _wave_order.first_left(planned, done, leader or None)
+    return _wave_order.next_wave(planned, done, leader or None)
 
 
 def cluster_report(
-    before: Known, after: Known | None, changes: dict[str, list[str]], run: _report.Run, problems: t.Sequence[str] = ()
+    before: Known,
+    after: Known | None,
+    changes: dict[str, list[str]],
+    run: _report.ReportedRun,
+    problems: t.Sequence[str] = (),
 ) -> _report.Report:
     """Return the report of a run."""
     verified = complete(DiagnosisSummary, after) if after else None
@@ -170,7 +178,7 @@ def cluster_report_markdown(report: Known) -> str:
 def cluster_endpoints(names: t.Iterable[str], cluster: Known) -> dict[str, list[str]]:
     """Return the `host:port` addresses at which other nodes query each node, the public one first."""
     hosts = {name: cluster["hosts"][name] for name in names if name in cluster["hosts"]}
-    addresses_by_node = {name: _reach.addresses(host) for name, host in hosts.items()}
+    addresses_by_node = {name: _reachability.addresses(host) for name, host in hosts.items()}
     return {name: addresses for name, addresses in addresses_by_node.items() if addresses}
 
 
@@ -186,21 +194,21 @@ def cluster_gather(hosts: t.Iterable[str], hostvars: Known, *path: str) -> Data:
     return values
 
 
-def _steps(hosts: t.Iterable[str], hostvars: t.Any) -> list[_changes.Act]:
+def _steps(hosts: t.Iterable[str], hostvars: t.Any) -> list[_changes.Step]:
     # Rendering every variable of a host may fail, and registered results need no rendering.
     raw_variables = getattr(hostvars, "raw_get", hostvars.get)
-    return _changes.acts({host: raw_variables(host) or {} for host in hosts})
+    return _changes.collect_steps({host: raw_variables(host) or {} for host in hosts})
 
 
 def cluster_changes(hosts: t.Iterable[str], hostvars: Known) -> dict[str, list[str]]:
     """Describe what was done on each node and on the controller, from the registered results."""
-    return _changes.changes(_steps(hosts, hostvars))
+    return _changes.changes_by_node(_steps(hosts, hostvars))
 
 
 def cluster_events(hosts: t.Iterable[str], hostvars: Known, run: Known, summary: Known) -> list[Data]:
     """Return the events of a run for the audit log."""
     described = {**dict.fromkeys(RunInfo.__annotations__), **run}
-    return _changes.events(_steps(hosts, hostvars), t.cast(RunInfo, described), summary)
+    return _changes.audit_events(_steps(hosts, hostvars), t.cast(RunInfo, described), summary)
 
 
 def cluster_stopped(wave: t.Iterable[str], hostvars: Known) -> str:
@@ -220,7 +228,7 @@ def cluster_unreachable(hosts: t.Iterable[str], hostvars: Known, register: str) 
     """Return the reason for each host on which the task that registered `register` failed or was unreachable."""
     results = cluster_gather(hosts, hostvars, register)
     return {
-        host: _changes.reason(result)
+        host: _changes.failure_reason(result)
         for host, result in results.items()
         if result.get("unreachable") or result.get("failed")
     }

@@ -8,15 +8,15 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ...module_utils._service.act import UNTOUCHED
+from ...module_utils._service.operation import STEPS_BEFORE_CHANGE
 from .._base import _text
-from .._base._results import RestartResult
-from .._diagnosis._shapes import DiagnosisSummary
-from . import _finding_lines, _gpus, _headline, _layout, _next_step, _picture, _protection, _report
-from ._shapes import Picture, Report
+from .._base._task_results import RestartResult
+from .._diagnosis._types import DiagnosisSummary
+from . import _finding_lines, _gpus, _headline, _layout, _next_step, _protection, _report, _snapshot
+from ._types import ClusterSnapshot, Report
 
 # The terminal shows at most this many kinds of changes or reasons. The report has all of them.
-MOST = 8
+MAX_LINES = 8
 # The interval between voters' heartbeats. The guard and a check usually take this long, unless `p2p_window` is shorter.
 GUARD_SECONDS = 15.0
 
@@ -54,15 +54,15 @@ STAGES = {
     "Pack the files of a run for support": Stage("packing", ""),
 }
 # Stages of playbooks that write no report. Their last task shows the result.
-WITHOUT_REPORT = ("Pause or resume the runs", "Pack the files of a run for support")
+STAGES_WITHOUT_REPORT = ("Pause or resume the runs", "Pack the files of a run for support")
 
 
-def fit(line: str, width: int | None) -> str:
+def truncate(line: str, width: int | None) -> str:
     """Truncate a line to the width of the terminal. With a width of None, there is no terminal and no limit."""
     return line if width is None or len(line) <= width else line[: max(0, width - 1)] + "…"
 
 
-class Wave(t.NamedTuple):
+class WaveProgress(t.NamedTuple):
     """Nodes that restart together, and how long the guard watches before it allows that."""
 
     nodes: int
@@ -76,7 +76,7 @@ PROMINENT_CHANGES = ("killed running jobs:", "edited source code:")
 class Progress:
     """The progress of one stage. Times are in seconds, from a monotonic clock."""
 
-    def __init__(self, stage: Stage, now: float, *, waves: t.Sequence[Wave] = ()) -> None:
+    def __init__(self, stage: Stage, now: float, *, waves: t.Sequence[WaveProgress] = ()) -> None:
         """Start the stage. `waves` lists the restarts of the run in order, if they are known."""
         self.stage, self.since, self.waves = stage, now, waves
         self._total_suffix = f" of {sum(wave.nodes for wave in waves)}" if waves else ""
@@ -134,7 +134,7 @@ class Progress:
             outcome = "is no longer reachable"
         elif result.get("left"):
             outcome = f"skipped: {_text.one_line(result.get('left_reason')).partition(';')[0]}"
-        elif result.get("failed_at") in UNTOUCHED:
+        elif result.get("failed_at") in STEPS_BEFORE_CHANGE:
             # The reason is printed once, at the end of the run.
             outcome = "not restarted"
         elif result.get("failed_at"):
@@ -147,16 +147,16 @@ class Progress:
         elif result.get("failed") or result.get("started_after") is None:
             return None
         else:
-            outcome = f"back after {_text.duration(sum(_report.durations(result)))}"
+            outcome = f"back after {_text.format_duration(sum(_report.durations(result)))}"
         return f"{self.stage.doing} {number}{self._total_suffix}: {node} {outcome}{self._remaining(now)}"
 
     def line(self, now: float) -> str:
         """Return the current progress line: `restarting 7 of 22: hetzner-cpu2, 14 s, about 3 min left`."""
         nodes = sorted(self.running)
         if self._restarting and nodes:
-            waited = _text.duration(now - min(self.running.values()))
+            waited = _text.format_duration(now - min(self.running.values()))
             number = len({*self._turns, *nodes})
-            node_names = _text.names(nodes, 3)
+            node_names = _text.join_names(nodes, 3)
             return f"{self.stage.doing} {number}{self._total_suffix}: {node_names}, {waited}{self._remaining(now)}"
         label = self.stage.doing
         if self._turns:
@@ -166,7 +166,7 @@ class Progress:
         activity = f"{label}: {self.task[:1].lower()}{self.task[1:]}" if self.task else label
         finished = self._started - len(self.running)
         node_count = f", {finished} of {self._started} nodes" if self._started > 1 else ""
-        return f"{activity}{node_count}, {_text.duration(now - self.task_since)}"
+        return f"{activity}{node_count}, {_text.format_duration(now - self.task_since)}"
 
     def _remaining(self, now: float) -> str:
         """Describe the remaining time. The guard's share is known, and the rest is estimated from finished waves."""
@@ -178,47 +178,47 @@ class Progress:
         seconds = (
             seconds_per_wave * len(pending) + sum(wave.guard_seconds for wave in pending) - (now - self._last_wave_end)
         )
-        return f", about {_text.duration(max(1.0, seconds))} left"
+        return f", about {_text.format_duration(max(1.0, seconds))} left"
 
     def end(self, now: float, *, check_mode: bool = False) -> str | None:
         """Summarize what the stage did, or return None if there is nothing to report."""
         if not self.stage.done or (check_mode and self.stage.verifies):
             return None
-        took = f" in {_text.duration(now - self.since)}"
+        took = f" in {_text.format_duration(now - self.since)}"
         if self.stage.observes:
             observed = self.responded - self.failed
-            failures = f"; no response from {_text.names(sorted(self.failed))}" if self.failed else ""
+            failures = f"; no response from {_text.join_names(sorted(self.failed))}" if self.failed else ""
             return (
-                f"{self.stage.done} {_text.count(len(observed), 'node')}{took}{failures}"
+                f"{self.stage.done} {_text.pluralize(len(observed), 'node')}{took}{failures}"
                 if observed or failures
                 else None
             )
         changed = self.changed - self.failed
-        summary = f"{self.stage.done} {_text.count(len(changed), 'node')}"
+        summary = f"{self.stage.done} {_text.pluralize(len(changed), 'node')}"
         return None if not changed else f"would have {summary}" if check_mode else f"{summary}{took}"
 
 
-def counts(snapshot: Picture) -> str:
+def counts(snapshot: ClusterSnapshot) -> str:
     """Return the state of a cluster in one line."""
     return " ".join(_count_parts(snapshot))
 
 
-def _count_parts(snapshot: Picture) -> list[str]:
+def _count_parts(snapshot: ClusterSnapshot) -> list[str]:
     """Return the counts of nodes and voters, followed by the leader if anything is known."""
-    if _picture.checked_none(snapshot):
+    if _snapshot.checked_none(snapshot):
         return [f"unknown: none of the {snapshot['expected']} nodes could be checked"]
-    quorum, status, unknown = snapshot["quorum"], _picture.quorum_status(snapshot), len(snapshot.get("unknown", ()))
+    quorum, status, unknown = snapshot["quorum"], _snapshot.quorum_status(snapshot), len(snapshot.get("unknown", ()))
     nodes = f"{snapshot['connected']} of {snapshot['expected']} nodes connected"
     nodes += f" ({unknown} unknown)" if unknown else ""
     margin = {"ok": f"can lose {snapshot['tolerance']}", "failed": "quorum lost", "unknown": "quorum unknown"}[status]
     if snapshot["leader_agreed"]:
         leader = f"leader {_text.one_line(snapshot['leader'])}"
     else:
-        leader = "leader unknown" if _picture.leader_is_unknown(snapshot) else "no agreed leader"
+        leader = "leader unknown" if _snapshot.leader_is_unknown(snapshot) else "no agreed leader"
     return [f"{nodes}, {quorum['alive']} of {quorum['voters']} voters up ({margin}),", leader]
 
 
-def _state_lines(snapshot: Picture, width: int | None) -> list[str]:
+def _state_lines(snapshot: ClusterSnapshot, width: int | None) -> list[str]:
     """Return the counts, with the leader on a line of its own if they don't fit on one."""
     text = counts(snapshot)
     if width is None or len(text) <= _layout.columns(width) - _layout.INDENT:
@@ -228,25 +228,25 @@ def _state_lines(snapshot: Picture, width: int | None) -> list[str]:
 
 def _describe_nodes(nodes: t.Sequence[str]) -> str:
     """Return `hetzner-cpu1`, or `9 nodes (a, b, c and 6 more)`."""
-    return nodes[0] if len(nodes) == 1 else f"{len(nodes)} nodes ({_text.names(nodes, 4)})"
+    return nodes[0] if len(nodes) == 1 else f"{len(nodes)} nodes ({_text.join_names(nodes, 4)})"
 
 
-def shortened(lines: list[str], noun: str, limit: int = MOST) -> list[str]:
+def shortened(lines: list[str], noun: str, limit: int = MAX_LINES) -> list[str]:
     """Return the first lines, followed by how many more the report has."""
     omitted = len(lines) - limit
     return lines if omitted <= 1 else [*lines[:limit], f"… and {omitted} more {noun}, see the report"]
 
 
-def judgement_lines(
+def diagnosis_lines(
     diagnosis: DiagnosisSummary, width: int | None = None, printed: t.Collection[_finding_lines.Identity] = ()
 ) -> list[str]:
     """Return what a check found and what a repair would do about it. Findings in `printed` are not repeated."""
-    snapshot = _report.picture(diagnosis)
+    snapshot = _report.snapshot_of(diagnosis)
     work = diagnosis["work"]
     down = set(work["down"])
     restart = [name for name in work["restart"] if name not in down]
     steps = {"configure": work["configure"], "start": work["down"], "restart": restart}
-    to_do = [f"{step} {_text.one_line(_text.names(nodes))}" for step, nodes in steps.items() if nodes]
+    to_do = [f"{step} {_text.one_line(_text.join_names(nodes))}" for step, nodes in steps.items() if nodes]
     return _blocks(
         _layout.paragraphs(_headline.cluster_lines(snapshot), width),
         _finding_lines.lines(snapshot, width, printed),
@@ -265,7 +265,7 @@ def _blocks(*blocks: list[str]) -> list[str]:
 
 def change_lines(report: Report) -> list[str]:
     """Return the changes of a run, grouped by kind."""
-    prominent = merged(
+    prominent = group_by_text(
         (node, _text.one_line(change))
         for node, changes in report["changes"].items()
         for change in changes
@@ -289,7 +289,7 @@ def change_lines(report: Report) -> list[str]:
 
 def reason_lines(reasons: t.Iterable[str]) -> list[str]:
     """Return why a run did not get further. Equal reasons of several nodes share one line."""
-    groups = merged(_text.one_line(reason).partition(" ")[::2] for reason in reasons)
+    groups = group_by_text(_text.one_line(reason).partition(" ")[::2] for reason in reasons)
     lines = [f"{_describe_nodes(nodes)}{':' if len(nodes) > 1 else ''} {text}".rstrip() for nodes, text in groups]
     return shortened(lines, "reasons")
 
@@ -297,7 +297,7 @@ def reason_lines(reasons: t.Iterable[str]) -> list[str]:
 def _unexplained(report: Report) -> list[str]:
     """Return the problems that neither the headline nor the findings explain."""
     after, stopped = report["after"], set(report["stopped"])
-    if _picture.checked_none(after):
+    if _snapshot.checked_none(after):
         return [line for line in report["problems"] if line in stopped]
     explained = {finding.get("problem") for finding in after["findings"]}
     return [line for line in report["problems"] if line in stopped or line not in explained]
@@ -331,7 +331,7 @@ def report_lines(
             [] if run["diagnose_only"] else changes or ["nothing"]
         ),
         "why": reason_lines(_unexplained(report)),
-        "error": [f"p2p_fail_on: {_text.names(failing, 3)}"] if failing else [],
+        "error": [f"p2p_fail_on: {_text.join_names(failing, 3)}"] if failing else [],
         "next": [f"{step.why.rstrip('.:')}:" if step.command else step.why],
     }
     files = {
@@ -343,13 +343,13 @@ def report_lines(
         *([_layout.command(step.command)] if step.command else []),
         *_labelled(files, None),
         *_layout.labelled("message", [notification] if notification else [], width),
-        _report.machine_line(report, path),
+        _report.summary_line(report, path),
     ]
     headline = _layout.paragraphs(_headline.lines(report), width)
     return [*headline, *findings, *ending] if brief else _blocks(headline, findings, ending)
 
 
-def merged(texts: t.Iterable[tuple[str, str]]) -> list[tuple[list[str], str]]:
+def group_by_text(texts: t.Iterable[tuple[str, str]]) -> list[tuple[list[str], str]]:
     """Return each distinct text once, with the nodes that have it."""
     nodes_by_text: dict[str, dict[str, None]] = {}
     for node, text in texts:

@@ -9,59 +9,59 @@ import re
 import time
 import typing as t
 
-from ...module_utils._observation.evidence_limits import LIMIT, MISSING
+from ...module_utils._observation.evidence_limits import MAX_EVIDENCE_BYTES, MAX_MISSING_PARTS
 from .._base import _changes, _text
-from .._base._results import NodeResults
+from .._base._task_results import NodeResults
 from .._node_files import _bundle
-from ._shapes import KeptEvidence
+from ._types import SavedEvidence
 
 # A subfolder of the run's report.
 FOLDER = "evidence"
 # The longest response in characters: the files, and the JSON around them.
-ANSWER_LIMIT = LIMIT + 500_000
+MAX_RESPONSE_LENGTH = MAX_EVIDENCE_BYTES + 500_000
 # Seconds that a node may take. The module on the node stops earlier.
-SECONDS = 20.0
-TEXTS = 32
-WORDS = 300
+TIMEOUT = 20.0
+MAX_FILES = 32
+MAX_MESSAGE_LENGTH = 300
 # A node must not choose a path, so names with folders are rejected.
 _NAME = re.compile(r"[a-z][a-z0-9-]{0,30}\.(txt|json)\Z")
 
 
-class Checked(t.TypedDict):
+class Evidence(t.TypedDict):
     """A node's validated evidence: each file's source and content, and the reason for each missing part."""
 
     texts: dict[str, tuple[str, bytes]]
     missing: dict[str, str]
 
 
-class Invalid(ValueError):
+class InvalidEvidence(ValueError):
     """A response is not valid evidence. The message says why."""
 
 
-def checked(response: object) -> Checked:
+def validate(response: object) -> Evidence:
     """Return the evidence in a node's response. Raises InvalidEvidence."""
     if not (isinstance(response, dict) and isinstance(response.get("texts"), list)):
-        raise Invalid("the node's response contains no evidence")
+        raise InvalidEvidence("the node's response contains no evidence")
     texts: dict[str, tuple[str, bytes]] = {}
-    for file in response["texts"][: TEXTS + 1]:
+    for file in response["texts"][: MAX_FILES + 1]:
         if not (isinstance(file, dict) and isinstance(file.get("text"), str) and isinstance(file.get("name"), str)):
-            raise Invalid("the evidence is not text")
+            raise InvalidEvidence("the evidence is not text")
         name = file["name"]
         if not _NAME.match(name) or name in texts:
-            raise Invalid(f"the evidence has the invalid file name {_short_text(name)!r}")
+            raise InvalidEvidence(f"the evidence has the invalid file name {_short_text(name)!r}")
         texts[name] = _short_text(file.get("source")), _text.printable(file["text"]).encode("utf-8")
-    if len(texts) > TEXTS or sum(len(content) for _source, content in texts.values()) > LIMIT:
-        raise Invalid(f"the evidence exceeds the limit of {TEXTS} files or {LIMIT} bytes")
+    if len(texts) > MAX_FILES or sum(len(content) for _source, content in texts.values()) > MAX_EVIDENCE_BYTES:
+        raise InvalidEvidence(f"the evidence exceeds the limit of {MAX_FILES} files or {MAX_EVIDENCE_BYTES} bytes")
     missing = response.get("missing")
-    missing_parts = list(missing.items())[:MISSING] if isinstance(missing, dict) else []
+    missing_parts = list(missing.items())[:MAX_MISSING_PARTS] if isinstance(missing, dict) else []
     return {"texts": texts, "missing": {_short_text(part): _short_text(reason) for part, reason in missing_parts}}
 
 
 def _short_text(value: object) -> str:
-    return _text.one_line(str(value or "")[:WORDS])
+    return _text.one_line(str(value or "")[:MAX_MESSAGE_LENGTH])
 
 
-def archive(node: str, evidence: Checked, run: str, now: float) -> bytes:
+def archive(node: str, evidence: Evidence, run: str, now: float) -> bytes:
     """Return a compressed archive with the files, and a MANIFEST.txt that lists them and the missing parts."""
     lines = [
         f"Evidence of {node}, taken {time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(now))} before it was repaired.",
@@ -78,9 +78,9 @@ def archive(node: str, evidence: Checked, run: str, now: float) -> bytes:
     return _bundle.archive(members)
 
 
-def for_report(variables: t.Mapping[str, NodeResults]) -> dict[str, KeptEvidence]:
+def for_report(variables: t.Mapping[str, NodeResults]) -> dict[str, SavedEvidence]:
     """Return each node's evidence for the report. `variables` has the registered results of each node."""
-    evidence: dict[str, KeptEvidence] = {}
+    evidence: dict[str, SavedEvidence] = {}
     for name, node_vars in variables.items():
         result = node_vars.get("p2p_evidence_kept") or {}
         if not result or result.get("skipped"):
@@ -89,6 +89,6 @@ def for_report(variables: t.Mapping[str, NodeResults]) -> dict[str, KeptEvidence
         evidence[name] = {
             "file": f"{FOLDER}/{name}.tar.gz" if result.get("path") and not failed else None,
             "bytes": 0 if failed else result.get("bytes") or 0,
-            "missing": [_changes.reason(result)] if failed else list(result.get("missing") or []),
+            "missing": [_changes.failure_reason(result)] if failed else list(result.get("missing") or []),
         }
     return evidence

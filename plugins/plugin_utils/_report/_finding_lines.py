@@ -10,7 +10,7 @@ import typing as t
 from .._base import _text
 from .._findings._findings import BasicFinding
 from . import _layout, _report
-from ._shapes import Picture
+from ._types import ClusterSnapshot
 
 # Critical and high findings are always printed. The report has any others beyond this many groups.
 MAX_GROUPS = 8
@@ -28,7 +28,10 @@ def identity(finding: BasicFinding) -> Identity:
 
 
 def lines(
-    snapshot: Picture, width: int | None = None, printed: t.Collection[Identity] = (), max_groups: int = MAX_GROUPS
+    snapshot: ClusterSnapshot,
+    width: int | None = None,
+    printed: t.Collection[Identity] = (),
+    max_groups: int = MAX_GROUPS,
 ) -> list[str]:
     """Return the lines for all findings, the most severe first. Those in `printed` are not repeated."""
     unprinted = [finding for finding in snapshot["findings"] if identity(finding) not in printed]
@@ -38,18 +41,18 @@ def lines(
     result = [line for group in groups[:limit] for line in group_lines(group, width)]
     notes = []
     if groups[limit:]:
-        codes = _text.names(list(dict.fromkeys(group["code"] for group in groups[limit:])), 4)
-        notes.append(f"The report has {_text.count(len(groups) - limit, 'more finding')}: {codes}.")
+        codes = _text.join_names(list(dict.fromkeys(group["code"] for group in groups[limit:])), 4)
+        notes.append(f"The report has {_text.pluralize(len(groups) - limit, 'more finding')}: {codes}.")
     above = [finding for finding in snapshot["findings"] if identity(finding) in printed]
     if above and set(printed) == set(map(identity, above)):
         notes.append("The findings printed above are still open.")
     elif above:
-        codes = _text.names(list(dict.fromkeys(finding["code"] for finding in above)))
+        codes = _text.join_names(list(dict.fromkeys(finding["code"] for finding in above)))
         notes.append(f"Of the findings printed above, these are still open: {codes}.")
     return result + _layout.paragraphs(notes, width)
 
 
-def group_lines(group: _report.Group, width: int | None) -> list[str]:
+def group_lines(group: _report.FindingGroup, width: int | None) -> list[str]:
     """Return the lines for equal findings of one or more nodes."""
     columns, code = _layout.columns(width), group["code"]
     summary = _text.one_line(group["summary"])
@@ -59,10 +62,10 @@ def group_lines(group: _report.Group, width: int | None) -> list[str]:
     return [f"{title:<{columns - len(code) - 2}}  {code}", *_layout.labelled("", filter(None, details), width)]
 
 
-def _details(group: _report.Group) -> list[str]:
+def _details(group: _report.FindingGroup) -> list[str]:
     """Return where the findings are, followed by their evidence."""
     nodes = [] if group["nodes"] == [_report.CLUSTER] else group["nodes"]
-    place = _text.one_line(_text.names(nodes, 6))
+    place = _text.one_line(_text.join_names(nodes, 6))
     place = f"{place} ({_history_note(group)})".strip() if _history_note(group) else place
     shared = [line for line, owners in group["evidence"] if len(set(owners)) == len(group["nodes"])]
     evidence = shared
@@ -77,7 +80,7 @@ def _details(group: _report.Group) -> list[str]:
     return [place, *shown]
 
 
-def _history_note(group: _report.Group) -> str:
+def _history_note(group: _report.FindingGroup) -> str:
     if group["muted"]:
         return f"muted until {group['muted']['until']}: {_text.one_line(group['muted']['reason'])}"
     notes = [group["mute_ended"]] if group["mute_ended"] else []

@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-from .._diagnosis._shapes import GpuCount
-from ._shapes import Picture
+from .._diagnosis._types import GpuCount
+from ._types import ClusterSnapshot
 
 
-def count(snapshot: Picture) -> GpuCount:
+def count(snapshot: ClusterSnapshot) -> GpuCount:
     """Return the total counts of GPUs on all nodes that were checked."""
     counts = [node["gpus"] for node in snapshot["nodes"].values() if "gpus" in node]
     return {
@@ -20,7 +20,7 @@ def count(snapshot: Picture) -> GpuCount:
     }
 
 
-def words(gpus: GpuCount | None) -> str:
+def describe(gpus: GpuCount | None) -> str:
     """Return a text such as `10 of 12 ready, 3 without a job`, or an empty string if there are no GPUs."""
     if not gpus or not gpus["total"]:
         return ""
@@ -29,6 +29,6 @@ def words(gpus: GpuCount | None) -> str:
     return f"{gpus['ready']} of {gpus['total']} ready{unknown}{idle}"
 
 
-def lines(snapshot: Picture) -> list[str]:
+def lines(snapshot: ClusterSnapshot) -> list[str]:
     """Return the line for the terminal, if there are any GPUs."""
-    return [words(count(snapshot))] if count(snapshot)["total"] else []
+    return [describe(count(snapshot))] if count(snapshot)["total"] else []

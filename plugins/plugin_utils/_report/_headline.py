@@ -12,8 +12,8 @@ import enum
 import typing as t
 
 from .._base import _text
-from . import _picture, _report
-from ._shapes import Picture, Report
+from . import _report, _snapshot
+from ._types import ClusterSnapshot, Report
 
 
 class Rank(enum.IntEnum):
@@ -52,7 +52,7 @@ def lines(report: Report) -> list[str]:
     return _sentences(facts) or [_without_severe_facts(report)]
 
 
-def cluster_lines(snapshot: Picture) -> list[str]:
+def cluster_lines(snapshot: ClusterSnapshot) -> list[str]:
     """Return the severe facts about a cluster. The list is empty if there are none."""
     return _sentences(_facts_of_cluster(snapshot))
 
@@ -63,8 +63,8 @@ def _sentences(facts: t.Iterable[Fact]) -> list[str]:
     return list(dict.fromkeys(_text.one_line(fact.sentence) for fact in shown))
 
 
-def _facts_of_cluster(snapshot: Picture) -> list[Fact]:
-    if _picture.checked_none(snapshot):
+def _facts_of_cluster(snapshot: ClusterSnapshot) -> list[Fact]:
+    if _snapshot.checked_none(snapshot):
         return [Fact(Rank.NOT_EVALUATED, _nothing_reached(snapshot))]
     facts = [*_quorum_facts(snapshot), *_node_facts(snapshot), *_finding_facts(snapshot)]
     if _only_dead_leader_is_unknown(snapshot, facts):
@@ -74,14 +74,14 @@ def _facts_of_cluster(snapshot: Picture) -> list[Fact]:
     return facts
 
 
-def _only_dead_leader_is_unknown(snapshot: Picture, facts: t.Container[Fact]) -> bool:
+def _only_dead_leader_is_unknown(snapshot: ClusterSnapshot, facts: t.Container[Fact]) -> bool:
     """Return whether the only node with an unknown state is a leader that the facts already report as down."""
     unknown = snapshot.get("unknown", [])
     # LEADER_DOWN is a finding of the whole cluster, so only its headline identifies the leader.
     return len(unknown) == 1 and Fact(Rank.OUTAGE, f"The leader {unknown[0]} is down.") in facts
 
 
-def _nothing_reached(snapshot: Picture) -> str:
+def _nothing_reached(snapshot: ClusterSnapshot) -> str:
     """Return the sentence for a check that reached no node, with the cause if the nodes have the same one."""
     findings = [finding for finding in snapshot["findings"] if finding["code"] in ("UNREACHABLE", "CONTROLLER_OFFLINE")]
     causes = [finding.get("cause") for finding in findings]
@@ -92,8 +92,8 @@ def _nothing_reached(snapshot: Picture) -> str:
     return f"Cannot reach {nodes}{f': {meaning}' if meaning else ''}. The state of the cluster is unknown."
 
 
-def _quorum_facts(snapshot: Picture) -> t.Iterator[Fact]:
-    quorum, status = snapshot["quorum"], _picture.quorum_status(snapshot)
+def _quorum_facts(snapshot: ClusterSnapshot) -> t.Iterator[Fact]:
+    quorum, status = snapshot["quorum"], _snapshot.quorum_status(snapshot)
     counts = f"{quorum['alive']} of {quorum['voters']} voters confirmed up, {quorum['majority']} needed"
     if status == "failed":
         yield Fact(Rank.QUORUM_LOST, f"Quorum is lost: {counts}.")
@@ -105,18 +105,18 @@ def _quorum_facts(snapshot: Picture) -> t.Iterator[Fact]:
     if len(leaders) == 2:
         yield Fact(Rank.SPLIT_BRAIN, f"Split brain: {leaders[0]} and {leaders[1]} both act as leader.")
     elif len(leaders) > 2:
-        yield Fact(Rank.SPLIT_BRAIN, f"Split brain: {_text.names(leaders, 4)} all act as leader.")
-    elif status == "ok" and _picture.leader_is_unknown(snapshot):
+        yield Fact(Rank.SPLIT_BRAIN, f"Split brain: {_text.join_names(leaders, 4)} all act as leader.")
+    elif status == "ok" and _snapshot.leader_is_unknown(snapshot):
         yield Fact(Rank.NO_LEADER, f"Cannot verify that {snapshot['leader'] or 'a node'} is still the leader.")
     elif status == "ok":
         yield Fact(Rank.NO_LEADER, "The voters have not agreed on a leader.")
 
 
-def _node_facts(snapshot: Picture) -> t.Iterator[Fact]:
-    total = _text.count(snapshot["expected"], "node")
-    disconnected, unknown = _picture.disconnected(snapshot), len(snapshot.get("unknown", ()))
+def _node_facts(snapshot: ClusterSnapshot) -> t.Iterator[Fact]:
+    total = _text.pluralize(snapshot["expected"], "node")
+    disconnected, unknown = _snapshot.disconnected(snapshot), len(snapshot.get("unknown", ()))
     if disconnected:
-        not_started = _text.names(_report.not_started(snapshot["findings"]), 3)
+        not_started = _text.join_names(_report.not_started(snapshot["findings"]), 3)
         reason = f"; {not_started} could not be started" if not_started else ""
         verb = "is" if disconnected == 1 else "are"
         yield Fact(Rank.DISCONNECTED, f"{disconnected} of {total} {verb} disconnected{reason}.")
@@ -124,7 +124,7 @@ def _node_facts(snapshot: Picture) -> t.Iterator[Fact]:
         yield Fact(Rank.UNKNOWN_NODES, f"The state of {unknown} of {total} is unknown.")
 
 
-def _finding_facts(snapshot: Picture) -> t.Iterator[Fact]:
+def _finding_facts(snapshot: ClusterSnapshot) -> t.Iterator[Fact]:
     for group in _report.grouped(snapshot):
         if group["muted"] or group["severity"] not in ("critical", "high"):
             continue
@@ -135,7 +135,7 @@ def _finding_facts(snapshot: Picture) -> t.Iterator[Fact]:
             rank = Rank.OUTAGE
         else:
             rank = Rank.CRITICAL_FOR_CLUSTER if of_cluster else Rank.CRITICAL_FOR_NODES
-        where = "" if of_cluster else f"{_text.names(group['nodes'], 3)}: "
+        where = "" if of_cluster else f"{_text.join_names(group['nodes'], 3)}: "
         yield Fact(rank, group["headline"] or f"{where}{group['summary']}.")
 
 
@@ -158,4 +158,4 @@ def _without_severe_facts(report: Report) -> str:
         return "All nodes are connected, but the cluster needs repairs."
     if not remaining:
         return "The cluster is healthy."
-    return f"The cluster is healthy, with {_text.count(remaining, 'minor finding')}."
+    return f"The cluster is healthy, with {_text.pluralize(remaining, 'minor finding')}."

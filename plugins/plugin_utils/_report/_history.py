@@ -13,14 +13,14 @@ import typing as t
 from .._base._settings import MuteSetting
 from .._findings import _findings
 from ._mutes import covers, end_date
-from ._shapes import History, MutedAt, Picture, Record, ReportedFinding
+from ._types import ClusterSnapshot, FindingHistory, FindingRecord, MutedAt, ReportedFinding
 
 # The maximum length of the trend, and the maximum number of findings in the history. Resolved ones are dropped first.
-RUNS = 30
-RECORDS = 2000
+MAX_RUNS = 30
+MAX_RECORDS = 2000
 # The keys and types that these entries must have in an earlier report.
-POINT = {"id": str, "started": str, **dict.fromkeys(("connected", "expected", "findings", "changed"), int)}
-RECORD = {"first_seen": str, "last_seen": str, "count": int, "present": bool}
+TREND_POINT_TYPES = {"id": str, "started": str, **dict.fromkeys(("connected", "expected", "findings", "changed"), int)}
+RECORD_TYPES = {"first_seen": str, "last_seen": str, "count": int, "present": bool}
 UNMUTED: MutedAt = {"until": "", "severity": ""}
 
 
@@ -33,7 +33,7 @@ def _is_worse(severity: str, than: str) -> bool:
     return than in _findings.SEVERITIES[_findings.SEVERITIES.index(severity) + 1 :]
 
 
-def _apply_mutes(finding: ReportedFinding, mutes: t.Sequence[MuteSetting], record: Record, today: str) -> None:
+def _apply_mutes(finding: ReportedFinding, mutes: t.Sequence[MuteSetting], record: FindingRecord, today: str) -> None:
     """Mark the finding if it is muted. A mute expires on its date, or when the finding gets worse."""
     for mute in mutes:
         until = end_date(mute.get("until"))
@@ -52,13 +52,13 @@ def _apply_mutes(finding: ReportedFinding, mutes: t.Sequence[MuteSetting], recor
 
 
 def update_records(
-    snapshots: t.Sequence[Picture],
-    earlier: History,
+    snapshots: t.Sequence[ClusterSnapshot],
+    earlier: FindingHistory,
     now: str,
     *,
     is_resolved: t.Callable[[str], bool],
     mutes: t.Sequence[MuteSetting] = (),
-) -> dict[str, Record]:
+) -> dict[str, FindingRecord]:
     """Return the records of all findings after this run, and add the history to the findings in `snapshots`.
 
     - `snapshots` has the report's `before` and `after`, or only one of them. The last one is the current state.
@@ -86,20 +86,20 @@ def update_records(
             finding["first_seen"], finding["count"] = record["first_seen"], record["count"]
             finding["new"] = not previous["present"]
             _apply_mutes(finding, mutes, record, now[:10])
-    kept = sorted(records, key=lambda name: (records[name]["present"], records[name]["last_seen"]))[-RECORDS:]
+    kept = sorted(records, key=lambda name: (records[name]["present"], records[name]["last_seen"]))[-MAX_RECORDS:]
     return {name: records[name] for name in sorted(kept)}
 
 
-def readable(report: object) -> History:
+def parse(report: object) -> FindingHistory:
     """Return the valid parts of the history in an earlier report."""
     history = report.get("history") if isinstance(report, dict) else None
     runs, records = (history.get(part) if isinstance(history, dict) else None for part in ("runs", "findings"))
     return {
-        "runs": [entry for entry in runs if _has_keys(entry, POINT)] if isinstance(runs, list) else [],
+        "runs": [entry for entry in runs if _has_keys(entry, TREND_POINT_TYPES)] if isinstance(runs, list) else [],
         "findings": {
             name: entry
             for name, entry in (records.items() if isinstance(records, dict) else ())
-            if _has_keys(entry, RECORD) and _has_keys(entry.get("muted", UNMUTED), dict.fromkeys(UNMUTED, str))
+            if _has_keys(entry, RECORD_TYPES) and _has_keys(entry.get("muted", UNMUTED), dict.fromkeys(UNMUTED, str))
         },
     }
 

@@ -11,7 +11,7 @@ import fnmatch
 import re
 import typing as t
 
-from .._base._names import MACHINES, Names
+from .._base._name_matching import HOST_NAMES, NameMatcher
 from .._base._settings import MuteSetting
 from .._findings import _findings
 
@@ -21,14 +21,14 @@ _DATES = ("%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d m%m %Y
 _MONTHS = "january february march april may june july august september october november december".split()
 
 
-class Expanded(t.NamedTuple):
+class ExpandedMutes(t.NamedTuple):
     """Mutes with one code and at most one node each, and a warning for each name that selects no node."""
 
     mutes: list[MuteSetting]
     warnings: list[str]
 
 
-def faults(mutes: object) -> list[str]:
+def validate(mutes: object) -> list[str]:
     """Return all validation errors of the setting."""
     if not isinstance(mutes, (list, tuple)):
         return ["p2p_muted_findings must be a list of {code, node, until, reason}"]
@@ -45,13 +45,13 @@ def faults(mutes: object) -> list[str]:
 def _entry_errors(mute: MuteSetting) -> t.Iterator[str]:
     for key in mute:
         if key not in KEYS:
-            yield f": unknown key {key}.{_suggestion(Names(KEYS), str(key))}"
-    catalog = Names(_findings.CATALOGUE)
+            yield f": unknown key {key}.{_suggestion(NameMatcher(KEYS), str(key))}"
+    catalog = NameMatcher(_findings.CATALOGUE)
     codes = _split_names(mute.get("code"))
     if not codes:
         yield f".code: {mute.get('code')!r} is not a finding code or a list of them. docs/findings.md lists the codes."
     for code in codes or ():
-        if not catalog.meant(code).name:
+        if not catalog.match(code).name:
             yield f".code: {code} is not a finding code.{_suggestion(catalog, code) or ' docs/findings.md lists them.'}"
     # An empty list must not silently mute every node.
     if mute.get("node") not in (None, "") and not _split_names(mute.get("node")):
@@ -62,7 +62,7 @@ def _entry_errors(mute: MuteSetting) -> t.Iterator[str]:
         yield ".reason: a reason is required. It is shown next to the muted finding."
 
 
-def _suggestion(names: Names, word: str) -> str:
+def _suggestion(names: NameMatcher, word: str) -> str:
     close = names.missing(word, ())
     return f" Did you mean {' or '.join(close)}?" if close else ""
 
@@ -75,10 +75,10 @@ def _split_names(value: object) -> list[str] | None:
     return [word for item in items for word in re.split(r"[\s,;]+", str(item)) if word]
 
 
-def expand(mutes: t.Sequence[MuteSetting], groups: t.Mapping[str, t.Sequence[str]]) -> Expanded:
+def expand(mutes: t.Sequence[MuteSetting], groups: t.Mapping[str, t.Sequence[str]]) -> ExpandedMutes:
     """Expand valid mutes. A node may be a host, a pattern such as `vast-*`, or one of the inventory's `groups`."""
-    hosts, codes = Names(groups.get("all", ()), kind=MACHINES), Names(_findings.CATALOGUE)
-    expanded = Expanded([], [])
+    hosts, codes = NameMatcher(groups.get("all", ()), kind=HOST_NAMES), NameMatcher(_findings.CATALOGUE)
+    expanded = ExpandedMutes([], [])
     for number, mute in enumerate(mutes):
         selectors = _split_names(mute.get("node") or []) or []
         nodes: list[str | None] = [] if selectors else [None]
@@ -91,15 +91,15 @@ def expand(mutes: t.Sequence[MuteSetting], groups: t.Mapping[str, t.Sequence[str
             # Findings can be about a name that the hosts file only mentions, such as a missing voter.
             nodes += selected or [selector]
         for code in _split_names(mute.get("code")) or ():
-            expanded.mutes.extend({**mute, "code": codes.meant(code).name, "node": node} for node in nodes)
+            expanded.mutes.extend({**mute, "code": codes.match(code).name, "node": node} for node in nodes)
     return expanded
 
 
-def _select(selector: str, hosts: Names, groups: t.Mapping[str, t.Sequence[str]]) -> list[str]:
-    host = hosts.meant(selector).name
+def _select(selector: str, hosts: NameMatcher, groups: t.Mapping[str, t.Sequence[str]]) -> list[str]:
+    host = hosts.match(selector).name
     if host:
         return [host]
-    group = Names(groups).meant(selector).name
+    group = NameMatcher(groups).match(selector).name
     return list(groups[group]) if group else fnmatch.filter(sorted(hosts.known), selector)
 
 

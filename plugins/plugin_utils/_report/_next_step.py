@@ -10,12 +10,12 @@ import typing as t
 
 from .._base import _text
 from .._findings import _catalogue
-from ._picture import checked_none, quorum_status
-from ._report import CLUSTER, Group, grouped
-from ._shapes import Report, Run
+from ._report import CLUSTER, FindingGroup, grouped
+from ._snapshot import checked_none, quorum_status
+from ._types import Report, ReportedRun
 
 # With one of these findings, a node stays disconnected however often it is restarted.
-KEEP_OUT = (
+PREVENT_CONNECTION = (
     "DISK_LOW",
     "IMPORTS_BROKEN",
     "OVERLAY_KEY_EXPIRED",
@@ -26,17 +26,17 @@ KEEP_OUT = (
     "SEEDS_UNREACHABLE",
 )
 # Repairs that need no node to be configured or restarted.
-WITHOUT_RESTART = (_catalogue.FILE, _catalogue.OVERLAY, _catalogue.LEADER)
+REPAIRS_WITHOUT_RESTART = (_catalogue.STAGE_HOSTS_FILE, _catalogue.STAGE_TAILSCALE, _catalogue.STAGE_LEADER)
 
 
-class Step(t.NamedTuple):
+class NextStep(t.NamedTuple):
     """A recommendation, and the full command for it. The command is empty if none helps."""
 
     why: str
     command: str = ""
 
 
-def next_step(report: Report) -> Step:
+def next_step(report: Report) -> NextStep:
     """Return the next step. Its command has this run's inventory and variables, so it targets the same cluster."""
     step, inventory_options = _choose_step(report), report["run"].get("given")
     return (
@@ -46,29 +46,29 @@ def next_step(report: Report) -> Step:
     )
 
 
-def _choose_step(report: Report) -> Step:
+def _choose_step(report: Report) -> NextStep:
     """Return the step for the first condition that holds. The most urgent conditions come first."""
     run, after, findings = report["run"], report["after"], _OpenFindings(report)
     if run.get("plan_moved"):
-        return Step("Make a new plan", "ansible-playbook ringrift.p2p.plan")
+        return NextStep("Make a new plan", "ansible-playbook ringrift.p2p.plan")
     if run.get("other_run"):
-        return Step(f"Wait for {run['other_run']} to finish, then run this again", again(run))
+        return NextStep(f"Wait for {run['other_run']} to finish, then run this again", rerun_command(run))
     outage = findings.outage()
     if outage:
         return _manual_step(outage)
     if report["reached"]:
         if not after["leader_agreed"] and not run["rollback"]:
-            return Step("Repair the other workers, then the voters (see docs/operating.md)", _catalogue.STABILIZE)
+            return NextStep("Repair the other workers, then the voters (see docs/operating.md)", _catalogue.STABILIZE)
         if findings.has("NOT_STARTED"):
             return findings.step_of("NOT_STARTED")
         if after["connected"] < after["expected"]:
-            return Step("Check the other nodes", _catalogue.DIAGNOSE)
+            return NextStep("Check the other nodes", _catalogue.DIAGNOSE)
         if findings.manual:
             return _manual_step(findings.manual[0])
         # After a repair or a rollback, the operator has just chosen what to change.
         if findings.has("UNPROTECTED") and run["diagnose_only"]:
-            return Step("Let the nodes recover from crashes and hangs by themselves", _catalogue.PROTECT)
-        return Step("nothing")
+            return NextStep("Let the nodes recover from crashes and hangs by themselves", _catalogue.PROTECT)
+        return NextStep("nothing")
     # This finding blocks every run.
     if findings.has("PAUSED"):
         return findings.step_of("PAUSED")
@@ -80,27 +80,29 @@ def _choose_step(report: Report) -> Step:
         return findings.step_of("UNREACHABLE" if findings.has("UNREACHABLE") else "CONTROLLER_OFFLINE")
     if run["check_mode"]:
         if run.get("refused") or (report["stopped"] and not report["changes"]):
-            return Step("Fix the problems above, then check again", f"{again({**run, 'plan': ''})} --check --diff")
+            return NextStep(
+                "Fix the problems above, then check again", f"{rerun_command({**run, 'plan': ''})} --check --diff"
+            )
         if run.get("recovers"):
-            return Step("If you accept what may be lost, run", again(run))
+            return NextStep("If you accept what may be lost, run", rerun_command(run))
     if run.get("refused"):
-        return Step("Fix the problems above, then run this again", again(run))
+        return NextStep("Fix the problems above, then run this again", rerun_command(run))
     if (run["diagnose_only"] or run["check_mode"]) and findings.has_work and findings.repairable:
         blocker = findings.blocking_repair()
         return (
             _manual_step(findings.cause_of(blocker))
             if blocker
-            else Step("Repair the cluster", again({**run, "diagnose_only": False}))
+            else NextStep("Repair the cluster", rerun_command({**run, "diagnose_only": False}))
         )
     # Either the run has tried a repair, or there was nothing that it could do.
     worst = findings.worst()
     if worst:
         return _manual_step(findings.cause_of(worst))
     if findings.has("STARTING") and not findings.has_work:
-        return Step(
-            "Some nodes are still starting. Check again in a few minutes", again({**run, "diagnose_only": True})
+        return NextStep(
+            "Some nodes are still starting. Check again in a few minutes", rerun_command({**run, "diagnose_only": True})
         )
-    return Step("Fix the problems above, then run this again to finish the remaining work", again(run))
+    return NextStep("Fix the problems above, then run this again to finish the remaining work", rerun_command(run))
 
 
 class _OpenFindings:
@@ -119,28 +121,28 @@ class _OpenFindings:
             group for group in self.groups if not group["repair"] and group["severity"] not in ("low", "info")
         ]
         # The nodes that a run would have to repair may be unreachable.
-        without_restart = any(group["repair"] in WITHOUT_RESTART for group in self.repairable)
+        without_restart = any(group["repair"] in REPAIRS_WITHOUT_RESTART for group in self.repairable)
         self.has_work = without_restart or any(report["work"].values())
 
     def has(self, code: str) -> bool:
         return any(group["code"] == code for group in self.groups)
 
-    def outage(self) -> Group | None:
+    def outage(self) -> FindingGroup | None:
         """Return the finding in the headline, if it has its own command and nothing must be resolved before it."""
         if self.quorum_lost or self.has("PAUSED"):
             return None
         return next((group for group in self.manual if group["severity"] == "critical" and group["headline"]), None)
 
-    def step_of(self, code: str) -> Step:
+    def step_of(self, code: str) -> NextStep:
         """Return the step that resolves the first group with this code, or the finding that causes it."""
         return _manual_step(self.cause_of(next(group for group in self.groups if group["code"] == code)))
 
-    def cause_of(self, group: Group) -> Group:
+    def cause_of(self, group: FindingGroup) -> FindingGroup:
         """Return the finding that keeps the nodes of this group disconnected, or else the group itself."""
-        causes = (other for other in self.manual if other["code"] in KEEP_OUT)
+        causes = (other for other in self.manual if other["code"] in PREVENT_CONNECTION)
         return next((other for other in causes if set(group["nodes"]) & set(other["out"])), group)
 
-    def blocking_repair(self) -> Group | None:
+    def blocking_repair(self) -> FindingGroup | None:
         """Return the findings that the operator has to resolve before a repair.
 
         They are more severe than everything that a run repairs, or keep all nodes that it would repair disconnected.
@@ -148,32 +150,32 @@ class _OpenFindings:
         most_severe = min(_severity_rank(group) for group in self.repairable)
         nodes = {name for group in self.repairable for name in group["nodes"]}
         for group in self.manual:
-            prevents_connection = group["code"] in KEEP_OUT and group["severity"] in ("critical", "high")
+            prevents_connection = group["code"] in PREVENT_CONNECTION and group["severity"] in ("critical", "high")
             if _severity_rank(group) < most_severe or (prevents_connection and nodes <= set(group["out"])):
                 return group
         return None
 
-    def worst(self) -> Group | None:
+    def worst(self) -> FindingGroup | None:
         """Return the most severe findings, if another run would not change them.
 
         Minor findings on connected nodes can't be the reason why the run has not reached its goal.
         """
         first = next(iter(self.groups), None)
-        has_no_work = first and first["repair"] == _catalogue.CONFIGURE and not self.has_work
+        has_no_work = first and first["repair"] == _catalogue.STAGE_CONFIGURE and not self.has_work
         is_relevant = first in self.manual and (first["severity"] in ("critical", "high") or first["out"])
         return first if is_relevant or has_no_work else None
 
 
-def _severity_rank(group: Group) -> int:
+def _severity_rank(group: FindingGroup) -> int:
     return _catalogue.SEVERITIES.index(group["severity"])
 
 
-def _manual_step(group: Group) -> Step:
-    where = "" if group["nodes"] == [CLUSTER] else f" on {_text.names(group['nodes'], 3)}"
-    return Step(f"{group['code']}{where}: {_text.one_line(group['remedy'])}", group["first"])
+def _manual_step(group: FindingGroup) -> NextStep:
+    where = "" if group["nodes"] == [CLUSTER] else f" on {_text.join_names(group['nodes'], 3)}"
+    return NextStep(f"{group['code']}{where}: {_text.one_line(group['remedy'])}", group["first"])
 
 
-def again(run: Run) -> str:
+def rerun_command(run: ReportedRun) -> str:
     """Return the command that repeats a run, without check mode."""
     kinds = {
         "diagnose": run["diagnose_only"],

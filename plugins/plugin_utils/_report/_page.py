@@ -18,16 +18,16 @@ import jinja2
 
 from .._base import _text
 from .._findings import _catalogue
-from . import _console, _gpus, _headline, _history, _next_step, _picture, _plan_words, _protection, _report, _resolution
-from ._shapes import NodeSummary, Picture, Plan, Report, Restart
+from . import _console, _gpus, _headline, _history, _next_step, _plan_text, _protection, _report, _resolution, _snapshot
+from ._types import ClusterSnapshot, NodeSummary, Report, ReportedRestart, SavedPlan
 
 # In larger clusters, the reachability matrix shows providers instead of nodes.
-MATRIX = 40
+MAX_MATRIX_NODES = 40
 # The state of a node that was not in the cluster.
-NOWHERE: NodeSummary = {"connected": False, "findings": []}
+ABSENT_NODE: NodeSummary = {"connected": False, "findings": []}
 
 # Variables of a template.
-Data = t.Dict[str, object]
+TemplateValues = t.Dict[str, object]
 
 
 class _Verbatim(str):
@@ -37,7 +37,7 @@ class _Verbatim(str):
 
 
 def _markdown(value: object) -> str:
-    return _text.printable(value, lines=False) if isinstance(value, _Verbatim) else _text.cell(value)
+    return _text.printable(value, lines=False) if isinstance(value, _Verbatim) else _text.markdown_cell(value)
 
 
 @functools.lru_cache(maxsize=3)
@@ -52,27 +52,27 @@ def _template(name: str) -> jinja2.Template:
         trim_blocks=True,
         lstrip_blocks=True,
     )
-    environment.filters.update(names=_text.names, duration=_text.duration, verbatim=_Verbatim)
+    environment.filters.update(names=_text.join_names, duration=_text.format_duration, verbatim=_Verbatim)
     return environment.get_template(name)
 
 
-def plan_as_html(plan: Plan, path: str = "PLAN") -> str:
+def plan_as_html(plan: SavedPlan, path: str = "PLAN") -> str:
     """Render `plan.html`. `path` is the location of the plan's JSON file."""
     work = bool(plan["nodes"] or plan["hosts_file"])
     return _template("plan.html.j2").render(
-        plan=_text.cleaned(plan),
+        plan=_text.sanitize(plan),
         path=shlex.quote(path),
         # The shared page header needs these two.
         healthy=not work,
         run={"diagnose_only": True},
         work=work,
-        words=_plan_words,
+        plan_text=_plan_text,
     )
 
 
 def as_html(report: Report) -> str:
     """Render `report.html`."""
-    return _rendered("report.html.j2", _text.cleaned(report))
+    return _rendered("report.html.j2", _text.sanitize(report))
 
 
 def as_markdown(report: Report) -> str:
@@ -93,14 +93,14 @@ def _rendered(name: str, report: Report) -> str:
         run=report["run"],
         headline=_headline.lines(report),
         healthy=report["reached"] and not _headline.cluster_lines(after),
-        disconnected=_picture.disconnected,
-        leader_is_unknown=_picture.leader_is_unknown,
-        node_status=_picture.node_status,
-        quorum_status=_picture.quorum_status,
+        disconnected=_snapshot.disconnected,
+        leader_is_unknown=_snapshot.leader_is_unknown,
+        node_status=_snapshot.node_status,
+        quorum_status=_snapshot.quorum_status,
         next_step=_next_step.next_step(report),
         pictures=snapshots,
         counts=_console.counts,
-        gpus={title: _gpus.words(_gpus.count(snapshot)) for title, snapshot in snapshots.items()},
+        gpus={title: _gpus.describe(_gpus.count(snapshot)) for title, snapshot in snapshots.items()},
         protection=_protection.lines(after),
         groups=_groups(after),
         ended=_groups({**before, "findings": resolved}),
@@ -112,14 +112,14 @@ def _rendered(name: str, report: Report) -> str:
     )
 
 
-def _groups(snapshot: Picture) -> list[Data]:
+def _groups(snapshot: ClusterSnapshot) -> list[TemplateValues]:
     """Return the grouped findings with their evidence. A line lists its nodes unless it applies to all of them."""
     return [
         {
             **group,
-            "stays": _catalogue.CATALOGUE[group["code"]].stays,
+            "stays": _catalogue.CATALOGUE[group["code"]].if_unresolved,
             "lines": [
-                evidence if len(set(nodes)) == len(group["nodes"]) else f"{_text.names(nodes, 4)}: {evidence}"
+                evidence if len(set(nodes)) == len(group["nodes"]) else f"{_text.join_names(nodes, 4)}: {evidence}"
                 for evidence, nodes in group["evidence"]
             ],
         }
@@ -127,12 +127,12 @@ def _groups(snapshot: Picture) -> list[Data]:
     ]
 
 
-def _nodes(report: Report) -> list[Data]:
+def _nodes(report: Report) -> list[TemplateValues]:
     """Return each node's role and its state before and after. Healthy, unchanged nodes come last."""
     before, after, topology = report["before"]["nodes"], report["after"]["nodes"], report["cluster"]["nodes"]
 
     def is_uneventful(name: str) -> bool:
-        states = (before.get(name, NOWHERE), after.get(name, NOWHERE))
+        states = (before.get(name, ABSENT_NODE), after.get(name, ABSENT_NODE))
         return all(state["connected"] and not state["findings"] for state in states) and name not in report["changes"]
 
     return [
@@ -141,15 +141,15 @@ def _nodes(report: Report) -> list[Data]:
             "name": name,
             "provider": (name in topology and topology[name]["provider"]) or "other",
             "leader": report["after"]["leader_agreed"] and report["after"]["leader"] == name,
-            "before": before.get(name, NOWHERE),
-            "after": after.get(name, NOWHERE),
-            "gpus": _gpus.words(after.get(name, NOWHERE).get("gpus")),
+            "before": before.get(name, ABSENT_NODE),
+            "after": after.get(name, ABSENT_NODE),
+            "gpus": _gpus.describe(after.get(name, ABSENT_NODE).get("gpus")),
         }
         for name in sorted(sorted({*before, *after, *topology}), key=is_uneventful)
     ]
 
 
-def _timeline(restarts: t.Sequence[Restart]) -> Data:
+def _timeline(restarts: t.Sequence[ReportedRestart]) -> TemplateValues:
     """Return the total duration of the restarts, and a bar for each with its offset and width in percent."""
     starts = [restart["began"] or 0.0 for restart in restarts]
     ends = [start + (restart["seconds"] or 0.0) for start, restart in zip(starts, restarts)]
@@ -162,10 +162,10 @@ def _timeline(restarts: t.Sequence[Restart]) -> Data:
     return {"seconds": seconds, "bars": bars}
 
 
-def _matrix(report: Report) -> Data:
+def _matrix(report: Report) -> TemplateValues:
     """Return the reachability matrix: its columns, and for each observer a row of (CSS class, text) cells."""
     nodes, reach = report["cluster"]["nodes"], report["cluster"]["reach"]
-    by_provider = len(reach) > MATRIX
+    by_provider = len(reach) > MAX_MATRIX_NODES
 
     def label(name: str) -> str:
         return str((nodes[name]["provider"] if name in nodes else None) or "other") if by_provider else name
@@ -174,7 +174,7 @@ def _matrix(report: Report) -> Data:
     for observer, row in reach.items():
         for target, time in row.items():
             latencies.setdefault(label(observer), {}).setdefault(label(target), []).append(time)
-    columns = sorted({target for row in latencies.values() for target in row})[:MATRIX]
+    columns = sorted({target for row in latencies.values() for target in row})[:MAX_MATRIX_NODES]
     rows = [
         (observer, [_matrix_cell(row.get(target, []), by_provider) for target in columns])
         for observer, row in sorted(latencies.items())

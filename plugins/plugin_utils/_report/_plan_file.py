@@ -9,56 +9,58 @@ import json
 import statistics
 import typing as t
 
-from ...module_utils._generation.entries import Entry
+from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node.files import FileState
-from ...module_utils._observation.shapes import HostsFile, Observation
+from ...module_utils._observation.schema import HostsFile, Observation
 from .._base import _text
-from .._base._results import ObserveResult, observation_of
 from .._base._settings import Settings
+from .._base._task_results import ObserveResult, observation_of
 from .._findings._findings import Finding
 from .._hosts_file import _hosts_edit, _values
 from .._node_files import _rendering
-from . import _console, _premises
-from ._run_shapes import Judgement, Setup
-from ._shapes import PLAN_SCHEMA, Plan, PlannedTime, PlannedWave, Reason
+from . import _console, _preconditions
+from ._run_types import RunPlan, RunSetup
+from ._types import PLAN_SCHEMA, PlannedReason, PlannedTime, PlannedWave, SavedPlan
 
-MAKE_NEW = "make a new one: `ansible-playbook ringrift.p2p.plan`"
+NEW_PLAN_ADVICE = "make a new one: `ansible-playbook ringrift.p2p.plan`"
 # How long a restart takes a node out of the cluster, measured with RingRift's orchestrator.
-USUAL_RESTART = 30.0
-Measured = t.Mapping[str, t.Sequence[float]]
+DEFAULT_RESTART_SECONDS = 30.0
+RestartTimes = t.Mapping[str, t.Sequence[float]]
 
 
 class PlanFileError(ValueError):
     """A file is not a plan that can be followed. The message says what to do."""
 
 
-def read(content: bytes, path: str) -> Plan:
+def read(content: bytes, path: str) -> SavedPlan:
     """Parse and verify a saved plan. Raises PlanFileError."""
     try:
         plan = json.loads(content)
         signed_part = {key: value for key, value in plan.items() if key != "digest"} if isinstance(plan, dict) else {}
-        computed = _premises.digest(signed_part)
+        computed = _preconditions.digest(signed_part)
     except (ValueError, RecursionError):
-        raise PlanFileError(f"p2p_plan: {path} is not JSON; use the plan.json of a report, or {MAKE_NEW}") from None
+        raise PlanFileError(
+            f"p2p_plan: {path} is not JSON; use the plan.json of a report, or {NEW_PLAN_ADVICE}"
+        ) from None
     if not isinstance(plan, dict) or "premises" not in plan or "schema" not in plan:
-        raise PlanFileError(f"p2p_plan: {path} is not a plan; use the plan.json of a report, or {MAKE_NEW}")
+        raise PlanFileError(f"p2p_plan: {path} is not a plan; use the plan.json of a report, or {NEW_PLAN_ADVICE}")
     if plan["schema"] != PLAN_SCHEMA:
         raise PlanFileError(
             f"p2p_plan: {path} is a plan of version {_text.one_line(plan['schema'])}, and this collection needs "
-            f"version {PLAN_SCHEMA}; {MAKE_NEW}"
+            f"version {PLAN_SCHEMA}; {NEW_PLAN_ADVICE}"
         )
     if plan.get("digest") != computed:
-        raise PlanFileError(f"p2p_plan: {path} was changed after it was written; {MAKE_NEW}")
-    return t.cast(Plan, plan)
+        raise PlanFileError(f"p2p_plan: {path} was changed after it was written; {NEW_PLAN_ADVICE}")
+    return t.cast(SavedPlan, plan)
 
 
 def build(
-    run_plan: Judgement,
+    run_plan: RunPlan,
     observed: t.Mapping[str, ObserveResult],
-    setup: Setup,
+    setup: RunSetup,
     collection: str,
-    measured: Measured | None = None,
-) -> Plan:
+    measured: RestartTimes | None = None,
+) -> SavedPlan:
     """Return the plan. `measured` has the durations of each node's earlier restarts, in seconds.
 
     The other parameters are those of `_preconditions.collect`.
@@ -71,7 +73,7 @@ def build(
     findings: dict[str | None, list[Finding]] = {}
     for finding in run_plan["before"]["findings"]:
         findings.setdefault(finding["node"], []).append(finding)
-    content: Plan = {
+    content: SavedPlan = {
         "schema": PLAN_SCHEMA,
         "id": setup["run"]["id"],
         "digest": "",
@@ -87,7 +89,10 @@ def build(
             for name in run_plan["touched"]
         },
         "hosts_file": [
-            *(f"{correction['path']}: {_values.shown(correction['after'])}" for correction in run_plan["misspelt"]),
+            *(
+                f"{correction['path']}: {_values.format_value(correction['after'])}"
+                for correction in run_plan["misspelt"]
+            ),
             *(
                 f"{host}.{key}: {'removed' if value is None else _hosts_edit.render(value)}"
                 for host, changes in sorted(run_plan["edits"].items())
@@ -106,24 +111,24 @@ def build(
         },
         "time": _estimate_time(waves, run_plan, settings, measured or {}),
         "busy": settings["p2p_busy"],
-        "premises": _premises.premises(run_plan, observed, setup, collection),
+        "premises": _preconditions.collect(run_plan, observed, setup, collection),
     }
-    plan: Plan = _text.cleaned(content)
-    plan["digest"] = _premises.digest({key: value for key, value in plan.items() if key != "digest"})
+    plan: SavedPlan = _text.sanitize(content)
+    plan["digest"] = _preconditions.digest({key: value for key, value in plan.items() if key != "digest"})
     return plan
 
 
-def _reasons(findings: t.Sequence[Finding]) -> list[Reason]:
+def _reasons(findings: t.Sequence[Finding]) -> list[PlannedReason]:
     """Return the findings that a run repairs on a node, or all of its findings if it repairs none."""
     chosen = [finding for finding in findings if finding["repairable"]] or findings
-    reasons: dict[str, Reason] = {
+    reasons: dict[str, PlannedReason] = {
         finding["code"]: {"code": finding["code"], "severity": finding["severity"], "summary": finding["summary"]}
         for finding in chosen
     }
     return list(reasons.values())
 
 
-def _steps(name: str, run_plan: Judgement, observation: Observation | None, wave_of: t.Mapping[str, int]) -> list[str]:
+def _steps(name: str, run_plan: RunPlan, observation: Observation | None, wave_of: t.Mapping[str, int]) -> list[str]:
     """Describe each step that a run would perform on a node."""
     work, steps = run_plan["nodes"].get(name), []
     if name in run_plan["left_paused"] and not (work and work["rivals"] == "disable"):
@@ -136,19 +141,21 @@ def _steps(name: str, run_plan: Judgement, observation: Observation | None, wave
         labels = [f"{item['kind']} {item['name']}" for item in watchdogs if item["location"] not in work["leave"]]
         until = " until the end of the run" if work["rivals"] == "pause" else ""
         if labels:
-            steps.append(f"{work['rivals']} {_text.names(labels, 4)}{until}")
+            steps.append(f"{work['rivals']} {_text.join_names(labels, 4)}{until}")
     if work["overlay"]:
         steps.append("start the Tailscale daemon")
     if name in run_plan["configure"]:
         steps += [f"install release {item['release']}" for item in work["installs"]]
-        paths = [item["path"] for item in work["files"] if not is_as_wanted(item, observation)]
-        steps.append(f"write generation {work['generation']}: {_text.names(paths, 12) or 'its records'}")
+        paths = [item["path"] for item in work["files"] if not is_up_to_date(item, observation)]
+        steps.append(f"write generation {work['generation']}: {_text.join_names(paths, 12) or 'its records'}")
         if work["fetches"]:
-            steps.append(f"move the checkout to revision {str(work['fetches']['revision'])[: _premises.SHOWN]}")
-        steps += [f"remove {_text.names(work['remove'], 4)}"] if work["remove"] else []
+            steps.append(
+                f"move the checkout to revision {str(work['fetches']['revision'])[: _preconditions.DIGEST_LENGTH]}"
+            )
+        steps += [f"remove {_text.join_names(work['remove'], 4)}"] if work["remove"] else []
         steps += work["dropped"]
         locks = [item["path"] for item in observation["locks"] if item["verdict"] == "stale"]
-        steps += [f"clear the stale locks {_text.names(locks, 4)}"] if work["stale_locks"] and locks else []
+        steps += [f"clear the stale locks {_text.join_names(locks, 4)}"] if work["stale_locks"] and locks else []
     if work["protect"]:
         steps.append("let the keeper watch the running orchestrator, without a restart")
     if name in wave_of:
@@ -161,7 +168,7 @@ def _steps(name: str, run_plan: Judgement, observation: Observation | None, wave
     return steps
 
 
-def is_as_wanted(entry: Entry, observation: Observation) -> bool:
+def is_up_to_date(entry: FileEntry, observation: Observation) -> bool:
     """Return whether a file already has the desired content."""
     if "seeds" in entry:
         return _has_seeds(entry["path"], entry["seeds"], observation)
@@ -169,7 +176,7 @@ def is_as_wanted(entry: Entry, observation: Observation) -> bool:
     hosts_file = observation["hosts_file"]
     if hosts_file["path"] == entry["path"]:
         current = hosts_file
-    if _rendering.is_made_later(entry):
+    if _rendering.has_deferred_content(entry):
         return current is not None and current["exists"]
     current_digest = ("content" in entry or "content_base64" in entry) and current and current["sha256"]
     # Links have no digest. The plan names the revision of the checkout separately.
@@ -184,7 +191,7 @@ def _has_seeds(path: str, seeds: t.Sequence[str], observation: Observation) -> b
     return all(list(literal["entries"])[: len(seeds)] == list(seeds) for literal in literals)
 
 
-def _waves(run_plan: Judgement, settings: Settings, measured: Measured) -> list[PlannedWave]:
+def _waves(run_plan: RunPlan, settings: Settings, measured: RestartTimes) -> list[PlannedWave]:
     quorum = run_plan["before"]["state"]["quorum"]
     alive, voters = set(quorum["alive_ids"]), set(run_plan["voters"])
     down = set(run_plan["before"]["work"]["down"])
@@ -212,14 +219,16 @@ def _guard_seconds(settings: Settings) -> float:
     return min(float(settings["p2p_window"]), _console.GUARD_SECONDS)
 
 
-def _restart_time(name: str, settings: Settings, measured: Measured) -> float:
+def _restart_time(name: str, settings: Settings, measured: RestartTimes) -> float:
     """Estimate a restart in seconds: the median of the node's earlier ones, or of all nodes, or a default."""
     durations = measured.get(name) or [seconds for times in measured.values() for seconds in times]
-    return statistics.median(durations) if durations else min(USUAL_RESTART, float(settings["p2p_join_timeout"]))
+    return (
+        statistics.median(durations) if durations else min(DEFAULT_RESTART_SECONDS, float(settings["p2p_join_timeout"]))
+    )
 
 
 def _estimate_time(
-    waves: t.Sequence[PlannedWave], run_plan: Judgement, settings: Settings, measured: Measured
+    waves: t.Sequence[PlannedWave], run_plan: RunPlan, settings: Settings, measured: RestartTimes
 ) -> PlannedTime:
     verification = 2 * _guard_seconds(settings) + float(settings["p2p_stable_for"]) if run_plan["act"] else 0.0
     # A run waits only once, for all nodes together.

@@ -6,21 +6,21 @@
 from __future__ import annotations
 
 from .._base import _text
-from ._shapes import Picture
+from ._types import ClusterSnapshot
 
 
-def count(snapshot: Picture) -> tuple[int, int]:
+def count(snapshot: ClusterSnapshot) -> tuple[int, int]:
     """Return how many nodes are protected, and for how many nodes that is known."""
     states = [node["protected"] for node in snapshot["nodes"].values() if "protected" in node]
     return sum(states), len(states)
 
 
-def lines(snapshot: Picture) -> list[str]:
+def lines(snapshot: ClusterSnapshot) -> list[str]:
     """Return the count, and the protected nodes whose jobs a restart would still kill. Empty if nothing is known."""
     protected, total = count(snapshot)
     pending = [name for name, node in snapshot["nodes"].items() if node.get("protected") and not node.get("keeps_jobs")]
     jobs = (
-        [f"jobs on {_text.names(pending, 4)} are only protected after the next start of the orchestrator"]
+        [f"jobs on {_text.join_names(pending, 4)} are only protected after the next start of the orchestrator"]
         if pending
         else []
     )

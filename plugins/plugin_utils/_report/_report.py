@@ -13,38 +13,38 @@ import typing as t
 
 from .._base import _text
 from .._base._host import HostSummary
-from .._base._results import RestartResult
 from .._base._settings import MuteSetting
-from .._diagnosis._shapes import DiagnosisSummary
+from .._base._task_results import RestartResult
+from .._diagnosis._types import DiagnosisSummary
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._observation._facts import Observations
-from .._plan import _reach
-from . import _gpus, _history, _picture, _protection, _resolution
-from ._run_shapes import ClusterSummary, PlanSummary, Restarted
-from ._shapes import (
+from .._plan import _reachability
+from . import _gpus, _history, _protection, _resolution, _snapshot
+from ._run_types import ClusterSummary, PlanSummary, RestartRecord
+from ._types import (
     REPORT_SCHEMA,
-    KeptEvidence,
-    Map,
+    ClusterMap,
+    ClusterSnapshot,
     MappedNode,
     Mute,
     NodeSummary,
-    Picture,
-    Point,
     Report,
     ReportedFinding,
-    Restart,
-    Run,
+    ReportedRestart,
+    ReportedRun,
+    SavedEvidence,
+    TrendPoint,
 )
 
 # The placeholder for the node of a finding that is about the whole cluster.
 CLUSTER = "the cluster"
 
 
-def complete_run(run: t.Mapping[str, object]) -> Run:
+def complete_run(run: t.Mapping[str, object]) -> ReportedRun:
     """Return the description of a run with the keys that an operator's own playbook may leave out."""
     texts = dict.fromkeys(("id", "started", "finished", "user", "controller", "revision", "limit"), "")
-    return t.cast(Run, {**texts, "check_mode": False, "rollback": False, "diagnose_only": False, **run})
+    return t.cast(ReportedRun, {**texts, "check_mode": False, "rollback": False, "diagnose_only": False, **run})
 
 
 def without_history(finding: Finding) -> ReportedFinding:
@@ -52,7 +52,7 @@ def without_history(finding: Finding) -> ReportedFinding:
     return t.cast(ReportedFinding, {**finding, "first_seen": "", "count": 0, "new": False})
 
 
-def picture(diagnosis: DiagnosisSummary) -> Picture:
+def snapshot_of(diagnosis: DiagnosisSummary) -> ClusterSnapshot:
     """Return the state of a cluster according to a diagnosis."""
     state, quorum, nodes = diagnosis["state"], diagnosis["state"]["quorum"], diagnosis["nodes"]
     return {
@@ -76,7 +76,9 @@ def picture(diagnosis: DiagnosisSummary) -> Picture:
     }
 
 
-def _cluster_map(cluster: ClusterSummary | None, plan: PlanSummary | None, observations: Observations | None) -> Map:
+def _cluster_map(
+    cluster: ClusterSummary | None, plan: PlanSummary | None, observations: Observations | None
+) -> ClusterMap:
     hosts = {name: host for name, host in (cluster["hosts"] if cluster else {}).items() if host["belongs"]}
     assigned = plan["relays"]["assignments"] if plan else {}
     relays = {name for pair in assigned.values() for name in pair}
@@ -99,7 +101,7 @@ def _response_times(
     hosts: t.Mapping[str, HostSummary], observations: Observations
 ) -> dict[str, dict[str, float | None]]:
     """Return each observer's fastest response time in milliseconds from each node, or None without a response."""
-    owners = {address: name for name, host in hosts.items() for address in _reach.addresses(host)}
+    owners = {address: name for name, host in hosts.items() for address in _reachability.addresses(host)}
     fastest: dict[str, dict[str, float | None]] = {}
     for observer, observation in sorted(observations.items()):
         times: dict[str, list[float | None]] = {}
@@ -121,7 +123,7 @@ def durations(result: RestartResult) -> list[float]:
     return [seconds for seconds in parts if seconds is not None]
 
 
-def _restart(restart: Restarted) -> Restart:
+def _restart(restart: RestartRecord) -> ReportedRestart:
     """Return the report's entry for one restart, from the result of `orchestrator_service`."""
     result, rolled_back = restart["result"], restart["rolled_back"]
     # These parts come from the node unchecked, and an incomplete one must not prevent the report.
@@ -147,14 +149,14 @@ def build(
     before: DiagnosisSummary,
     after: DiagnosisSummary | None,
     changes: t.Mapping[str, t.Sequence[str]],
-    run: Run,
+    run: ReportedRun,
     problems: t.Sequence[str] = (),
     *,
     cluster: ClusterSummary | None = None,
     plan: PlanSummary | None = None,
     observations: Observations | None = None,
-    restarts: t.Sequence[Restarted] = (),
-    evidence: t.Mapping[str, KeptEvidence] | None = None,
+    restarts: t.Sequence[RestartRecord] = (),
+    evidence: t.Mapping[str, SavedEvidence] | None = None,
 ) -> Report:
     """Build the report of one run. `with_history` adds the history of earlier runs.
 
@@ -178,8 +180,8 @@ def build(
         {
             "schema": REPORT_SCHEMA,
             "run": run,
-            "before": picture(before),
-            "after": picture(last),
+            "before": snapshot_of(before),
+            "after": snapshot_of(last),
             "verified": after is not None,
             "observed": sorted(observed),
             "work": {"configure": work["configure"], "restart": work["restart"], "down": work["down"]},
@@ -200,16 +202,16 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
 
     `earlier` is the content of the newest earlier `report.json`, and `mutes` is the setting `p2p_muted_findings`.
     """
-    report = _text.cleaned({**report, "run": complete_run(report["run"])})
-    past = _history.readable(earlier)
+    report = _text.sanitize({**report, "run": complete_run(report["run"])})
+    past = _history.parse(earlier)
     started = str(report["run"]["started"] or "")
     snapshots = [report["before"], report["after"]]
     is_resolved = functools.partial(_resolution.is_resolved, report=report)
     records = _history.update_records(snapshots, past, started, is_resolved=is_resolved, mutes=mutes)
-    if _picture.checked_none(report["after"]):
+    if _snapshot.checked_none(report["after"]):
         # The controller itself was probably offline. Recording this would mark all nodes as gone after a day.
         records = past["findings"]
-    point: Point = {
+    point: TrendPoint = {
         "id": report["run"]["id"],
         "started": started,
         "connected": report["after"]["connected"],
@@ -218,7 +220,7 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
         "changed": len(report["changes"]),
         "reached": report["reached"],
     }
-    report["history"] = {"runs": [*past["runs"], point][-_history.RUNS :], "findings": records}
+    report["history"] = {"runs": [*past["runs"], point][-_history.MAX_RUNS :], "findings": records}
     return report
 
 
@@ -229,7 +231,7 @@ def open_findings(report: Report) -> list[ReportedFinding]:
     ]
 
 
-class Group(t.TypedDict):
+class FindingGroup(t.TypedDict):
     """Equal findings of many nodes."""
 
     code: str
@@ -254,12 +256,12 @@ class Group(t.TypedDict):
     mute_ended: str | None
 
 
-def grouped(snapshot: Picture) -> list[Group]:
+def grouped(snapshot: ClusterSnapshot) -> list[FindingGroup]:
     """Return the findings of a cluster in groups, in the order in which every form of the report shows them."""
-    return in_groups(snapshot["findings"], snapshot["nodes"])
+    return group_findings(snapshot["findings"], snapshot["nodes"])
 
 
-def in_groups(findings: t.Iterable[ReportedFinding], nodes: t.Mapping[str, NodeSummary]) -> list[Group]:
+def group_findings(findings: t.Iterable[ReportedFinding], nodes: t.Mapping[str, NodeSummary]) -> list[FindingGroup]:
     """Return equal findings as one group each. `nodes` is the state of the nodes, as far as it is known."""
     equal: dict[object, list[ReportedFinding]] = {}
     for finding in findings:
@@ -268,7 +270,7 @@ def in_groups(findings: t.Iterable[ReportedFinding], nodes: t.Mapping[str, NodeS
     return sorted((_group(group, nodes) for group in equal.values()), key=_sort_key)
 
 
-def _group(findings: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSummary]) -> Group:
+def _group(findings: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSummary]) -> FindingGroup:
     first, evidence = findings[0], dict[str, list[str]]()
     nodes = list(dict.fromkeys(finding["node"] or CLUSTER for finding in findings))
     for finding in findings:
@@ -278,12 +280,14 @@ def _group(findings: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSum
         "code": first["code"],
         "severity": first["severity"],
         "summary": first["summary"],
-        "remedy": _findings.on_nodes(first["remedy"], [finding["node"] for finding in findings if finding["node"]]),
+        "remedy": _findings.with_node_names(
+            first["remedy"], [finding["node"] for finding in findings if finding["node"]]
+        ),
         "headline": first.get("headline"),
         "repair": first["repair"],
         "first": _findings.first_command(findings),
         "nodes": nodes,
-        "out": [name for name in nodes if name in states and _picture.node_status(states[name]) == "failed"],
+        "out": [name for name in nodes if name in states and _snapshot.node_status(states[name]) == "failed"],
         "evidence": list(evidence.items()),
         "new": len({finding["node"] for finding in findings if finding["new"]}),
         "first_seen": min((finding["first_seen"] for finding in findings if finding["first_seen"]), default=None),
@@ -292,7 +296,7 @@ def _group(findings: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSum
     }
 
 
-def _sort_key(group: Group) -> tuple[object, ...]:
+def _sort_key(group: FindingGroup) -> tuple[object, ...]:
     """Sort by severity, with causes before their consequences, and muted findings last."""
     return (
         bool(group["muted"]),
@@ -326,7 +330,7 @@ def kind_of_change(change: str) -> str:
     return " ".join(words) or change
 
 
-def changed_places(changes: t.Iterable[str], findings: t.Iterable[ReportedFinding]) -> list[str]:
+def changed_hosts(changes: t.Iterable[str], findings: t.Iterable[ReportedFinding]) -> list[str]:
     """Return the changed nodes and the controller, without nodes that could not be started and were reverted."""
     restored = set(not_started(findings))
     return [host for host in changes if host not in restored]
@@ -337,18 +341,18 @@ def not_started(findings: t.Iterable[ReportedFinding]) -> list[str]:
     return [str(finding["node"]) for finding in findings if finding["code"] == "NOT_STARTED"]
 
 
-def machine_line(report: Report, path: str | None = None) -> str:
+def summary_line(report: Report, path: str | None = None) -> str:
     """Return the summary line, for scripts. It is a released interface: add keys only at the end."""
     after = report["after"]
     quorum = after["quorum"]
     leader = after["leader"] if after["leader"] and after["leader_agreed"] else "none"
-    changed = 0 if report["run"]["check_mode"] else len(changed_places(report["changes"], after["findings"]))
+    changed = 0 if report["run"]["check_mode"] else len(changed_hosts(report["changes"], after["findings"]))
     gpus = _gpus.count(after)
     protected, protection_known = _protection.count(after)
     return (
         f"p2p: connected={after['connected']}/{after['expected']} quorum={quorum['alive']}/{quorum['voters']}"
         f" tolerance={after['tolerance']} leader={leader} findings={len(open_findings(report))}"
         f" changed={changed} gpus={gpus['ready']}/{gpus['total']} report={path or 'none'}"
-        f" quorum_status={_picture.quorum_status(after)} unknown_nodes={len(after.get('unknown', ()))}"
+        f" quorum_status={_snapshot.quorum_status(after)} unknown_nodes={len(after.get('unknown', ()))}"
         f" unknown_gpus={gpus.get('unknown', 0)} protected={protected}/{protection_known}"
     )

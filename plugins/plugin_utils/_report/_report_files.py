@@ -15,10 +15,10 @@ from ...module_utils._node import files, formats
 from .._base import _changes
 from .._base._settings import ReportSettings
 from . import _console, _headline, _history, _next_step, _page, _report
-from ._shapes import EarlierReport, HostsFileBackup, Plan, Report
+from ._types import EarlierReport, HostsFileBackup, Report, SavedPlan
 
 # How many folders to try, because the newest ones may belong to unfinished runs.
-TRIED = 10
+MAX_FOLDERS_TRIED = 10
 # The format number in each line of the audit log.
 AUDIT_FORMAT = 1
 
@@ -55,15 +55,15 @@ def _earlier_reports(directory: str, before: str, budget: int) -> t.Iterator[Ear
             yield t.cast(EarlierReport, report)
 
 
-def newest(directory: str, before: str) -> EarlierReport | None:
+def newest_report(directory: str, before: str) -> EarlierReport | None:
     """Return the newest readable report of a run before the run `before`."""
-    return next(_earlier_reports(directory, before, TRIED), None)
+    return next(_earlier_reports(directory, before, MAX_FOLDERS_TRIED), None)
 
 
 def measured_restarts(directory: str, before: str) -> dict[str, list[float]]:
     """Return the durations in seconds of each node's restarts in the last runs before the run `before`."""
     durations: dict[str, list[float]] = {}
-    for report in _earlier_reports(directory, before, _history.RUNS):
+    for report in _earlier_reports(directory, before, _history.MAX_RUNS):
         restarts = report.get("restarts")
         for restart in restarts if isinstance(restarts, list) else []:
             seconds = restart.get("seconds") if isinstance(restart, dict) and restart.get("outcome") == "done" else None
@@ -72,7 +72,7 @@ def measured_restarts(directory: str, before: str) -> dict[str, list[float]]:
     return durations
 
 
-class ActedRun(t.TypedDict):
+class ChangingRun(t.TypedDict):
     """A run that changed something."""
 
     id: str
@@ -83,14 +83,14 @@ class ActedRun(t.TypedDict):
     hosts_file: HostsFileBackup | None
 
 
-def acted_runs(directory: str, before: str, run: str = "") -> list[ActedRun]:
+def runs_with_changes(directory: str, before: str, run: str = "") -> list[ChangingRun]:
     """Return the runs that changed something, newest first, from before the run `before` back to the run `run`."""
-    runs: list[ActedRun] = []
-    for report in _earlier_reports(directory, before, _history.RUNS if not run else 10**6):
+    runs: list[ChangingRun] = []
+    for report in _earlier_reports(directory, before, _history.MAX_RUNS if not run else 10**6):
         info = report.get("run")
         if not isinstance(info, dict) or info.get("check_mode") or info["id"] < run:
             continue
-        hosts = _report.changed_places(report.get("changes") or (), (report.get("after") or {}).get("findings") or ())
+        hosts = _report.changed_hosts(report.get("changes") or (), (report.get("after") or {}).get("findings") or ())
         changed = [name for name in hosts if name != _changes.CONTROLLER]
         # Earlier releases didn't distinguish restarts from lasting changes.
         nodes = [name for name in changed if name in info.get("lasting", changed)]
@@ -100,7 +100,7 @@ def acted_runs(directory: str, before: str, run: str = "") -> list[ActedRun]:
     return runs
 
 
-class Published(t.TypedDict):
+class PublishedStats(t.TypedDict):
     """What a run publishes as statistics, for callbacks and for AWX."""
 
     p2p_report: Report
@@ -116,7 +116,7 @@ def directory_of(settings: ReportSettings) -> str:
 
 
 def write(
-    report: Report, audit: t.Sequence[object], settings: ReportSettings, plan: Plan | None = None
+    report: Report, audit: t.Sequence[object], settings: ReportSettings, plan: SavedPlan | None = None
 ) -> dict[str, t.Any]:
     """Write `report.json`, `report.md`, `report.html`, the link `latest` and the audit log. Raises OSError.
 
@@ -127,7 +127,7 @@ def write(
     target = os.path.join(directory, report["run"]["id"])
     if plan is not None:
         report["run"]["plan"] = os.path.join(target, "plan.json")
-    report = _report.with_history(report, newest(directory, report["run"]["id"]), settings["p2p_muted_findings"])
+    report = _report.with_history(report, newest_report(directory, report["run"]["id"]), settings["p2p_muted_findings"])
     os.makedirs(target, exist_ok=True)
     _write(os.path.join(target, "report.json"), _as_json(report))
     _write(os.path.join(target, "report.md"), _page.as_markdown(report))
@@ -135,18 +135,23 @@ def write(
     if plan is not None:
         _write(os.path.join(target, "plan.json"), _as_json(plan))
         _write(os.path.join(target, "plan.html"), _page.plan_as_html(plan, report["run"]["plan"]))
-    files.link(os.path.join(directory, "latest"), report["run"]["id"])
+    files.write_link(os.path.join(directory, "latest"), report["run"]["id"])
     _append(os.path.join(directory, "audit.jsonl"), audit)
     failing = _history.failing(report["after"]["findings"], settings["p2p_fail_on"])
     step = _next_step.next_step(report)
     summary: dict[str, object] = {
         "headline": _headline.lines(report),
-        "summary_line": _report.machine_line(report, target),
+        "summary_line": _report.summary_line(report, target),
         "next_step": step.why,
         "next_command": step.command,
         "report": os.path.join(target, "report.html"),
     }
-    stats: Published = {"p2p_report": report, "p2p_report_path": target, "p2p_failing": failing, "p2p_summary": summary}
+    stats: PublishedStats = {
+        "p2p_report": report,
+        "p2p_report_path": target,
+        "p2p_failing": failing,
+        "p2p_summary": summary,
+    }
     return {
         "changed": False,
         "path": target,

@@ -19,8 +19,8 @@ from .._node_files import _bundle
 from . import _evidence
 
 # The maximum size of all files together, and of the included part of the audit log.
-LIMIT = 200_000_000
-AUDIT_LIMIT = 1_000_000
+MAX_BYTES = 200_000_000
+MAX_AUDIT_BYTES = 1_000_000
 HOSTS_FILE = "distributed_hosts.yaml"
 _KEY = re.compile(r"(?P<indent>[ ]*)(?P<dash>-[ ]+)?['\"]?(?P<name>[\w.-]+)['\"]?[ ]*:(?:[ ]+(?P<value>.*))?$")
 # Keys of the hosts file that hold an address or host name.
@@ -32,7 +32,7 @@ _ADDRESS = re.compile(f"{_IPV4}|{_IPV6}")
 Files = t.Mapping[str, bytes]
 
 
-class Masked(t.NamedTuple):
+class MaskedHostsFile(t.NamedTuple):
     """A hosts file without its secrets."""
 
     text: str
@@ -41,7 +41,7 @@ class Masked(t.NamedTuple):
     replacements: int
 
 
-def masked_hosts_file(text: str) -> Masked:
+def masked_hosts_file(text: str) -> MaskedHostsFile:
     """Mask the secrets in a hosts file. It need not be valid YAML, because users often need help with a broken one.
 
     If a key has a secret's name, everything below it is masked as well.
@@ -68,12 +68,12 @@ def masked_hosts_file(text: str) -> Masked:
             line = f"{match['indent']}{match['dash'] or ''}{match['name']}: {secrets.MASK}"
             count += 1
         lines.append(line)
-    masked_text = secrets.text("\n".join(lines))
+    masked_text = secrets.mask_text("\n".join(lines))
     count += masked_text.count(secrets.MASK) - "\n".join(lines).count(secrets.MASK)
-    return Masked(masked_text + "\n", secrets.spellings(secrets.values_in(values)), count)
+    return MaskedHostsFile(masked_text + "\n", secrets.with_encodings(secrets.find_secret_values(values)), count)
 
 
-class Addresses:
+class AddressMasker:
     """Replaces each address with the same placeholder everywhere. Loopback addresses and `0.0.0.0` are kept."""
 
     def __init__(self, hosts_file: str = "") -> None:
@@ -108,10 +108,10 @@ def _parse_address(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address |
         return None
 
 
-def evidence_of(archive: bytes) -> dict[str, bytes]:
+def extract_evidence(archive: bytes) -> dict[str, bytes]:
     """Return the files of an archive from `_evidence.archive`. Raises ValueError for any other archive."""
     contents: dict[str, bytes] = {}
-    remaining_bytes = 2 * _evidence.LIMIT
+    remaining_bytes = 2 * _evidence.MAX_EVIDENCE_BYTES
     try:
         with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
             for member in tar:
@@ -130,12 +130,12 @@ def evidence_of(archive: bytes) -> dict[str, bytes]:
     return contents
 
 
-class Bundle(t.NamedTuple):
+class SupportBundle(t.NamedTuple):
     """The archive for the user to send."""
 
     archive: bytes
     # The size of each file in bytes.
-    inside: dict[str, int]
+    sizes: dict[str, int]
     left_out: list[str]
     # How many secrets and addresses were masked. `addresses` is None if they were not masked.
     secrets: int
@@ -149,7 +149,7 @@ def build(
     hosts_file: str | None,
     mask_addresses: bool,
     left_out: t.Sequence[str] = (),
-) -> Bundle:
+) -> SupportBundle:
     """Build the bundle `name`. The same files always produce the same bytes.
 
     `evidence` holds the archives of nodes, by name. The secrets of the hosts file are masked in all files. Other
@@ -158,18 +158,18 @@ def build(
     contents, omitted = dict(files), list(left_out)
     for node, content in sorted(evidence.items()):
         try:
-            contents.update({f"evidence/{path}": text for path, text in evidence_of(content).items()})
+            contents.update({f"evidence/{path}": text for path, text in extract_evidence(content).items()})
         except ValueError as exc:
             omitted.append(f"evidence/{node}: {exc}")
     masked = masked_hosts_file(hosts_file or "")
     if hosts_file is not None:
         contents[HOSTS_FILE] = masked.text.encode("utf-8")
-    addresses = Addresses(hosts_file or "")
+    addresses = AddressMasker(hosts_file or "")
     included: dict[str, bytes] = {}
-    remaining_bytes = LIMIT
+    remaining_bytes = MAX_BYTES
     for path, content in sorted(contents.items()):
         if len(content) > remaining_bytes:
-            omitted.append(f"{path}: {len(content)} bytes, which exceeds the bundle's limit of {LIMIT}")
+            omitted.append(f"{path}: {len(content)} bytes, which exceeds the bundle's limit of {MAX_BYTES}")
             continue
         remaining_bytes -= len(content)
         text = secrets.scrub(content.decode("utf-8", "replace"), masked.secrets)
@@ -181,13 +181,15 @@ def build(
     included["CONTENTS.txt"] = "".join(listing).encode("utf-8")
     sizes = {path: len(content) for path, content in sorted(included.items())}
     archive = _bundle.archive({f"{name}/{path}": content for path, content in included.items()})
-    return Bundle(archive, sizes, omitted, masked.replacements, len(addresses.placeholders) if mask_addresses else None)
+    return SupportBundle(
+        archive, sizes, omitted, masked.replacements, len(addresses.placeholders) if mask_addresses else None
+    )
 
 
-def lines(path: str, bundle: Bundle) -> list[str]:
+def lines(path: str, bundle: SupportBundle) -> list[str]:
     """Summarize the bundle for the operator."""
-    nodes = sorted({item.split("/")[1] for item in bundle.inside if item.startswith("evidence/")})
-    top_level = [item for item in bundle.inside if "/" not in item]
+    nodes = sorted({item.split("/")[1] for item in bundle.sizes if item.startswith("evidence/")})
+    top_level = [item for item in bundle.sizes if "/" not in item]
     addresses = (
         "addresses are not masked; to mask them, run `ansible-playbook ringrift.p2p.bundle -e p2p_mask_addresses=true`"
         if bundle.addresses is None
@@ -196,8 +198,9 @@ def lines(path: str, bundle: Bundle) -> list[str]:
     return [
         f"bundle   {path} ({len(bundle.archive) / 1000:.0f} kB)",
         f"inside   {', '.join(top_level)}",
-        f"evidence {_text.count(len(nodes), 'node')}{f' ({_text.names(nodes)})' if nodes else ''}",
-        f"masked   {_text.count(bundle.secrets, 'value')} of {HOSTS_FILE} that may be secrets, wherever they appear",
+        f"evidence {_text.pluralize(len(nodes), 'node')}{f' ({_text.join_names(nodes)})' if nodes else ''}",
+        f"masked   {_text.pluralize(bundle.secrets, 'value')} of {HOSTS_FILE} that may be secrets, "
+        "wherever they appear",
         f"         {addresses}",
         *(f"left out {item}" for item in bundle.left_out),
         "Nothing was sent anywhere. It contains node, user and controller names, so read it before you share it.",

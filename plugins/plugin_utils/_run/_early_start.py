@@ -12,27 +12,29 @@ from __future__ import annotations
 
 import typing as t
 
-from .._base._results import ObserveResult
-from .._diagnosis._shapes import Work
-from .._plan._shapes import ClusterPlan
-from .._report._run_shapes import Judgement, Setup
-from . import _listening
-from ._shapes import ClusterWatch
+from .._base._task_results import ObserveResult
+from .._diagnosis._types import RequiredWork
+from .._plan._types import ClusterPlan
+from .._report._run_types import RunPlan, RunSetup
+from . import _heartbeat_wait
+from ._types import HeartbeatWait
 
 
-def is_worthwhile(setup: Setup, observed: t.Mapping[str, ObserveResult], heartbeat_wait: ClusterWatch | None) -> bool:
+def is_worthwhile(
+    setup: RunSetup, observed: t.Mapping[str, ObserveResult], heartbeat_wait: HeartbeatWait | None
+) -> bool:
     """Return whether workers are down and the heartbeat wait may take long."""
     settings = setup["settings"]
     # With one of these settings, a run needs the complete state of the cluster before its first change.
     needs_full_state = (
         settings["p2p_plan"] or settings["p2p_gone"] or settings["p2p_leader"] or settings["p2p_rotation"]
     )
-    if not heartbeat_wait or heartbeat_wait["patience"] <= _listening.SHORT_LOOK or needs_full_state:
+    if not heartbeat_wait or heartbeat_wait["patience"] <= _heartbeat_wait.SHORT_WAIT_SECONDS or needs_full_state:
         return False
-    return not set(_listening.down(observed)) <= set(setup["voters"])
+    return not set(_heartbeat_wait.down_nodes(observed)) <= set(setup["voters"])
 
 
-def workers_to_start(run_plan: Judgement, plan: ClusterPlan) -> list[str]:
+def workers_to_start(run_plan: RunPlan, plan: ClusterPlan) -> list[str]:
     """Return the workers that are down and idle, and whose start does not depend on the heartbeat wait."""
     diagnosis = run_plan["before"]
     if not diagnosis["state"]["quorum"]["ok"] or run_plan["former_voters"]:
@@ -47,19 +49,19 @@ def workers_to_start(run_plan: Judgement, plan: ClusterPlan) -> list[str]:
     ]
 
 
-def only_early(run_plan: Judgement) -> Judgement:
+def early_work_only(run_plan: RunPlan) -> RunPlan:
     """Return the run plan of the first check, reduced to the work on its `early` nodes."""
     names = set(run_plan["early"])
     return {**_with_work_on(run_plan, lambda name: name in names), "act": bool(names), "misspelt": [], "edits": {}}
 
 
-def without_early(run_plan: Judgement, early: Judgement) -> Judgement:
+def remaining_work(run_plan: RunPlan, early: RunPlan) -> RunPlan:
     """Return the run plan without the work that the `early` plan has already done."""
     started = set(early["early"])
     return _with_work_on(run_plan, lambda name: name not in started)
 
 
-def merged(early: Judgement, remaining: Judgement) -> Judgement:
+def merge_plans(early: RunPlan, remaining: RunPlan) -> RunPlan:
     """Return the plan of the whole run: the completed `early` work, followed by the `remaining` work."""
     touched = sorted({*early["touched"], *remaining["touched"]})
     return {
@@ -76,12 +78,12 @@ def merged(early: Judgement, remaining: Judgement) -> Judgement:
     }
 
 
-def _with_work_on(run_plan: Judgement, is_included: t.Callable[[str], bool]) -> Judgement:
+def _with_work_on(run_plan: RunPlan, is_included: t.Callable[[str], bool]) -> RunPlan:
     def included(names: t.Iterable[str]) -> list[str]:
         return list(filter(is_included, names))
 
     diagnosis, planned = run_plan["before"], run_plan["before"]["work"]
-    work: Work = {
+    work: RequiredWork = {
         "configure": included(planned["configure"]),
         "restart": included(planned["restart"]),
         "down": included(planned["down"]),

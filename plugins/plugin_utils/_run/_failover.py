@@ -7,15 +7,15 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._observation.shapes import Observation
+from ...module_utils._observation.schema import Observation
 from .._base import _providers
 from .._diagnosis import _unmanaged_leader
-from .._hosts_file._shapes import Cluster
+from .._hosts_file._types import Cluster
 from .._observation import _facts, _presence
 from .._observation._presence import Presence
 
 
-def refusals(
+def refusal_reasons(
     leader: str, cluster: Cluster, observations: t.Mapping[str, Observation], untouchable: t.Mapping[str, str]
 ) -> list[str]:
     """Return why `leader` cannot become the leader. A change must not leave the cluster with none, or with two.
@@ -23,7 +23,7 @@ def refusals(
     `cluster` is the hosts file before the change. `untouchable` has the reason for each managed node that the run
     cannot change, such as "hetzner-cpu1 is in maintenance".
     """
-    if observations and not _facts.runs_field(observations, {}):
+    if observations and not _facts.runs_upstream(observations, {}):
         reasons = ["the embedded orchestrator elects its own leader. Run again without p2p_leader."]
     else:
         reasons = _new_leader_problems(leader, cluster, observations, untouchable)
@@ -34,16 +34,16 @@ def refusals(
 def _new_leader_problems(
     leader: str, cluster: Cluster, observations: t.Mapping[str, Observation], untouchable: t.Mapping[str, str]
 ) -> list[str]:
-    if _providers.managed(cluster["hosts"].get(leader)):
+    if _providers.is_managed(cluster["hosts"].get(leader)):
         if leader in untouchable:
             return [f"{untouchable[leader]}. Change that, or choose another node."]
-        if not _facts.is_field(observations[leader]):
+        if not _facts.is_upstream(observations[leader]):
             return ["RingRift's orchestrator is not installed there. Choose another node."]
         return []
     host = cluster["hosts"].get(leader)
     if host and host["provider"] not in _providers.UNMANAGED:
         return [f"it is not a member of the cluster ({host['excluded_reason']}). Choose another node."]
-    presence = _presence.of(leader, _presence.responding_views(observations))
+    presence = _presence.presence_of(leader, _presence.responding_views(observations))
     if presence in _presence.MAY_LEAD:
         return []
     if presence is Presence.SILENT and leader not in cluster["hosts"]:
@@ -63,9 +63,9 @@ def _former_leader_problems(
     former = cluster["preferred_leader"]
     if not former or former == leader:
         return []
-    if _presence.of(former, _presence.responding_views(observations)) not in _presence.MAY_LEAD:
+    if _presence.presence_of(former, _presence.responding_views(observations)) not in _presence.MAY_LEAD:
         return []
-    if _providers.managed(cluster["hosts"].get(former)):
+    if _providers.is_managed(cluster["hosts"].get(former)):
         return [f"{former} still leads, and {untouchable[former]}."] if former in untouchable else []
     command = f": {_unmanaged_leader.STOP_ON_MAC}" if _unmanaged_leader.is_mac(former, cluster) else "."
     return [f"{former} still leads, and runs cannot change it. Stop its orchestrator there, then run again{command}"]

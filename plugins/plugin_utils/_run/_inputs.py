@@ -10,17 +10,17 @@ import re
 import typing as t
 
 from ...module_utils._cluster.view import View, epoch_seconds
-from ...module_utils._observation.shapes import Observation
-from .._base._names import MACHINES, Names
-from .._base._results import ObserveResult, observation_of
+from ...module_utils._observation.schema import Observation
+from .._base._name_matching import HOST_NAMES, NameMatcher
 from .._base._settings import Settings
-from .._diagnosis import _gone
-from .._hosts_file import _cluster_file, _hosts_edit
-from .._hosts_file._shapes import Cluster
+from .._base._task_results import ObserveResult, observation_of
+from .._diagnosis import _gone_machines
+from .._hosts_file import _hosts_edit, _parser
+from .._hosts_file._types import Cluster
 from .._observation._facts import Observations
-from .._plan import _plan, _reach
-from .._plan._shapes import ClusterPlan
-from .._report._shapes import EarlierReport
+from .._plan import _plan, _reachability
+from .._plan._types import ClusterPlan
+from .._report._types import EarlierReport
 
 
 class RunError(ValueError):
@@ -33,20 +33,20 @@ class RunError(ValueError):
 def read_cluster(text: bytes, source: str, settings: Settings) -> Cluster:
     """Parse the hosts file. Raises RunError."""
     try:
-        return _cluster_file.parse(text, source, settings["p2p_providers"], gpu_role=settings["p2p_gpu_role"])
-    except _cluster_file.ClusterFileError as exc:
+        return _parser.parse(text, source, settings["p2p_providers"], gpu_role=settings["p2p_gpu_role"])
+    except _parser.ClusterFileError as exc:
         raise RunError(str(exc)) from exc
 
 
-def without_gone_hosts(text: bytes, source: str, settings: Settings) -> _gone.WithoutGone:
+def remove_gone_hosts(text: bytes, source: str, settings: Settings) -> _gone_machines.GoneRemoval:
     """Return the hosts file without the machines in `p2p_gone`. Raises RunError."""
     try:
-        return _gone.without_gone(text, source, settings["p2p_gone"])
+        return _gone_machines.remove_gone(text, source, settings["p2p_gone"])
     except _hosts_edit.HostsEditError as exc:
         raise RunError(f"p2p_gone: {exc}") from exc
 
 
-def with_leader(text: bytes, source: str, leader: str) -> bytes:
+def set_preferred_leader(text: bytes, source: str, leader: str) -> bytes:
     """Return the hosts file with a new preferred leader. Raises RunError."""
     try:
         return _hosts_edit.edit(text, {}, source, leader=leader).content
@@ -62,7 +62,7 @@ def members(cluster: Cluster) -> list[str]:
 def endpoints(names: t.Iterable[str], cluster: Cluster) -> dict[str, list[str]]:
     """Return the addresses of each node, the public one first. Nodes without an address are omitted."""
     hosts = cluster["hosts"]
-    addresses_by_node = {name: _reach.addresses(hosts[name]) for name in names if name in hosts}
+    addresses_by_node = {name: _reachability.addresses(hosts[name]) for name in names if name in hosts}
     return {name: addresses for name, addresses in addresses_by_node.items() if addresses}
 
 
@@ -88,7 +88,7 @@ def view_of(result: ObserveResult) -> View | None:
 # --- the settings ---
 
 
-def plan_settings(settings: Settings) -> _plan.Options:
+def plan_settings(settings: Settings) -> _plan.PlanOptions:
     """Return the settings that the cluster plan needs, without their prefix."""
     return {
         "pinned_seeds": settings["p2p_pinned_seeds"],
@@ -99,45 +99,47 @@ def plan_settings(settings: Settings) -> _plan.Options:
     }
 
 
-def plan_setting_faults(settings: Settings) -> list[str]:
+def validate_plan_settings(settings: Settings) -> list[str]:
     """Return the validation errors of the plan's settings, so that they can be reported with all others."""
     try:
-        _plan.checked_settings(plan_settings(settings))
+        _plan.validate_options(plan_settings(settings))
     except _plan.PlanError as exc:
-        return [f"p2p_{error}" for error in exc.faults]
+        return [f"p2p_{error}" for error in exc.errors]
     return []
 
 
-def make_plan(cluster: Cluster, observations: Observations, settings: _plan.Options) -> ClusterPlan:
+def make_plan(cluster: Cluster, observations: Observations, settings: _plan.PlanOptions) -> ClusterPlan:
     """Compute the cluster plan. Raises RunError."""
     try:
         return _plan.plan(cluster, observations, settings)
     except _plan.PlanError as exc:
-        raise RunError("\n".join(exc.faults)) from exc
+        raise RunError("\n".join(exc.errors)) from exc
 
 
 def resolve_names(settings: Settings, text: bytes, source: str) -> Settings:
     """Return the settings with host patterns (`vast-3*`) and alternative spellings resolved. Raises RunError."""
     hosts = list(read_cluster(text, source, settings)["hosts"])
-    host_names = Names(hosts, kind=MACHINES)
+    host_names = NameMatcher(hosts, kind=HOST_NAMES)
     resolved: dict[str, list[str]] = {}
     errors = []
     for setting, names in {"p2p_gone": settings["p2p_gone"], "p2p_survivors": settings["p2p_survivors"]}.items():
         resolved[setting] = []
         for name in names:
-            match = host_names.meant(name)
+            match = host_names.match(name)
             if re.search(r"[*?\[]", name):
                 matching = fnmatch.filter(hosts, name)
                 errors += [] if matching else [f"{setting}: no host of {source} matches {name}"]
                 resolved[setting] += matching
-            elif match.close:
-                errors.append(f"{setting}: {name} is not a host in {source}. Did you mean {' or '.join(match.close)}?")
+            elif match.suggestions:
+                errors.append(
+                    f"{setting}: {name} is not a host in {source}. Did you mean {' or '.join(match.suggestions)}?"
+                )
             else:
                 resolved[setting].append(match.name or name)
     leader = (settings["p2p_leader"] or "").strip()
-    match = host_names.meant(leader)
-    if leader and match.close:
-        errors.append(f"p2p_leader: {leader} is not a host in {source}. Did you mean {' or '.join(match.close)}?")
+    match = host_names.match(leader)
+    if leader and match.suggestions:
+        errors.append(f"p2p_leader: {leader} is not a host in {source}. Did you mean {' or '.join(match.suggestions)}?")
     elif leader and not (match.name or re.fullmatch(r"[\w.+@~-]+", leader)):
         errors.append(f"p2p_leader: expected the name of one node, found {leader!r}")
     if errors:
@@ -160,7 +162,7 @@ def _unreachable_since(report: EarlierReport | None) -> dict[str, str]:
     }
 
 
-def lost_long(report: EarlierReport | None, now: float, lost_after: float) -> dict[str, str]:
+def long_unreachable(report: EarlierReport | None, now: float, lost_after: float) -> dict[str, str]:
     """Return the nodes that have been unreachable for at least `lost_after` seconds, and since when."""
     return {
         name: since
@@ -169,7 +171,7 @@ def lost_long(report: EarlierReport | None, now: float, lost_after: float) -> di
     }
 
 
-def seen_lately(report: EarlierReport | None, now: float, lost_after: float) -> list[str]:
+def recently_seen(report: EarlierReport | None, now: float, lost_after: float) -> list[str]:
     """Return the nodes that, according to the report, were seen less than `lost_after` seconds ago."""
     unreachable_since = _unreachable_since(report)
     names = []

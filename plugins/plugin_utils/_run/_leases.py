@@ -9,12 +9,12 @@ import typing as t
 
 from ...module_utils._cluster import lease
 from .._base import _changes
-from .._base._results import LeaseResult, ModuleResult
+from .._base._task_results import LeaseResult, ModuleResult
 from .._diagnosis import _voters
-from .._report._run_shapes import Judgement
+from .._report._run_types import RunPlan
 
 
-def enough(held: t.Collection[str], run_plan: Judgement) -> bool:
+def has_enough(held: t.Collection[str], run_plan: RunPlan) -> bool:
     """Return whether a run may do its work with leases on the voters in `held`.
 
     During a change of voters, it needs a quorum of each list. So two runs with different lists can't both proceed.
@@ -27,7 +27,7 @@ def enough(held: t.Collection[str], run_plan: Judgement) -> bool:
     )
 
 
-def refusal(results: t.Sequence[ModuleResult], run_plan: Judgement) -> str | None:
+def refusal_reason(results: t.Sequence[ModuleResult], run_plan: RunPlan) -> str | None:
     """Return why the run may not continue, or None. `results` has the result of acquiring each voter's lease.
 
     If any voter refuses, another run is active. An unreachable voter only counts as a lease that is not held. In check
@@ -35,12 +35,12 @@ def refusal(results: t.Sequence[ModuleResult], run_plan: Judgement) -> str | Non
     """
     refused = [result for result in results if result.get("decision") == "refuse"]
     if refused:
-        return _changes.reason({"results": [{**result, "failed": True} for result in refused]})
+        return _changes.failure_reason({"results": [{**result, "failed": True} for result in refused]})
     held = [str(result.get("item")) for result in results if result.get("held") and not result.get("unreachable")]
-    if enough(held, run_plan):
+    if has_enough(held, run_plan):
         return None
     failures = [result for result in results if result.get("unreachable") or result.get("failed")]
-    failure_reasons = "; ".join(f"{result.get('item')}: {_changes.reason(result)}" for result in failures)
+    failure_reasons = "; ".join(f"{result.get('item')}: {_changes.failure_reason(result)}" for result in failures)
     voters, former = run_plan["voters"], run_plan["former_voters"]
     needed = f"{len(voters) // 2 + 1} of {len(voters)} voters"
     if former:
@@ -59,7 +59,7 @@ def refusal(results: t.Sequence[ModuleResult], run_plan: Judgement) -> str | Non
     )
 
 
-def other_run(results: t.Iterable[LeaseResult]) -> str:
+def describe_other_run(results: t.Iterable[LeaseResult]) -> str:
     """Describe which other run holds a lease, and until when. Return an empty string if none does."""
     reasons = (str(result.get("reason")) for result in results if result.get("decision") == "refuse")
     return next(reasons, "").replace("held by ", "", 1)

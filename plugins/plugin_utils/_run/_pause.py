@@ -12,18 +12,18 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._cluster.pause import Pause
-from .._base import _changes, _switch, _text
-from .._base._results import PauseResult
+from .._base import _booleans, _changes, _text
 from .._base._settings import Settings
-from .._hosts_file._shapes import Cluster
-from .._report._run_shapes import Judgement
+from .._base._task_results import PauseResult
+from .._hosts_file._types import Cluster
+from .._report._run_types import RunPlan
 from . import _leases
 
 
-def faults(settings: Settings) -> list[str]:
+def validate(settings: Settings) -> list[str]:
     """Return the validation errors of `p2p_paused`."""
     try:
-        _switch.reason("p2p_paused", settings["p2p_paused"])
+        _booleans.enabled_reason("p2p_paused", settings["p2p_paused"])
     except ValueError as exc:
         return [str(exc)]
     return []
@@ -37,7 +37,11 @@ def in_maintenance(cluster: Cluster, variables: t.Mapping[str, object]) -> tuple
     reasons, errors = {}, []
     for name, host in cluster["hosts"].items():
         try:
-            reason = _switch.reason("p2p_maintenance", variables[name]) if name in variables else host["maintenance"]
+            reason = (
+                _booleans.enabled_reason("p2p_maintenance", variables[name])
+                if name in variables
+                else host["maintenance"]
+            )
         except ValueError as exc:
             errors.append(f"{name}: {exc}")
             continue
@@ -51,14 +55,14 @@ def pause_reasons(setting: object, pauses: t.Mapping[str, Pause | None]) -> list
 
     `setting` is the value of `p2p_paused`. `pauses` has each voter's pause, or None if it has none.
     """
-    reason = _switch.reason("p2p_paused", setting)
+    reason = _booleans.enabled_reason("p2p_paused", setting)
     lines = [] if reason is None else [f"p2p_paused on the controller: {reason}"]
     voters_by_pause: dict[str, list[str]] = {}
     for voter, pause in pauses.items():
         if pause:
             since = f" since {pause['since']}" if pause["since"] else ""
             voters_by_pause.setdefault(f"{pause['who']}{since}: {pause['why']}", []).append(voter)
-    lines += [f"{description} (on {_text.names(voters)})" for description, voters in voters_by_pause.items()]
+    lines += [f"{description} (on {_text.join_names(voters)})" for description, voters in voters_by_pause.items()]
     return [_text.one_line(line) for line in lines]
 
 
@@ -71,7 +75,9 @@ def _reported_pauses(results: t.Iterable[PauseResult]) -> dict[str, Pause | None
     }
 
 
-def refusal(setting: object, results: t.Sequence[PauseResult], run_plan: Judgement, holds_leases: bool) -> str | None:
+def refusal_reason(
+    setting: object, results: t.Sequence[PauseResult], run_plan: RunPlan, holds_leases: bool
+) -> str | None:
     """Return why the run may not continue, or None. `results` has the voters' responses about pauses.
 
     A run that `holds_leases` must see as many voters as it needs leases. Before that, acquiring the leases checks this.
@@ -82,7 +88,7 @@ def refusal(setting: object, results: t.Sequence[PauseResult], run_plan: Judgeme
     if reasons:
         advice = "To resume them: `ansible-playbook ringrift.p2p.resume`"
         return f"runs are paused by {'; by '.join(reasons)}. {consequence}. {advice}"
-    if holds_leases and not _leases.enough(pauses, run_plan):
+    if holds_leases and not _leases.has_enough(pauses, run_plan):
         voters, former = run_plan["voters"], run_plan["former_voters"]
         needed = "a quorum of both the former list and the new one is" if former else f"{len(voters) // 2 + 1} are"
         return (
@@ -92,7 +98,9 @@ def refusal(setting: object, results: t.Sequence[PauseResult], run_plan: Judgeme
     return None
 
 
-def outcome(state: str, results: t.Mapping[str, PauseResult | None], setting: object = None) -> tuple[bool, str]:
+def summarize_change(
+    state: str, results: t.Mapping[str, PauseResult | None], setting: object = None
+) -> tuple[bool, str]:
     """Return whether pausing or resuming succeeded on a quorum of voters, and a message about it.
 
     `state` is `paused` or `resumed`. `results` has each voter's result of `run_pause`, or None if it was not queried.
@@ -100,7 +108,7 @@ def outcome(state: str, results: t.Mapping[str, PauseResult | None], setting: ob
     pauses = _reported_pauses({"item": name, **result} for name, result in results.items() if result)
     succeeded = [name for name, pause in pauses.items() if bool(pause) == (state == "paused")]
     failures = [
-        f"{name}: {_changes.reason(result) if result else 'outside the limit of this run'}"
+        f"{name}: {_changes.failure_reason(result) if result else 'outside the limit of this run'}"
         for name, result in results.items()
         if name not in pauses
     ]
@@ -116,7 +124,7 @@ def outcome(state: str, results: t.Mapping[str, PauseResult | None], setting: ob
         if pause_reasons(setting, {}):
             message += " p2p_paused is still set on the controller."
     if failures:
-        message += f" Not reached: {_text.names(failures)}."
+        message += f" Not reached: {_text.join_names(failures)}."
     if failures and not (has_quorum and state == "paused"):
         consequence = (
             "Runs that see the pause are still refused" if state == "paused" else "They may still have a pause"

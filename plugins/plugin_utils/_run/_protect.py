@@ -8,9 +8,9 @@ from __future__ import annotations
 import typing as t
 
 from .._base._settings import Settings
-from .._diagnosis._shapes import DiagnosisSummary
-from .._node_files import _wanted
-from ._node_work import Work
+from .._diagnosis._types import DiagnosisSummary
+from .._node_files import _desired_state
+from ._node_work import WorkPlan
 
 
 def as_only_goal(settings: Settings) -> Settings:
@@ -23,7 +23,7 @@ def is_only_goal(settings: Settings) -> bool:
     return settings["p2p_protect"] and settings.get("p2p_tags") == []
 
 
-def obstacle(node: _wanted.Node) -> str | None:
+def why_unprotectable(node: _desired_state.DesiredNode) -> str | None:
     """Return why a node can't be protected without a restart. `node` has all its files rewritten."""
     requested = node.requested_changes()
     if not node.has_keeper or node.embedded:
@@ -34,18 +34,20 @@ def obstacle(node: _wanted.Node) -> str | None:
     return f"a requested change needs a restart first ({', '.join(requested)})" if requested else None
 
 
-def needs_protection(node: _wanted.Node, findings: t.Container[str], requested: bool) -> bool:
+def needs_protection(node: _desired_state.DesiredNode, findings: t.Container[str], requested: bool) -> bool:
     """Return whether a node should get the keeper, or another hang limit. Neither needs a restart."""
     protection = node.observation["protection"]
     has_other_limit = bool(protection and protection["hang_seconds"] not in (None, node.settings["hang_seconds"]))
     return has_other_limit or (requested and "UNPROTECTED" in findings)
 
 
-def with_protection(work: Work, candidates: t.Mapping[str, _wanted.Node]) -> tuple[Work, dict[str, list[str]]]:
+def with_protection(
+    work: WorkPlan, candidates: t.Mapping[str, _desired_state.DesiredNode]
+) -> tuple[WorkPlan, dict[str, list[str]]]:
     """Add the candidates, whose files are all rewritten, to the work. Also return why some of them are skipped."""
     chosen, skipped = [], {}
     for name, node in candidates.items():
-        reasons = [*node.refusals(), *filter(None, [obstacle(node)])]
+        reasons = [*node.refusals(), *filter(None, [why_unprotectable(node)])]
         if reasons:
             skipped[name] = [f"it can't be protected without a restart: {reason}" for reason in reasons]
         else:

@@ -14,22 +14,22 @@ import difflib
 import typing as t
 
 from ...module_utils._cluster import view as _cluster_view
-from ...module_utils._observation.shapes import Observation
-from .._base._results import ObserveResult
+from ...module_utils._observation.schema import Observation
 from .._base._settings import Settings
-from .._diagnosis import _gone, _voters
+from .._base._task_results import ObserveResult
+from .._diagnosis import _gone_machines, _voters
 from .._findings import _catalogue
-from .._hosts_file import _hosts_edit, _yaml_lines
+from .._hosts_file import _hosts_edit, _yaml_tree
 from .._hosts_file._hosts_edit import Edits
-from .._hosts_file._shapes import Cluster
-from .._observation._facts import Views, has_heard, reported_voters
-from .._plan import _reach, _voter_change
-from .._report._run_shapes import Judgement
-from . import _inputs, _judgement
+from .._hosts_file._types import Cluster
+from .._observation._facts import Views, has_heartbeat, reported_voters
+from .._plan import _reachability, _voter_change
+from .._report._run_types import RunPlan
+from . import _evaluation, _inputs
 
 # An election needs this many voters.
 MINIMUM_VOTERS = 3
-REFUSED = "The recovery was refused, and nothing was changed:"
+REFUSAL_HEADING = "The recovery was refused, and nothing was changed:"
 # The key in the hosts file that marks a lost voter.
 _LOST_KEY = "p2p_voter_lost"
 
@@ -47,7 +47,7 @@ class Recovery(t.NamedTuple):
     lines: list[str]
 
 
-def recover(
+def plan_recovery(
     text: bytes,
     source: str,
     settings: Settings,
@@ -72,7 +72,7 @@ def recover(
     lost = [name for name in former if name not in survivors]
     errors = _validate_survivors(survivors, former, observed, observations)
     if errors:
-        raise _inputs.RunError("\n".join([REFUSED, *errors]))
+        raise _inputs.RunError("\n".join([REFUSAL_HEADING, *errors]))
 
     errors = [f"p2p_gone: {name} is not a host in {source}" for name in settings["p2p_gone"] if name not in hosts]
     outside = [name for name in former if name in hosts and hosts[name]["belongs"] and name not in scope]
@@ -101,7 +101,7 @@ def recover(
             f"{source} that is not a container and that the others can reach, and start its orchestrator"
         )
     if errors:
-        raise _inputs.RunError("\n".join([REFUSED, *errors]))
+        raise _inputs.RunError("\n".join([REFUSAL_HEADING, *errors]))
 
     edits, listed = _hosts_file_edits(text, cluster, survivors, added, lost, replaced)
     try:
@@ -111,7 +111,7 @@ def recover(
     return Recovery(content, edits, listed, survivors, _summary(survivors, added, lost, views))
 
 
-def with_new_voters(run_plan: Judgement, recovery: Recovery) -> Judgement:
+def with_new_voters(run_plan: RunPlan, recovery: Recovery) -> RunPlan:
     """Return the run plan with the recovery's changes to the hosts file added. Survivors restart first."""
     edits = {**run_plan["edits"]}
     for name, changes in recovery.edits.items():
@@ -151,7 +151,7 @@ def _validate_survivors(
             suggestion = f"; did you mean {close[0]}?" if close else ""
             errors.append(f"p2p_survivors: {name} is not a voter{suggestion} ({valid_names})")
         elif name not in observations:
-            reason = _judgement.why_unobserved(observed.get(name) or {}).message
+            reason = _evaluation.observation_failure(observed.get(name) or {}).message
             errors.append(f"p2p_survivors: {name} can't be reached ({reason}); {valid_names}")
     return errors
 
@@ -162,7 +162,7 @@ def _signs_of_life(lost: t.Sequence[str], observations: t.Mapping[str, Observati
     for name in lost:
         evidence = ["its machine is reachable over SSH"] if name in observations else []
         evidence += [
-            f"{observer} receives its heartbeats" for observer, view in views.items() if has_heard(view, name)
+            f"{observer} receives its heartbeats" for observer, view in views.items() if has_heartbeat(view, name)
         ][:1]
         addresses = [
             address
@@ -202,13 +202,13 @@ def _new_voters(
     """Return the members to promote, so that the number of voters is odd and at least three."""
     hosts = cluster["hosts"]
     # If all survivors are on Tailscale, the election runs over Tailscale too.
-    uses_tailscale = all(_reach.overlay_address(hosts[name]) for name in survivors if name in hosts)
+    uses_tailscale = all(_reachability.tailscale_address(hosts[name]) for name in survivors if name in hosts)
     candidates = {
         name: observation
         for name, observation in observations.items()
-        if _reach.overlay_address(hosts[name]) or not uses_tailscale
+        if _reachability.tailscale_address(hosts[name]) or not uses_tailscale
     }
-    state = _cluster_view.judge(views, hosts, cluster["voters"])
+    state = _cluster_view.evaluate_cluster(views, hosts, cluster["voters"])
     missing = max(MINIMUM_VOTERS, len(survivors) | 1) - len(survivors)
     return [
         member for member, _reason in _voter_change.replacements(cluster, state, candidates, lost[:missing]).values()
@@ -228,10 +228,10 @@ def _hosts_file_edits(
     edits: Edits = {}
     for name in lost:
         if name in hosts:
-            edits[name] = {**({} if name in replaced else _gone.STATUS), _LOST_KEY: True}
+            edits[name] = {**({} if name in replaced else _gone_machines.TERMINATED), _LOST_KEY: True}
             edits[name].update({"p2p_voter": None} if "p2p_voter" in hosts[name]["entry"] else {})
     edits.update({name: {_LOST_KEY: None} for name in [*survivors, *added] if _LOST_KEY in hosts[name]["entry"]})
-    root = _yaml_lines.load(_yaml_lines.decode(text)[0]).root
+    root = _yaml_tree.load(_yaml_tree.decode(text)[0]).root
     listed = [str(name) for name in root.get("p2p_voters") or ()]
     if listed:
         return edits, [name for name in listed if name not in lost] + list(added) or None

@@ -12,16 +12,16 @@ from __future__ import annotations
 
 import typing as t
 
-from .._base._results import ConfigResult
-from .._report._report_files import ActedRun
-from .._report._run_shapes import Judgement
+from .._base._task_results import ConfigResult
+from .._report._report_files import ChangingRun
+from .._report._run_types import RunPlan
 from ._inputs import RunError
 
 # Selects all runs, because every run ID sorts after it.
-ALL = "0"
+ALL_RUNS = "0"
 
 
-class Undo(t.NamedTuple):
+class RollbackPlan(t.NamedTuple):
     """What a rollback undoes."""
 
     # The ID of the run. It is empty if each node undoes its own last run.
@@ -35,14 +35,14 @@ class Undo(t.NamedTuple):
     edited_since: bool
 
 
-def what_to_undo(
+def plan_rollback(
     previews: t.Mapping[str, ConfigResult],
-    past_runs: t.Sequence[ActedRun],
+    past_runs: t.Sequence[ChangingRun],
     requested_run: str,
     limited: bool,
     hosts_digest: str,
     digest_of: t.Callable[[str], str | None],
-) -> Undo:
+) -> RollbackPlan:
     """Return what to undo. Raises RunError if neither a report nor a node knows the requested run.
 
     - `previews` has the rollback preview of each node. With `requested_run`, it leads to the state before that run.
@@ -55,7 +55,9 @@ def what_to_undo(
     if requested_run:
         run, reported_run = requested_run, next((run for run in past_runs if run["id"] == requested_run), None)
         if not (
-            reported_run or requested_run == ALL or any(node_preview.get("runs") for node_preview in previews.values())
+            reported_run
+            or requested_run == ALL_RUNS
+            or any(node_preview.get("runs") for node_preview in previews.values())
         ):
             raise RunError(f"p2p_run: no report and no node has a record of changes by the run {requested_run}")
         # Even on a node without managed files, disabled watchdogs may have to be restored.
@@ -69,7 +71,7 @@ def what_to_undo(
         run, nodes = "", list(previews)
     else:
         run, nodes = _last_run(previews, past_runs, hosts_digest)
-    rollback = Undo(run, {}, {}, *_hosts_file_before(run, past_runs, hosts_digest, digest_of))
+    rollback = RollbackPlan(run, {}, {}, *_hosts_file_before(run, past_runs, hosts_digest, digest_of))
     for name, preview in previews.items():
         if name not in nodes:
             continue
@@ -89,7 +91,7 @@ def _is_run_id(run: str) -> bool:
     return "." in run
 
 
-def _explain_wider_rollback(oldest: str, newest: str, past_runs: t.Sequence[ActedRun]) -> str:
+def _explain_wider_rollback(oldest: str, newest: str, past_runs: t.Sequence[ChangingRun]) -> str:
     """Explain why a node can't undo one run alone, with the command that undoes all necessary runs."""
     if not _is_run_id(oldest):
         oldest = next((run["id"] for run in past_runs if run["id"] <= oldest and not run["rollback"]), oldest)
@@ -100,7 +102,7 @@ def _explain_wider_rollback(oldest: str, newest: str, past_runs: t.Sequence[Acte
 
 
 def _last_run(
-    previews: t.Mapping[str, ConfigResult], past_runs: t.Sequence[ActedRun], hosts_digest: str
+    previews: t.Mapping[str, ConfigResult], past_runs: t.Sequence[ChangingRun], hosts_digest: str
 ) -> tuple[str, list[str]]:
     """Return the last run that is not fully undone, and the nodes on which its changes remain."""
     run_by_node = {
@@ -128,7 +130,7 @@ def _last_run(
 
 
 def _hosts_file_before(
-    run: str, past_runs: t.Sequence[ActedRun], digest: str, digest_of: t.Callable[[str], str | None]
+    run: str, past_runs: t.Sequence[ChangingRun], digest: str, digest_of: t.Callable[[str], str | None]
 ) -> tuple[str | None, bool]:
     """Return the fields `hosts_file` and `edited_since` of `RollbackPlan`."""
     backup, edited_since = None, False
@@ -140,7 +142,7 @@ def _hosts_file_before(
     return backup, edited_since or not digest
 
 
-def with_undo(run_plan: Judgement, rollback: Undo) -> tuple[Judgement, list[str]]:
+def with_rollback(run_plan: RunPlan, rollback: RollbackPlan) -> tuple[RunPlan, list[str]]:
     """Add the rollback's skipped nodes and hosts file to the run plan. Also return the plan as lines of text."""
     nodes = [name for name in run_plan["touched"] if rollback.previews[name].get("previous")]
     lines = [f"undo     run {rollback.run}, {len(nodes)} nodes"] if rollback.run else []

@@ -15,10 +15,10 @@ from ansible.parsing.vault import is_encrypted, match_encrypt_secret
 
 from ...module_utils._node import files
 from .._base import _regular_file
-from .._base._results import ObserveResult
 from .._base._settings import Settings
+from .._base._task_results import ObserveResult
 from .._node_files import _cluster_secrets
-from .._report._run_shapes import Judgement, Setup
+from .._report._run_types import RunPlan, RunSetup
 from . import _inputs
 
 
@@ -65,14 +65,14 @@ class SecretsFile:
             ) from exc
 
 
-def judge_with_secrets(
+def evaluate_with_secrets(
     file: SecretsFile,
-    setup: Setup,
+    setup: RunSetup,
     observed: t.Mapping[str, ObserveResult],
-    evaluate: t.Callable[[t.Mapping[str, str]], Judgement],
+    evaluate: t.Callable[[t.Mapping[str, str]], RunPlan],
     first: bool,
     applies_changes: bool,
-) -> Judgement:
+) -> RunPlan:
     """Evaluate the cluster with the secrets in the file. Also save new secrets and the progress of a rotation.
 
     `evaluate` takes the secrets to use where the operator has set none. `first` means that the run has not changed

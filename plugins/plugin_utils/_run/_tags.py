@@ -17,7 +17,7 @@ from .._findings._findings import Finding
 from .._hosts_file._hosts_edit import Edits
 
 
-class Repair(enum.Enum):
+class RepairKind(enum.Enum):
     """A kind of repair. The values are the tags, except for OTHER, which only runs without `--tags`."""
 
     LOCKS = "locks"
@@ -30,13 +30,13 @@ class Repair(enum.Enum):
 
 
 _BY_FINDING = {
-    "STALE_LOCK": Repair.LOCKS,
-    "SEEDS_OVERLAY_ONLY": Repair.SEEDS,
-    "SEEDS_UNREACHABLE": Repair.SEEDS,
-    "GPU_COORDINATOR": Repair.GPU_ROLES,
-    "COORDINATOR_ENV": Repair.GPU_ROLES,
-    "NAT_WITHOUT_RELAY": Repair.RELAYS,
-    "RESTART_PENDING": Repair.RESTART,
+    "STALE_LOCK": RepairKind.LOCKS,
+    "SEEDS_OVERLAY_ONLY": RepairKind.SEEDS,
+    "SEEDS_UNREACHABLE": RepairKind.SEEDS,
+    "GPU_COORDINATOR": RepairKind.GPU_ROLES,
+    "COORDINATOR_ENV": RepairKind.GPU_ROLES,
+    "NAT_WITHOUT_RELAY": RepairKind.RELAYS,
+    "RESTART_PENDING": RepairKind.RESTART,
 }
 
 
@@ -45,27 +45,27 @@ def chosen_repairs(run_tags: t.Collection[str], skip_tags: t.Collection[str]) ->
 
     Unknown tags belong to the operator's own playbook, and select nothing here.
     """
-    tagged = [repair.value for repair in Repair if repair is not Repair.OTHER]
+    tagged = [repair.value for repair in RepairKind if repair is not RepairKind.OTHER]
     requested = [] if "all" in run_tags else [name for name in tagged if name in run_tags]
-    skipped = [name for name in tagged if name in skip_tags and name != Repair.RESTART.value]
+    skipped = [name for name in tagged if name in skip_tags and name != RepairKind.RESTART.value]
     if not (requested or skipped):
         return None
-    return [name for name in requested or [repair.value for repair in Repair] if name not in skipped]
+    return [name for name in requested or [repair.value for repair in RepairKind] if name not in skipped]
 
 
-def _repair_of_key(key: str) -> Repair:
+def _repair_of_key(key: str) -> RepairKind:
     """Return the repair that corrects this key of a host's entry."""
     if key in ("role", "training_enabled"):
-        return Repair.GPU_ROLES
-    return Repair.RELAYS if "relay" in key or key == "nat_blocked" else Repair.OTHER
+        return RepairKind.GPU_ROLES
+    return RepairKind.RELAYS if "relay" in key or key == "nat_blocked" else RepairKind.OTHER
 
 
-class Choice:
+class RepairSelection:
     """The repairs that a run makes."""
 
     def __init__(self, names: t.Iterable[str] | None) -> None:
-        self.repairs = set(Repair) if names is None else set(map(Repair, names))
-        self.is_partial = self.repairs != set(Repair)
+        self.repairs = set(RepairKind) if names is None else set(map(RepairKind, names))
+        self.is_partial = self.repairs != set(RepairKind)
 
     def edits(self, edits: Edits) -> Edits:
         """Return the chosen corrections of the hosts file."""
@@ -80,7 +80,7 @@ class Choice:
         """Return the findings about the hosts file, with those that this run won't correct marked as such."""
         return [
             finding
-            if _BY_FINDING.get(finding["code"], Repair.OTHER) in self.repairs
+            if _BY_FINDING.get(finding["code"], RepairKind.OTHER) in self.repairs
             else _findings.without_repair(finding)
             for finding in findings
         ]
@@ -88,12 +88,12 @@ class Choice:
     def nodes(self, scope: t.Iterable[str], findings: t.Iterable[Finding], edits: Edits) -> list[str]:
         """Return the nodes to repair. `findings` and `edits` are those of a run that makes all repairs."""
         tagged = [(finding, _BY_FINDING[finding["code"]]) for finding in findings if finding["code"] in _BY_FINDING]
-        if Repair.OTHER in self.repairs:
+        if RepairKind.OTHER in self.repairs:
             # Any change of a node's files would also make the repair that the operator has skipped.
             skipped = {
                 finding["node"]
                 for finding, repair in tagged
-                if repair not in self.repairs and finding["repair"] == _catalogue.CONFIGURE
+                if repair not in self.repairs and finding["repair"] == _catalogue.STAGE_CONFIGURE
             }
             return [name for name in scope if name not in skipped]
         chosen = {*self.edits(edits), *(finding["node"] for finding, repair in tagged if repair in self.repairs)}

@@ -12,21 +12,21 @@ import typing as t
 
 from ...module_utils._cluster import guard
 from .._base import _changes
-from .._base._outcome import NodeOutcome, Status
-from .._base._results import failure_of
+from .._base._outcome import NodeOutcome, OutcomeStatus
 from .._base._settings import Settings
+from .._base._task_results import failure_of
 from .._plan import _wave_order
-from .._report._run_shapes import Judgement, Restarted
-from ._shapes import Registered, Wave, WavesSoFar
+from .._report._run_types import RestartRecord, RunPlan
+from ._types import RunVariables, Wave, WaveHistory
 
 # If a restart fails at one of these steps, the node was not stopped.
-BEFORE_STOP = ("parameters", "guard", "jobs", "leader", "startup")
+STEPS_BEFORE_STOP = ("parameters", "guard", "jobs", "leader", "startup")
 
 
 def next_wave(
-    run_plan: Judgement,
+    run_plan: RunPlan,
     previous: Wave | None,
-    variables: t.Mapping[str, Registered],
+    variables: t.Mapping[str, RunVariables],
     held_since: float | None,
     now: float,
     settings: Settings,
@@ -36,7 +36,7 @@ def next_wave(
 
     `previous` is what this function returned for the previous wave. `held_since` is when the leases were last renewed.
     """
-    history: WavesSoFar = previous or _before_first_wave(run_plan)
+    history: WaveHistory = previous or _before_first_wave(run_plan)
     if previous and previous["past"] == run_plan.get("started_early"):
         # That wave was chosen before the heartbeat wait. The leader and the live voters are known better now.
         current = _before_first_wave(run_plan)
@@ -47,14 +47,14 @@ def next_wave(
             "alive": current["alive"],
         }
     leader, agreed, alive = _after_wave(run_plan, history, variables)
-    chosen = _wave_order.first_left(run_plan["waves"], history["past"], leader)
+    chosen = _wave_order.next_wave(run_plan["waves"], history["past"], leader)
     stopped = stop_reason(run_plan, history, variables)
     if check_mode and not stopped:
         stopped = _expected_refusal(run_plan, chosen, alive)
     failed = [
         name
         for name in chosen
-        if (node_vars := variables.get(name, {})).get("p2p_failed") and not rolls_back(node_vars)
+        if (node_vars := variables.get(name, {})).get("p2p_failed") and not needs_rollback(node_vars)
     ]
     nodes = [] if stopped else [name for name in chosen if name not in failed]
     busy_since = history["busy_since"]
@@ -85,7 +85,7 @@ def next_wave(
     }
 
 
-def _before_first_wave(run_plan: Judgement) -> WavesSoFar:
+def _before_first_wave(run_plan: RunPlan) -> WaveHistory:
     state = run_plan["before"]["state"]
     # If the leader responds too slowly, no node could prove that it has joined.
     leader = run_plan["before"]["nodes"].get(state["leader"] or "")
@@ -104,7 +104,7 @@ def _before_first_wave(run_plan: Judgement) -> WavesSoFar:
 
 
 def _after_wave(
-    run_plan: Judgement, wave: WavesSoFar, variables: t.Mapping[str, Registered]
+    run_plan: RunPlan, wave: WaveHistory, variables: t.Mapping[str, RunVariables]
 ) -> tuple[str | None, bool, set[str]]:
     """Return the leader, whether the voters agree on it, and the live voters after a wave."""
     leader, agreed, alive = wave["leader"], wave["leader_agreed"], set(wave["alive"])
@@ -121,26 +121,26 @@ def _after_wave(
     return leader, agreed, alive
 
 
-def _has_to_join(run_plan: Judgement, name: str) -> bool:
+def _has_to_join(run_plan: RunPlan, name: str) -> bool:
     """Return whether a node has to join the cluster. After a rollback it need not, if it was disconnected then."""
     work = run_plan["nodes"].get(name)
     rollback = work["back"] if work else None
     return rollback is None or rollback["connected"]
 
 
-def _expected_refusal(run_plan: Judgement, names: t.Iterable[str], alive: t.Collection[str]) -> str:
+def _expected_refusal(run_plan: RunPlan, names: t.Iterable[str], alive: t.Collection[str]) -> str:
     """Predict for check mode why the guard would refuse to stop one of these nodes. Empty if it would not."""
     voter_lists = [run_plan["voters"], *filter(None, [run_plan["former_voters"]])]
     down = run_plan["before"]["work"]["down"]
     for name in names:
         stops_voter = any(name in voters for voters in voter_lists) and name not in down
-        if stops_voter and not guard.enough(name, alive, voter_lists, run_plan["voters_needed"]):
+        if stops_voter and not guard.has_enough_voters(name, alive, voter_lists, run_plan["voters_needed"]):
             others = ", ".join(sorted(set(alive) - {name})) or "nobody"
             return f"{name} would not be stopped: too few voters would be alive without it ({others})"
     return ""
 
 
-def rolls_back(node_vars: Registered) -> bool:
+def needs_rollback(node_vars: RunVariables) -> bool:
     """Return whether the node is down and can't get new files, but was connected before an earlier run changed it.
 
     A killed run can leave a node in this state.
@@ -150,7 +150,7 @@ def rolls_back(node_vars: Registered) -> bool:
     return refused and bool(preview.get("previous")) and (preview.get("situation") or {}).get("connected") is not False
 
 
-def stop_reason(run_plan: Judgement, last: WavesSoFar, variables: t.Mapping[str, Registered]) -> str:
+def stop_reason(run_plan: RunPlan, last: WaveHistory, variables: t.Mapping[str, RunVariables]) -> str:
     """Return why no wave may follow the `last` one, or an empty string if one may.
 
     The run stops if a voter or a previously connected node does not come back. Workers that were disconnected and
@@ -158,20 +158,20 @@ def stop_reason(run_plan: Judgement, last: WavesSoFar, variables: t.Mapping[str,
     """
     reason = str(last["stopped"]) or "; ".join(
         failure if failure.startswith(name) else f"{name}: {failure}"
-        for name, failure in failures(last, variables).items()
-        if ends_run(run_plan, last, name, variables.get(name) or {})
+        for name, failure in failed_nodes(last, variables).items()
+        if stops_run(run_plan, last, name, variables.get(name) or {})
     )
     successor = run_plan["successor"]
-    if not reason and successor in {*skipped_for_jobs(run_plan, variables), *failures(last, variables)}:
+    if not reason and successor in {*skipped_for_jobs(run_plan, variables), *failed_nodes(last, variables)}:
         # The former leader must not step down now, and Raft must stay on.
         return f"the new leader {successor} was not restarted"
     return reason
 
 
-def restart_failure(node_vars: Registered) -> str | None:
+def restart_failure(node_vars: RunVariables) -> str | None:
     """Return why a node did not come back from its restart, or None if it did."""
     if node_vars.get("p2p_failed"):
-        return _changes.reason(node_vars["p2p_failed"]["result"])
+        return _changes.failure_reason(node_vars["p2p_failed"]["result"])
     results = [result for result in (node_vars.get("p2p_restarted"), node_vars.get("p2p_answering")) if result]
     if any(
         not outcome.get("unreachable") and not outcome.get("failed") and not outcome.get("skipped")
@@ -181,11 +181,11 @@ def restart_failure(node_vars: Registered) -> str | None:
     return "it became unreachable while it was being restarted"
 
 
-def _past_waves(last: WavesSoFar | None) -> list[list[str]]:
+def _past_waves(last: WaveHistory | None) -> list[list[str]]:
     return last["rolled"] if last else []
 
 
-def failures(last: WavesSoFar | None, variables: t.Mapping[str, Registered]) -> dict[str, str]:
+def failed_nodes(last: WaveHistory | None, variables: t.Mapping[str, RunVariables]) -> dict[str, str]:
     """Return the reason for each node that could not be repaired, or has not come back from its restart."""
     restarted = [name for nodes in _past_waves(last) for name in nodes]
     unrepaired = [name for name, node_vars in variables.items() if node_vars.get("p2p_failed")]
@@ -193,7 +193,7 @@ def failures(last: WavesSoFar | None, variables: t.Mapping[str, Registered]) -> 
     return {name: reason for name, reason in reasons.items() if reason}
 
 
-def ends_run(run_plan: Judgement, last: WavesSoFar | None, name: str, node_vars: Registered) -> bool:
+def stops_run(run_plan: RunPlan, last: WaveHistory | None, name: str, node_vars: RunVariables) -> bool:
     """Return whether this node's failed restart prevents all further waves."""
     step = failure_of(node_vars).get("failed_at")
     if not any(name in nodes for nodes in _past_waves(last)):
@@ -204,29 +204,29 @@ def ends_run(run_plan: Judgement, last: WavesSoFar | None, name: str, node_vars:
     if _is_voter(run_plan, name):
         # A voter that failed because of its startup method still runs, and proves nothing about the others.
         return step != "startup"
-    return step not in BEFORE_STOP and not _is_disconnected_worker(run_plan, name)
+    return step not in STEPS_BEFORE_STOP and not _is_disconnected_worker(run_plan, name)
 
 
-def _is_voter(run_plan: Judgement, name: str) -> bool:
+def _is_voter(run_plan: RunPlan, name: str) -> bool:
     return name in run_plan["voters"] or name in run_plan["former_voters"]
 
 
-def _is_disconnected_worker(run_plan: Judgement, name: str) -> bool:
+def _is_disconnected_worker(run_plan: RunPlan, name: str) -> bool:
     """Return whether the node is a worker that was not connected before the run."""
     return not _is_voter(run_plan, name) and not run_plan["before"]["nodes"][name]["connected"]
 
 
-def not_started(run_plan: Judgement, variables: t.Mapping[str, Registered]) -> dict[str, str]:
+def not_started(run_plan: RunPlan, variables: t.Mapping[str, RunVariables]) -> dict[str, str]:
     """Return the reason for each worker that was disconnected before the run, and that it could not bring back."""
     last = last_wave(variables)
     return {
         name: reason
-        for name, reason in failures(last, variables).items()
-        if _is_disconnected_worker(run_plan, name) and not ends_run(run_plan, last, name, variables[name])
+        for name, reason in failed_nodes(last, variables).items()
+        if _is_disconnected_worker(run_plan, name) and not stops_run(run_plan, last, name, variables[name])
     }
 
 
-def skipped_for_jobs(run_plan: Judgement, variables: t.Mapping[str, Registered]) -> dict[str, str]:
+def skipped_for_jobs(run_plan: RunPlan, variables: t.Mapping[str, RunVariables]) -> dict[str, str]:
     """Return the jobs of each node that was not restarted because the restart would have killed them."""
     results = {name: node_vars.get("p2p_restarted") or {} for name, node_vars in variables.items()}
     return {
@@ -236,18 +236,18 @@ def skipped_for_jobs(run_plan: Judgement, variables: t.Mapping[str, Registered])
     }
 
 
-def of_run(variables: t.Mapping[str, Registered]) -> Registered:
+def run_variables(variables: t.Mapping[str, RunVariables]) -> RunVariables:
     """Return the variables of any node. All of them have what the run has registered once for all hosts."""
     return next(iter(variables.values()), None) or {}
 
 
-def _has_begun(node_vars: Registered) -> bool:
+def _has_begun(node_vars: RunVariables) -> bool:
     return node_vars.get("p2p_restarted") is not None or node_vars.get("p2p_failed") is not None
 
 
-def last_wave(variables: t.Mapping[str, Registered]) -> Wave | None:
+def last_wave(variables: t.Mapping[str, RunVariables]) -> Wave | None:
     """Return the last wave, or None. If the run was stopped, nodes whose restart had not begun are omitted."""
-    run_vars = of_run(variables)
+    run_vars = run_variables(variables)
     last = run_vars.get("p2p_wave")
     if not (last and run_vars.get("p2p_stopped")):
         return last
@@ -255,10 +255,10 @@ def last_wave(variables: t.Mapping[str, Registered]) -> Wave | None:
     return {**last, "nodes": begun, "rolled": [*last["rolled"][:-1], begun]}
 
 
-def restarts(variables: t.Mapping[str, Registered]) -> list[Restarted]:
+def restarts(variables: t.Mapping[str, RunVariables]) -> list[RestartRecord]:
     """Return all restarts in order."""
     last = last_wave(variables)
-    records: list[Restarted] = []
+    records: list[RestartRecord] = []
     for number, (names, began) in enumerate(zip(last["rolled"], last["times"]) if last else (), 1):
         for name in names:
             node_vars = variables.get(name) or {}
@@ -273,13 +273,13 @@ def restarts(variables: t.Mapping[str, Registered]) -> list[Restarted]:
                     "wave": number,
                     "result": result,
                     "began": began + (result.get("waited") or 0.0),
-                    "rolled_back": outcome is not None and outcome.status is Status.REVERTED,
+                    "rolled_back": outcome is not None and outcome.status is OutcomeStatus.REVERTED,
                 }
             )
     return records
 
 
-def stayed_rolled_back(node_vars: Registered) -> bool:
+def stayed_rolled_back(node_vars: RunVariables) -> bool:
     """Return whether the node's files were rolled back and not reapplied afterwards."""
     rolled_back = (node_vars.get("p2p_rolled_back") or {}).get("changed")
     returned = (node_vars.get("p2p_gone_forward") or {}).get("changed")

@@ -21,7 +21,12 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import lease as _lease
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import here, job_processes, keeper, restart
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import (
+    job_processes,
+    keeper,
+    local_processes,
+    restart,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.voters import Voters
 from ansible_collections.ringrift.p2p.plugins.modules import orchestrator_service
 from ansible_collections.ringrift.p2p.tests.unit.orchestrator.real_cluster import LIMIT
@@ -58,7 +63,7 @@ def node(cluster, run_module, monkeypatch):
             monkeypatch.setenv("STANDIN_FOLDER", str(folder))
             monkeypatch.setenv("STANDIN_COMMAND", shlex.join(self.cluster.command("a")))
             # Other jobs on this machine are none of the node's.
-            monkeypatch.setattr(here, "running_jobs", self.jobs)
+            monkeypatch.setattr(local_processes, "running_jobs", self.jobs)
             self.cluster.start(*(name for name in names if name != "a"))
             return self
 
@@ -541,7 +546,7 @@ class TestKeeper:
 
     def test_what_the_software_ends_later_is_waited_for(self, kept, monkeypatch):
         selfplay = job_processes.Job(os.getpid(), procfs.start_ticks(os.getpid()), "selfplay")
-        monkeypatch.setattr(here, "running_jobs", lambda _orchestrators: [selfplay])
+        monkeypatch.setattr(local_processes, "running_jobs", lambda _orchestrators: [selfplay])
         answer = kept(state="restarted", busy="leave")
         assert answer["left"] and "1 selfplay job still runs" in answer["left_reason"]
 

@@ -87,7 +87,7 @@ def test_a_pause_requires_who_why_and_since(run, path):
 @pytest.mark.skipif(os.geteuid() != 0, reason="root alone is sure of what it does not see")
 def test_a_shell_sees_that_there_is_no_pause(path):
     def absent(*prefix):
-        command = action.ABSENT.replace(pauses.PATH, str(path))
+        command = action.NO_PAUSE_TEST.replace(pauses.PATH, str(path))
         return subprocess.run([*prefix, "sh", "-c", command], check=False).returncode == 0
 
     assert absent() and not absent("setpriv", "--reuid=65534", "--clear-groups")

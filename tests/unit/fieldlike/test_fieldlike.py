@@ -257,11 +257,13 @@ def test_one_coordinator_one_leader_and_the_dead_look_alive(lab):
     dying = lab.start("b", "--peers", peers)
     lab.start("c", "--peers", peers)
     until(lambda: all(ask(lab.ports[name])["leader_id"] == "a" for name in "abc"))
-    until(lambda: _cluster_view.judge(lab.views("abc", 2.4), ["a", "b", "c"], lab.voters)["connected"] == 3)
+    until(lambda: _cluster_view.evaluate_cluster(lab.views("abc", 2.4), ["a", "b", "c"], lab.voters)["connected"] == 3)
     dying.kill()
     dying.wait()
     # Once all heartbeats that were on their way have arrived.
-    until(lambda: _cluster_view.judge(lab.views("abc", 1.2), ["a", "b", "c"], lab.voters)["missing"] == ["b"])
+    until(
+        lambda: _cluster_view.evaluate_cluster(lab.views("abc", 1.2), ["a", "b", "c"], lab.voters)["missing"] == ["b"]
+    )
     record = ask(lab.ports["a"])["peers"]["b"]
     assert (record["is_alive"], record["status"]) == (True, "alive")
     status = ask(lab.ports["a"])
@@ -323,7 +325,7 @@ def test_a_relay_serves_only_who_names_it_literally_alike_in_both_lists(tmp_path
             lab.up(name)
         until(
             lambda: (
-                set(_cluster_view.judge(lab.views(lab.hosts, 2.4), list(lab.hosts), ["a"])["connected_ids"])
+                set(_cluster_view.evaluate_cluster(lab.views(lab.hosts, 2.4), list(lab.hosts), ["a"])["connected_ids"])
                 == set(wanted)
             )
         )

@@ -12,15 +12,9 @@ import threading
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._locks import (
-    cleaning,
-    content,
-    judgement,
-    observation,
-    program,
-)
+from ansible_collections.ringrift.p2p.plugins.module_utils._locks import cleaning, content, evaluation, program, scanner
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import files, procfs
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.rights import ROOT
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.privileges import ROOT
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -42,22 +36,22 @@ PROCESS = procfs.Process(
     cwd="/",
     pid_namespace="pid:[1]",
 )
-GONE = judgement.Owner(False)
-HIDDEN = judgement.Owner(True)
+GONE = evaluation.LockOwner(False)
+HIDDEN = evaluation.LockOwner(True)
 
 
 def owner(kind="orchestrator", **facts):
-    return judgement.Owner(True, PROCESS._replace(**facts), kind)
+    return evaluation.LockOwner(True, PROCESS._replace(**facts), kind)
 
 
 def context(owners=None, **facts):
-    return judgement.Context(own_pids=[1, 2], expected_uids=[0], owners=owners or {})._replace(**facts)
+    return evaluation.HostFacts(own_pids=[1, 2], expected_uids=[0], owners=owners or {})._replace(**facts)
 
 
 def seen(data, name=content.CLAIM, **facts):
     # A regular file of root with one link.
     status = os.stat_result((0o100644, 1, 1, 1, 0, 0, len(data), 0, 0, 0))
-    return judgement.LockFile(files.Folder(-1, "/c", ROOT), name, content.format_of(name), status, data, **facts)
+    return evaluation.LockFile(files.Folder(-1, "/c", ROOT), name, content.format_of(name), status, data, **facts)
 
 
 def claim(**keys):
@@ -65,7 +59,7 @@ def claim(**keys):
 
 
 def verdict(*arguments):
-    return judgement.judge(*arguments).verdict
+    return evaluation.evaluate_lock(*arguments).verdict
 
 
 @pytest.mark.parametrize(
@@ -98,7 +92,7 @@ def test_the_guards_own_processes_own_no_lock_except_a_manager_that_started_it()
 
 def test_the_running_process_owns_no_lock(tmp_path):
     (tmp_path / content.CLAIM).write_bytes(claim(pid=os.getpid()))
-    with observation.Observer(str(tmp_path), port=None) as observer:
+    with scanner.LockScanner(str(tmp_path), port=None) as observer:
         found = observer.files(paths=[])
         facts = observer.context(found)
     assert verdict(found[0], facts) == "stale"
@@ -106,7 +100,7 @@ def test_the_running_process_owns_no_lock(tmp_path):
 
 def test_a_process_that_has_the_pid_now_is_reported_without_its_arguments():
     there = owner(None, argv=["curl", "-H", "Authorization: Bearer abcdefgh"], executable="/usr/bin/curl")
-    reason = judgement.judge(seen(claim()), context({100: there})).reason
+    reason = evaluation.evaluate_lock(seen(claim()), context({100: there})).reason
     assert "PID 100 " in reason and " curl" in reason and "abcdefgh" not in reason and "-H" not in reason
 
 
@@ -130,12 +124,12 @@ def test_on_a_network_file_system_the_owner_may_run_on_another_host():
 def test_a_volume_that_a_program_serves_counts_as_a_network(kind, network):
     """Two pods of RunPod may have the same one, of the type `fuse`."""
     mount = f"52 36 0:52 / /workspace rw,relatime shared:1 - {kind} mfs#example:9421 rw,user_id=0"
-    assert observation.network_devices(mount) == ({"0:52"} if network else set())
+    assert scanner.network_devices(mount) == ({"0:52"} if network else set())
 
 
 def test_locks_that_another_host_may_own_are_only_freed_on_request(tmp_path, monkeypatch):
     device = os.stat(tmp_path).st_dev
-    monkeypatch.setattr(observation, "_network_devices", lambda: {f"{os.major(device)}:{os.minor(device)}"})
+    monkeypatch.setattr(scanner, "_network_devices", lambda: {f"{os.major(device)}:{os.minor(device)}"})
     (tmp_path / content.CLAIM).write_bytes(claim(pid=procfs.PID_LIMIT))
     how = {"paths": [], "port": None, "quarantine_dir": str(tmp_path / "kept")}
     (entry,) = cleaning.clean(str(tmp_path), **how)
@@ -188,7 +182,7 @@ def test_any_claim_gets_a_verdict_with_a_reason_and_is_held_while_its_owner_runs
     found = seen(written[:cut] if cut < 300 else written, name, flock=flock)
     held = [content.ORCHESTRATOR_LOCK] if flock == "held" else []
     facts = context({100: owner()}, port=8770 if answers else None, held=held)
-    result = judgement.judge(found, facts)
+    result = evaluation.evaluate_lock(found, facts)
     assert result.verdict in VERDICTS
     assert result.reason
     named = content.parse_claim(found.data)
@@ -265,7 +259,7 @@ def test_only_an_orchestrators_answer_counts(answer, expected):
 
         thread = threading.Thread(target=serve)
         thread.start()
-        assert observation.port_answers(server.getsockname()[1]) is expected
+        assert scanner.orchestrator_responds(server.getsockname()[1]) is expected
         thread.join()
 
 
@@ -282,7 +276,7 @@ def test_a_slow_answer_does_not_delay_the_guard():
         thread = threading.Thread(target=serve)
         thread.start()
         begin = time.monotonic()
-        assert not observation.port_answers(server.getsockname()[1], timeout=0.3)
+        assert not scanner.orchestrator_responds(server.getsockname()[1], timeout=0.3)
         assert time.monotonic() - begin < 30
         over.set()
         thread.join()

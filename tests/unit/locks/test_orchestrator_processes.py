@@ -116,7 +116,7 @@ def test_a_process_with_an_unreadable_executable_is_not_ended():
 def test_a_later_process_with_the_same_pid_is_not_ended():
     with subprocess.Popen(["sleep", "60"]) as other:
         ended = {"pid": other.pid, "argv": ["python3", "p2p_orchestrator.py"], "start_ticks": 1, "kind": "orchestrator"}
-        result = processes.end(ended, 0.1, 0.1)
+        result = processes.terminate(ended, 0.1, 0.1)
         survived = other.poll() is None
         other.kill()
     assert survived
@@ -126,7 +126,7 @@ def test_a_later_process_with_the_same_pid_is_not_ended():
 def test_a_process_that_became_another_program_is_not_ended():
     with subprocess.Popen(["sleep", "60"]) as other:
         now = processes.read_process(other.pid)
-        result = processes.end({**now, "kind": "orchestrator"}, 0.1, 0.1)
+        result = processes.terminate({**now, "kind": "orchestrator"}, 0.1, 0.1)
         survived = other.poll() is None
         other.kill()
     assert survived
@@ -143,7 +143,7 @@ def test_only_variables_of_the_orchestrator_are_shown_without_secrets():
         "HOME": "/root",
         "RINGRIFT_NODE_ID": "n",
     }
-    assert processes.shown_environment(environment) == {
+    assert processes.public_environment(environment) == {
         "RINGRIFT_CLUSTER_AUTH_TOKEN": secrets.MASK,
         "RINGRIFT_CLUSTER_AUTH_TOKEN_FILE": "/etc/t",
         "P2P_PASSWORD": secrets.MASK,

@@ -84,7 +84,7 @@ def _text(item: ast.expr) -> str:
 MESSAGES = {path: told(path) for path in sorted((ROOT / "plugins").rglob("*.py"))}
 ROLES = [path.read_text("utf-8") for path in sorted((ROOT / "roles").glob("*/tasks/*.yml"))]
 AGAIN = [
-    _next_step.again(_report.complete_run({kind: True, "limit": "NODE"}))
+    _next_step.rerun_command(_report.complete_run({kind: True, "limit": "NODE"}))
     for kind in ("diagnose_only", "rollback", "none of these")
 ]
 

@@ -71,13 +71,13 @@ def test_the_files_of_finder_are_not_part_of_a_release(tmp_path):
     tree, archive = tmp_path / "ringrift", str(tmp_path / "source.tar")
     (tree / "scripts").mkdir(parents=True)
     (tree / "scripts/p2p_orchestrator.py").write_text("print()\n")
-    clean = _source_tree.pack(_source_tree.in_folder(tree), None, [], tmp_path)["release"]
+    clean = _source_tree.pack(_source_tree.read_folder(tree), None, [], tmp_path)["release"]
     for name in (".DS_Store", "scripts/.DS_Store", "scripts/._p2p_orchestrator.py"):
         (tree / name).write_bytes(b"\0\5\26\7")
-    assert _source_tree.pack(_source_tree.in_folder(tree), None, [], tmp_path)["release"] == clean
+    assert _source_tree.pack(_source_tree.read_folder(tree), None, [], tmp_path)["release"] == clean
     with tarfile.open(archive, "w") as tar:
         # The tar of macOS adds such a file beside the top folder.
         tar.add(tree / ".DS_Store", "._ringrift")
         tar.add(tree, "ringrift")
-    with _source_tree.in_archive(archive, archive) as source:
+    with _source_tree.open_archive(archive, archive) as source:
         assert _source_tree.pack(source, None, [], tmp_path)["release"] == clean

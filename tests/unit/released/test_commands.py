@@ -18,7 +18,7 @@ from ansible.cli.playbook import PlaybookCLI
 from ansible.parsing.dataloader import DataLoader
 from ansible.utils.context_objects import CLIArgs
 from ansible.utils.vars import load_extra_vars
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _controller
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _task_context
 from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
 
 ROOT = Path(__file__).parents[3]
@@ -62,5 +62,5 @@ def test_a_command_of_an_earlier_manual_is_accepted(command, plan, tmp_path, mon
         assert (ROOT / "playbooks" / f"{name}.yml").exists()
         given = load_extra_vars(DataLoader())
         hosts = HostVars({"a": given})
-        found = _controller.settings(ACTION, {"hostvars": hosts, "ansible_play_hosts_all": ["a"], **given})
+        found = _task_context.validated_settings(ACTION, {"hostvars": hosts, "ansible_play_hosts_all": ["a"], **given})
         assert all(found[option] for option in given if option in found)

@@ -14,14 +14,14 @@ from pathlib import Path
 import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import lease, pause
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation import written
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation import managed_files
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import files, procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, rivals
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, watchdog_detection
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _cluster_secrets
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _channel, _plan_file, _report_files, _telling
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _notify, _plan_file, _report_files, _webhook
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _secrets_file
 from ansible_collections.ringrift.p2p.tests.released import source
 from ansible_collections.ringrift.p2p.tests.released import stored as released
@@ -106,7 +106,7 @@ def test_check_mode_predicts_each_rollback_and_it_leads_to_files_that_worked(pla
 
 
 def test_the_current_generation_and_later_changes_are_recognised(place, sample):
-    generation, left = written.written(f"{place}/generations")
+    generation, left = managed_files.read_current_generation(f"{place}/generations")
     assert generation == GENERATIONS[sample][0]
     for path, state in left.items():
         there = os.path.lexists(path)
@@ -178,7 +178,7 @@ def test_a_history_of_a_later_release_is_left_alone(place, store):
 @pytest.mark.skipif(os.geteuid() != 0, reason="a process of root's comes back as root's")
 def test_paused_managers_are_restored(place):
     acting = pausing.Rivals(f"{place}/rivals", Files(str(place)), run=lambda _argv: 0)
-    assert {item["kind"] for item in rivals.paused(f"{place}/rivals")} == {"cron", "process"}
+    assert {item["kind"] for item in watchdog_detection.paused_watchdogs(f"{place}/rivals")} == {"cron", "process"}
     for record in acting.recorded():
         acting.restore(record)
     assert (place / "etc/cron.d/ringrift").read_text() == released.OPERATORS["etc/cron.d/ringrift"]
@@ -196,7 +196,7 @@ def test_paused_managers_are_restored(place):
 def test_a_paused_unit_and_a_paused_line_of_a_login_script_are_restored(place):
     machine, commands = place / "watchdogs", []
     acting = pausing.Rivals(f"{machine}/rivals", Files(str(machine)), run=lambda argv: commands.append(argv) or 0)
-    assert {item["kind"] for item in rivals.paused(f"{machine}/rivals")} == {"unit", "file"}
+    assert {item["kind"] for item in watchdog_detection.paused_watchdogs(f"{machine}/rivals")} == {"unit", "file"}
     for record in acting.recorded():
         acting.restore(record)
     unit = machine / "etc/systemd/system/ringrift-resilience.service"
@@ -219,9 +219,9 @@ def test_a_rollback_restores_the_keeper_of_an_earlier_release(place, store):
 def test_problems_that_an_earlier_release_has_notified_are_remembered(place, monkeypatch):
     state = place / "reports" / "told.json"
     before, messages = json.loads(state.read_text()), []
-    monkeypatch.setattr(_channel, "send", lambda _url, text: messages.append(text))
+    monkeypatch.setattr(_webhook, "send", lambda _url, text: messages.append(text))
     monkeypatch.setattr(time, "time", lambda: before["at"] + 60)
-    _telling.tell(f"{place}/reports", "https://chat.example/hook", cases.diagnosed(22, 2))
+    _notify.notify(f"{place}/reports", "https://chat.example/hook", cases.diagnosed(22, 2))
     assert before["told"] and json.loads(state.read_text())["told"] == before["told"]
     assert messages == []
 
@@ -251,7 +251,9 @@ def test_earlier_releases_read_what_todays_stores(commit, tmp_path):
     cron.parent.mkdir(parents=True)
     cron.write_text("* * * * * root /opt/p2p_keepalive.sh\n")
     tree = Files(str(tmp_path))
-    pausing.Rivals(f"{tmp_path}/rivals", tree, run=lambda _argv: 0).disable(*rivals._jobs(tree, "ringrift-p2p"), "r1")
+    pausing.Rivals(f"{tmp_path}/rivals", tree, run=lambda _argv: 0).disable(
+        *watchdog_detection._jobs(tree, "ringrift-p2p"), "r1"
+    )
     found = json.loads(source.run(commit, "reader.py", str(tmp_path), capture_output=True).stdout)
     assert found == {
         "another run": "refuse",
@@ -267,7 +269,7 @@ def test_files_of_a_later_release_are_not_misread(place, sample):
         path.write_text(json.dumps({**json.loads(path.read_text()), "format": 99}))
     with pytest.raises(ValueError, match="later release"):
         lease.read_lease(f"{place}/restart.lease")
-    with pytest.raises(pausing.RivalError, match="later release"):
+    with pytest.raises(pausing.WatchdogError, match="later release"):
         pausing.Rivals(f"{place}/rivals", Files(str(place))).recorded()
     if sample != FIRST:
         (place / "paused.json").write_text('{"format": 99, "by": "alice"}')
@@ -299,7 +301,7 @@ def test_a_report_continues_the_history_of_the_previous_one(place, sample):
     run = {**cases.RUN, "id": "20260301T030000.000000Z", "started": "2026-03-01T03:00:00Z"}
     mute = {"code": "CLOCK_SKEW", "node": "hetzner-node-0", "until": "2027-02-01", "reason": "the rack moves"}
     settings = {"p2p_reports_directory": f"{place}/reports", "p2p_muted_findings": [mute], "p2p_fail_on": "none"}
-    assert _report_files.acted_runs(f"{place}/reports", run["id"])[0]["nodes"]
+    assert _report_files.runs_with_changes(f"{place}/reports", run["id"])[0]["nodes"]
     told = _report_files.write(cases.repaired(6, 2, **run), [], settings)["ansible_stats"]["data"]["p2p_report"]
     skew = next(item for item in told["after"]["findings"] if item["code"] == "CLOCK_SKEW")
     assert skew["muted"]["reason"] == "the rack moves"

@@ -14,8 +14,8 @@ import tarfile
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import unknown
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Running
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import RunningOrchestrator
 from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
@@ -343,7 +343,7 @@ def one_is_down(nodes, number):
         seen["view"]["peers"].pop(down, None)
         if seen["node_id"] == down:
             seen["view"].update(answers=False, error="connection refused", peers={})
-            seen.update(processes=[], health=None, running=unknown(Running))
+            seen.update(processes=[], health=None, running=empty_record(RunningOrchestrator))
             seen["service"].update(active=False, pid=None, state="dead")
         place.write_text(json.dumps(answer))
     nodes.says("cluster_health", {"rounds": rounds(*["hetzner-0"] * 3, down=down)})
@@ -494,7 +494,9 @@ def test_what_is_certain_of_a_node_is_shown_while_others_are_still_asked(tmp_pat
     answer, resting = tmp_path / "answers" / healthy.address(5), tmp_path / "answers" / healthy.address(6)
     sick = json.loads(answer.read_text())
     name = sick["observation"]["node_id"]
-    sick["observation"].update(processes=[], running=unknown(Running), view=None, health=None, health_error="refused")
+    sick["observation"].update(
+        processes=[], running=empty_record(RunningOrchestrator), view=None, health=None, health_error="refused"
+    )
     answer.write_text(json.dumps(sick))
     resting.unlink()
     (tmp_path / "answers" / f"{healthy.address(3)}.slow").touch()

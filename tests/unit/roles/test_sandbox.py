@@ -15,17 +15,17 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import reader, rivals
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import discovery, watchdog_detection
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _drop_in, _node_code, _paths
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import shown_unit
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files.test_wanted import (
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files.test_desired_state import (
     CASES,
     content,
     files,
     made,
 )
 
-MAIN, GUARD = _paths.UNIT, _paths.GUARD_UNIT
+MAIN, GUARD = _paths.UNIT, _paths.LOCK_GUARD_UNIT
 
 
 def offline():
@@ -133,9 +133,9 @@ def test_the_lock_guards_unit_is_neither_a_start_nor_a_rival(tmp_path):
     tree = Files(str(tmp_path), "/root")
     guard, main = (re.findall(r"(?m)^ExecStart=(.+)", content(node("voter"), path))[0] for path in (GUARD, MAIN))
     units = {**shown_unit(guard, Path(GUARD).name), **shown_unit(main, Path(MAIN).name)}
-    found = reader.read(tree, "ringrift-p2p", False, units, {})
+    found = discovery.discover(tree, "ringrift-p2p", False, units, {})
     assert {item.name for item in found.mechanisms if item.kind == "unit"} == {Path(MAIN).name}
-    assert not rivals.detect(tree, procfs_at=str(tmp_path / "proc"))
+    assert not watchdog_detection.detect(tree, proc_root=str(tmp_path / "proc"))
 
 
 @pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("setpriv"), reason="root and setpriv limit the guard")

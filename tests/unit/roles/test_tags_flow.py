@@ -51,7 +51,9 @@ def test_other_tags_run_nothing(nodes):
 
 def test_a_rollback_refuses_a_choice_of_repairs(nodes):
     done = nodes.run("playbook", "ringrift.p2p.rollback", "--tags", "locks")
-    assert done["status"] == 2 and "only select repairs in a plain stabilize" in " ".join(done["output"].split()), done["output"]
+    assert done["status"] == 2 and "only select repairs in a plain stabilize" in " ".join(done["output"].split()), done[
+        "output"
+    ]
     assert nodes.remote() == []
 
 

@@ -9,8 +9,8 @@ import json
 import re
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._locks.judgement import Lock
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import unknown
+from ansible_collections.ringrift.p2p.plugins.module_utils._locks.evaluation import LockReport
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
@@ -28,7 +28,7 @@ def nodes(tmp_path, monkeypatch):
     observed = healthy.unheard(healthy.down(healthy.cluster(healthy.hosts_file(COUNT)), *LOCKED), *WITHOUT_SEEDS)
     for name in LOCKED:
         lock = {"path": f"/tmp/p2p_{name}.lock", "format": "pid", "owner_pid": 7, "verdict": "stale"}
-        lock = {**unknown(Lock), **lock, "action": "none", "reason": "its owner, pid 7, is dead"}
+        lock = {**empty_record(LockReport), **lock, "action": "none", "reason": "its owner, pid 7, is dead"}
         observed[name]["observation"].update(locks=[lock], health_error="127.0.0.1:8770: Connection refused")
     for name in WITHOUT_SEEDS:
         observed[name]["observation"]["seeds"]["effective"] = [f"100.64.4.{number}:8770" for number in range(50, 55)]

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files import test_update as updates
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files import test_checkout_update as updates
 from ansible_collections.ringrift.p2p.tests.unit.roles import test_p2p_stages as stages
 from ansible_collections.ringrift.p2p.tests.unit.roles import test_plan_flow as flow
 

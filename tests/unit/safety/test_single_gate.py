@@ -18,7 +18,10 @@ STOPPING_CALLS = re.compile(
     r"|.*\.stop_watchers|.*manager\.(stop|reload)|keeper\.restart_orchestrator|.*\.(terminate|send_signal)|self\._?systemctl"
 )
 MAY_STOP = {
-    *(SERVICE + name for name in ("restart", "here", "processes", "keeper", "on_start", "supervisord", "systemd")),
+    *(
+        SERVICE + name
+        for name in ("restart", "local_processes", "processes", "keeper", "on_start", "supervisord", "systemd")
+    ),
     "module_utils/_starts/pausing",
     "module_utils/_node/procfs",
     SERVICE + "watchdogs",
@@ -70,7 +73,7 @@ def test_nothing_else_imports_the_gate():
 
 def test_the_repair_stage_runs_no_module_that_can_stop_an_orchestrator():
     """It runs on all nodes at once, before the guard and the job check."""
-    steps = [call for call in calls("plugin_utils/_run/_repair_node") if ast.unparse(call.func) == "self.act"]
+    steps = [call for call in calls("plugin_utils/_run/_repair_node") if ast.unparse(call.func) == "self.run_step"]
     harmless = {"orchestrator_bundle", "orchestrator_release", "orchestrator_checkout", "node_config", "stale_locks"}
     assert {call.args[1].value for call in steps} == {*harmless, "rival_managers", "orchestrator_watch"}
 

@@ -10,9 +10,9 @@ import os
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http, lease
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import act, here, options
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes, operation, options
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import LocalNode
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceError, State
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceError, ServiceState
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart import Restart
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Watchdogs
 from ansible_collections.ringrift.p2p.plugins.modules import orchestrator_service
@@ -118,7 +118,7 @@ class World:
     # --- the manager ---
 
     def state(self):
-        return State(text="active", active="a" not in self.down)
+        return ServiceState(text="active", active="a" not in self.down)
 
     def prepare(self):
         self.before_stop()
@@ -148,13 +148,13 @@ def restart(world, **arguments):
         **arguments,
     }
     parameters = options.with_defaults(**given)
-    assert act.parameter_faults(parameters) == []
+    assert operation.validation_errors(parameters) == []
     return Restart(parameters, LocalNode(world, Watchdogs("ringrift-p2p", None), world, None, world, world, world))
 
 
 def refused(attempt, alive):
     """Runs the act. The guard has to refuse it because only so many voters are alive, such as `2 of 5`."""
-    with pytest.raises(act.Failure) as failure:
+    with pytest.raises(operation.StepFailure) as failure:
         attempt.run()
     assert failure.value.step == "guard"
     assert not attempt.result["guard"]["allowed"] and f" {alive} " in attempt.result["guard"]["reason"]
@@ -171,7 +171,7 @@ def test_a_voter_that_loses_its_lease_meanwhile_is_not_stopped(tmp_path, monkeyp
 
     monkeypatch.setattr(lease, "exclusive", waited)
     world = World()
-    with pytest.raises(act.Failure) as failure:
+    with pytest.raises(operation.StepFailure) as failure:
         restart(world, lease="run", lease_path=str(path)).run()
     assert failure.value.step == "lease" and world.asked == []
 
@@ -204,7 +204,7 @@ def test_a_forced_leadership_is_cleared_only_on_request_and_if_the_voters_allow_
     attempt.run()
     assert attempt.result["changed"] and len(attempt.result["done"]) == 1 and world.requests == []
     world.down = {"c", "d", "e"}
-    with pytest.raises(act.Failure) as failure:
+    with pytest.raises(operation.StepFailure) as failure:
         restart(world, state="started", reset_leader=True).run()
     assert failure.value.step == "guard"
     assert world.requests == []
@@ -345,14 +345,14 @@ def test_an_error_of_the_service_manager_is_reported():
         raise ServiceError("'systemctl stop ringrift-p2p.service' exited with 1: Access denied")
 
     world.stop = refuse
-    with pytest.raises(act.Failure, match="Access denied") as failure:
+    with pytest.raises(operation.StepFailure, match="Access denied") as failure:
         attempt.run()
     assert failure.value.step == "stop"
 
 
 def test_the_end_of_a_log_contains_no_traceback():
     log = ["starting", "Traceback (most recent call last):", '  File "x.py", line 1, in <module>', "    import aiohttp"]
-    assert act.last_log_lines([*log, "ModuleNotFoundError: No module named 'aiohttp'"]) == (
+    assert operation.last_log_lines([*log, "ModuleNotFoundError: No module named 'aiohttp'"]) == (
         "starting / ModuleNotFoundError: No module named 'aiohttp'"
     )
 
@@ -360,15 +360,15 @@ def test_the_end_of_a_log_contains_no_traceback():
 def test_orchestrators_that_do_not_belong_to_the_service_are_found():
     """The service's own are its main process, those that the manager started, and their children."""
     found = [
-        here.Orchestrator(10, 1, 1, False),
-        here.Orchestrator(11, 2, 10, False),
-        here.Orchestrator(12, 3, 11, False),
-        here.Orchestrator(20, 4, 1, True),
-        here.Orchestrator(21, 5, 20, False),
-        here.Orchestrator(30, 6, 1, False),
+        local_processes.Orchestrator(10, 1, 1, False),
+        local_processes.Orchestrator(11, 2, 10, False),
+        local_processes.Orchestrator(12, 3, 11, False),
+        local_processes.Orchestrator(20, 4, 1, True),
+        local_processes.Orchestrator(21, 5, 20, False),
+        local_processes.Orchestrator(30, 6, 1, False),
     ]
-    assert [process.pid for process in here.strays(found, 10)] == [30]
-    assert [process.pid for process in here.strays(found, None)] == [10, 11, 12, 30]
+    assert [process.pid for process in local_processes.strays(found, 10)] == [30]
+    assert [process.pid for process in local_processes.strays(found, None)] == [10, 11, 12, 30]
 
 
 def test_the_stand_in_has_the_functions_of_the_real_modules():
@@ -383,7 +383,7 @@ class Starting(World):
         self.hung = {"a"}
 
     def state(self):
-        return State(text="active", active=not self.hung, pid=None if self.hung else os.getpid())
+        return ServiceState(text="active", active=not self.hung, pid=None if self.hung else os.getpid())
 
     def start(self):
         self.hung.clear()
@@ -416,10 +416,13 @@ class Replacing(World):
     def orchestrators(self, port, service):
         pid = 100 + min(self.ending, int(self.time // 10))
         # What it starts for a moment has its command line at first.
-        return [here.Orchestrator(pid, 1, 1, True), here.Orchestrator(1000 + int(self.time * 10), 1, pid, False)]
+        return [
+            local_processes.Orchestrator(pid, 1, 1, True),
+            local_processes.Orchestrator(1000 + int(self.time * 10), 1, pid, False),
+        ]
 
     def state(self):
-        return State(text="RUNNING", active=True, pid=100 + min(self.ending, int(self.time // 10)))
+        return ServiceState(text="RUNNING", active=True, pid=100 + min(self.ending, int(self.time // 10)))
 
     def start(self):
         pass
@@ -427,7 +430,7 @@ class Replacing(World):
 
 def test_a_start_whose_processes_end_one_after_the_other_has_failed_long_before_its_time_is_over():
     world = Replacing(ending=18)
-    with pytest.raises(act.Failure, match="crash loop"):
+    with pytest.raises(operation.StepFailure, match="crash loop"):
         restart(world, start_timeout=180.0).start()
     assert 20 < world.time < 35
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import restart, restore, turn
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Action, Change
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.found import Mechanism
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms import Mechanism
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
 from ansible_collections.ringrift.p2p.tests.safety.fault_matrix import SUPERVISOR
 from ansible_collections.ringrift.p2p.tests.safety.simulated_node import CRASHES, INIT, NEVER_JOINS, VOTERS, Process
@@ -303,7 +303,11 @@ def test_check_mode_predicts_a_rollback(monkeypatch):
     monkeypatch.setattr(restart.Voters, "is_forced", lambda _voters: True)
     monkeypatch.setattr(restart.Voters, "check_guard", lambda _voters: None)
     result = node.turn(check_mode=True, reset_leader=True, **ROLLBACK)
-    assert result["done"] == ["changed the files from first to None", restart.RESET, "restarted the orchestrator"]
+    assert result["done"] == [
+        "changed the files from first to None",
+        restart.RESET_MESSAGE,
+        "restarted the orchestrator",
+    ]
     assert node.generation == "first"
 
 

@@ -10,9 +10,9 @@ from signal import SIGKILL, SIGTERM
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http, lease
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import here, restart, voters
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes, restart, voters
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import State
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceState
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Survey
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
 from ansible_collections.ringrift.p2p.tests.safety.simulated_node import CRASHES, INIT, KEEPER, VOTERS, Process
@@ -32,7 +32,7 @@ CHANGES = (
     *(f"Processes.{name}" for name in ("signal", "stop_stray", "stop_watchers", "move_jobs_out_of_units")),
     *("Watchdogs.pause", "Watchdogs.replace_supervisors", "Original.record", "Processes.start_firewall_trial"),
 )
-DUPLICATE = here.Orchestrator(50, 50, INIT, False)
+DUPLICATE = local_processes.Orchestrator(50, 50, INIT, False)
 
 
 class Cluster:
@@ -128,13 +128,17 @@ def test_a_running_service_is_only_enabled_if_it_is_known_to_be_disabled(request
 
 def test_below_a_keeper_the_primary_orchestrator_is_its_child_or_that_of_its_adopter():
     node = RecordedNode()
-    node.responses["Manager.state"] = State("active", True, restarts=4, pid=KEEPER, can_reload=False)
+    node.responses["Manager.state"] = ServiceState("active", True, restarts=4, pid=KEEPER, can_reload=False)
     gate = restart.Restart(node.parameters(), node.local())
-    for own in (here.Orchestrator(60, 60, KEEPER, True), here.Orchestrator(60, 60, 3, True, KEEPER), None):
+    for own in (
+        local_processes.Orchestrator(60, 60, KEEPER, True),
+        local_processes.Orchestrator(60, 60, 3, True, KEEPER),
+        None,
+    ):
         node.responses["Processes.orchestrators"] = [DUPLICATE, own] if own else [DUPLICATE]
         state, _all, primary = gate.inspect()
         assert (primary["pid"], state.restarting, state.restarts) == (own and 60, own is None, None)
-    node.responses["Manager.state"] = State("inactive")
+    node.responses["Manager.state"] = ServiceState("inactive")
     assert gate.inspect()[2]["pid"] == DUPLICATE.pid
 
 
@@ -276,7 +280,7 @@ def test_check_mode_predicts_a_cleared_flag_and_a_stopped_duplicate(monkeypatch)
     node = with_duplicate(RecordedNode())
     Cluster(node, monkeypatch, forced=True)
     result = node.turn(state="started", reset_leader=True, end_duplicates=True, check_mode=True)
-    part(result, done=[voters.RESET, "stopped the duplicate orchestrator 50"], after=result["before"])
+    part(result, done=[voters.RESET_MESSAGE, "stopped the duplicate orchestrator 50"], after=result["before"])
     assert not node.order(*CHANGES, "reset_leader")
 
 

@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import act, options
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import State
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import operation, options
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceState
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.start_watch import StartWatch
 
 POSITIVE = ("window", "interval", "stop_timeout", "start_timeout", "request_timeout", "guard_age")
@@ -29,7 +29,7 @@ POSITIVE = ("window", "interval", "stop_timeout", "start_timeout", "request_time
 )
 def test_each_validation_error_begins_with_its_option(changes, errors):
     parameters = options.with_defaults(**{"manager": "systemd", **changes})
-    assert [error.split()[0] for error in act.parameter_faults(parameters)] == errors
+    assert [error.split()[0] for error in operation.validation_errors(parameters)] == errors
 
 
 @pytest.mark.parametrize(
@@ -43,18 +43,18 @@ def test_each_validation_error_begins_with_its_option(changes, errors):
     ],
 )
 def test_what_is_stopped_and_started(state, expected_generation, if_running, if_down):
-    assert act.plan_stop_and_start(state, True, "old", expected_generation) == if_running
-    assert act.plan_stop_and_start(state, False, "old", expected_generation) == if_down
+    assert operation.plan_stop_and_start(state, True, "old", expected_generation) == if_running
+    assert operation.plan_stop_and_start(state, False, "old", expected_generation) == if_down
 
 
 def test_an_empty_result_allows_the_stop_and_has_killed_nothing():
-    result = act.empty_result()
+    result = operation.empty_result()
     assert result["guard"]["allowed"] is True and result["jobs_ended"] == 0 and result["handover"] == {}
 
 
 def test_a_message_has_the_last_five_log_lines_without_the_traceback():
     log = [*"012345", "Traceback (most recent call last):", " indented", "x y "]
-    assert act.last_log_lines(log) == "2 / 3 / 4 / 5 / x y"
+    assert operation.last_log_lines(log) == "2 / 3 / 4 / 5 / x y"
 
 
 @pytest.mark.parametrize(
@@ -67,10 +67,12 @@ def test_a_message_has_the_last_five_log_lines_without_the_traceback():
     ],
 )
 def test_the_summary_reports_durations_a_kill_and_jobs(jobs, killed, text):
-    result = {**act.empty_result(), "jobs": jobs, "jobs_ended": killed, "killed": True, "joined_after": 3.0}
+    result = {**operation.empty_result(), "jobs": jobs, "jobs_ended": killed, "killed": True, "joined_after": 3.0}
     beginning = "restarted the orchestrator (joined after 3 s), killed because it did not stop"
-    assert act.summary(result, True, True, False) == f"{beginning}, {text}"
-    assert act.summary(result, True, True, True) == f"{beginning}, after waiting for {act.describe_jobs(jobs)}"
+    assert operation.summary(result, True, True, False) == f"{beginning}, {text}"
+    assert (
+        operation.summary(result, True, True, True) == f"{beginning}, after waiting for {operation.describe_jobs(jobs)}"
+    )
 
 
 def reasons(*checks):
@@ -80,7 +82,10 @@ def reasons(*checks):
 
 
 def test_a_service_that_is_inactive_four_times_in_a_row_has_exited():
-    inactive, active = (0, State("failed", exit_status="exit-code, 3"), []), (0, State("active", True), [])
+    inactive, active = (
+        (0, ServiceState("failed", exit_status="exit-code, 3"), []),
+        (0, ServiceState("active", True), []),
+    )
     exited = "the process has exited (failed, exit-code, 3)"
     assert reasons(*[inactive] * 4) == [None, None, None, exited]
     assert reasons(*[inactive] * 3, active, *[inactive] * 4) == [*[None] * 7, exited]
@@ -93,13 +98,13 @@ def test_a_service_that_is_inactive_four_times_in_a_row_has_exited():
 )
 def test_two_counted_restarts_are_a_crash_loop_after_twelve_seconds(earlier, seconds, restarts, restarting, loops):
     verdicts = reasons(
-        (0, State("active", True, False, earlier), []),
-        (1, State("activating", True, True, earlier), []),
-        (seconds, State("activating", True, restarting, earlier + restarts), []),
+        (0, ServiceState("active", True, False, earlier), []),
+        (1, ServiceState("activating", True, True, earlier), []),
+        (seconds, ServiceState("activating", True, restarting, earlier + restarts), []),
     )
     assert verdicts == [None, None, "it is in a crash loop (activating)" if loops else None]
 
 
 def test_without_a_counter_three_exited_processes_are_a_crash_loop():
-    verdicts = reasons(*((number * 20, State("RUNNING", True), [number]) for number in range(4)))
+    verdicts = reasons(*((number * 20, ServiceState("RUNNING", True), [number]) for number in range(4)))
     assert verdicts == [None, None, None, "it is in a crash loop (its process exits after each start)"]

@@ -13,7 +13,7 @@ import sys
 
 import ansible_collections
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import act, job_processes
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import job_processes, operation
 from ansible_collections.ringrift.p2p.tests.unit.isolation import isolated
 
 
@@ -52,7 +52,7 @@ def test_jobs_are_recognized_by_their_command_line(words, kind):
 )
 def test_jobs_are_counted_by_kind(kinds, words):
     jobs = [job_processes.Job(pid, 1, kind) for pid, kind in enumerate(kinds, 7)]
-    assert act.describe_jobs(job_processes.count_jobs(jobs)) == words
+    assert operation.describe_jobs(job_processes.count_jobs(jobs)) == words
 
 
 # Starts the program that its arguments name, and keeps running.

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import act
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import operation
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.jobs import Member, processes_at_risk
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_scopes import Member, processes_at_risk
 from ansible_collections.ringrift.p2p.tests.unit.service.test_act import Starting, World, restart
 
 UNIT = "ringrift-p2p.service"
@@ -60,7 +60,7 @@ def test_jobs_are_moved_out_of_a_unit_that_would_end_them():
 
 def test_a_node_is_not_stopped_if_its_jobs_cannot_be_moved():
     world = Busy()
-    with pytest.raises(act.Failure, match="1 training job") as failure:
+    with pytest.raises(operation.StepFailure, match="1 training job") as failure:
         restart(world, busy="restart").run()
     assert failure.value.step == "jobs" and "stop" not in world.asked
 
@@ -127,4 +127,4 @@ def test_an_orchestrator_that_ends_no_jobs_is_started_at_once():
     ("ended", "words"), [(None, "may kill"), (0, "without killing"), (0, "again"), (1, "killed 1 of 2")]
 )
 def test_the_result_says_what_happened_to_the_jobs(ended, words):
-    assert words in act.describe_ended_jobs({"jobs": {"training": 2}, "jobs_ended": ended})
+    assert words in operation.describe_killed_jobs({"jobs": {"training": 2}, "jobs_ended": ended})

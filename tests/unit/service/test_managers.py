@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.command import Done
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceError, reasons, run
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.command import CommandResult
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceError, exit_reasons, run
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.supervisord import Supervisord
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.systemd import Systemd, successor
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted, shown_unit
@@ -18,13 +18,14 @@ class Tool:
 
     def __init__(self, **answers):
         self.answers = {
-            key: answer if isinstance(answer, Done) else Done(0, answer, "") for key, answer in answers.items()
+            key: answer if isinstance(answer, CommandResult) else CommandResult(0, answer, "")
+            for key, answer in answers.items()
         }
         self.asked = []
 
     def __call__(self, argv, timeout):
         self.asked.append(argv)
-        return next((answer for word, answer in self.answers.items() if word in argv), Done(0, "", ""))
+        return next((answer for word, answer in self.answers.items() if word in argv), CommandResult(0, "", ""))
 
 
 SHOWN = (
@@ -117,7 +118,7 @@ AGAIN = ["x.service: Scheduled restart job, restart counter is at 1.", "Stopped 
     ],
 )
 def test_the_reason_is_found_among_what_systemd_logs_each_time(log, reason):
-    assert reason in reasons(log)[-1]
+    assert reason in exit_reasons(log)[-1]
 
 
 def test_an_error_of_systemctl_is_the_line_before_its_advice():
@@ -127,11 +128,13 @@ def test_an_error_of_systemctl_is_the_line_before_its_advice():
         "See system logs and 'systemctl status x.service' for details.\n"
     )
     with pytest.raises(ServiceError, match="bad unit file setting"):
-        Systemd("x", Tool(start=Done(1, "", said))).start()
+        Systemd("x", Tool(start=CommandResult(1, "", said))).start()
 
 
 def test_an_error_of_systemd_is_one_line_without_secrets():
-    denied = Done(1, "", 'Traceback (most recent call last):\n  File "x"\nAUTH_TOKEN=correct-horse-battery denied\n')
+    denied = CommandResult(
+        1, "", 'Traceback (most recent call last):\n  File "x"\nAUTH_TOKEN=correct-horse-battery denied\n'
+    )
     with pytest.raises(ServiceError) as problem:
         Systemd("ringrift-p2p", Tool(stop=denied)).stop(5)
     assert "'systemctl stop ringrift-p2p.service' exited with 1" in str(problem.value)
@@ -149,19 +152,19 @@ def test_an_error_of_systemd_is_one_line_without_secrets():
     ],
 )
 def test_the_state_of_a_supervisord_program_is_read(answer, text, active, pid):
-    state = Supervisord("ringrift-p2p", ["supervisorctl"], runner=Tool(status=Done(3, answer, ""))).state()
+    state = Supervisord("ringrift-p2p", ["supervisorctl"], runner=Tool(status=CommandResult(3, answer, ""))).state()
     assert (state.text, state.active, state.pid) == (text, active, pid)
     assert state.reachable is (text != "UNREACHABLE") and state.restarting is (text == "BACKOFF")
 
 
 def test_supervisord_is_started_if_it_does_not_run():
-    tool = Tool(status=Done(4, "unix:///run/supervisor.sock no such file", ""))
+    tool = Tool(status=CommandResult(4, "unix:///run/supervisor.sock no such file", ""))
     Supervisord("ringrift-p2p", ["supervisorctl"], ["supervisord", "-c", "x"], tool).prepare()
     assert tool.asked[-1] == ["supervisord", "-c", "x"]
 
 
 def test_a_password_in_the_command_is_not_shown():
-    tool = Tool(stop=Done(2, "", "refused"))
+    tool = Tool(stop=CommandResult(2, "", "refused"))
     with pytest.raises(ServiceError) as problem:
         Supervisord("ringrift-p2p", ["supervisorctl", "--password", "correct-horse-battery"], runner=tool).stop(5)
     assert "correct-horse" not in str(problem.value)

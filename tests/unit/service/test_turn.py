@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import here
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.turn import Turn
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Survey
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
@@ -268,7 +268,9 @@ def test_a_later_stray_does_not_replace_the_recorded_startup():
 @pytest.mark.parametrize("obstacle", [None, "job", "guard"])
 def test_a_duplicate_on_another_port_passes_the_gate_and_the_service_keeps_running(monkeypatch, obstacle):
     node = node_with("own unit", repaired=True)
-    monkeypatch.setattr(simulated.Processes, "duplicates", lambda *_: [here.Orchestrator(50, 50, INIT, False)])
+    monkeypatch.setattr(
+        simulated.Processes, "duplicates", lambda *_: [local_processes.Orchestrator(50, 50, INIT, False)]
+    )
     node.peers_down = {"c"} if obstacle == "guard" else set()
     node.jobs = [simulated.Process(51, 50)] if obstacle == "job" else []
     result = turn(node, "first", end_duplicates=True)
@@ -279,7 +281,9 @@ def test_a_duplicate_on_another_port_passes_the_gate_and_the_service_keeps_runni
 def test_a_duplicate_that_holds_the_port_is_replaced_by_the_service(monkeypatch):
     node = node_with("own unit", repaired=True)
     node.orchestrators = [simulated.Process(50, INIT, "first")]
-    monkeypatch.setattr(simulated.Processes, "duplicates", lambda *_: [here.Orchestrator(50, 50, INIT, False)])
+    monkeypatch.setattr(
+        simulated.Processes, "duplicates", lambda *_: [local_processes.Orchestrator(50, 50, INIT, False)]
+    )
     assert "msg" not in turn(node, end_duplicates=True) and node.serving.in_service
 
 

@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import act, options
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.voters import RESET, Voters
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import operation, options
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.voters import RESET_MESSAGE, Voters
 
 START, OWN = 1000.0, "127.0.0.1:9000"
 THREE, FIVE = list("abc"), list("abcde")
@@ -27,7 +27,7 @@ class Cluster:
         endpoints = {name: [f"203.0.113.{number}"] for number, name in enumerate(self.names)}
         defaults = {"node_id": "a", "port": 9000, "voters": self.names, "endpoints": endpoints, "window": 2.0}
         parameters = options.with_defaults(**{**defaults, "interval": 0.5, **changes})
-        return Voters(parameters, act.empty_result(), self, self, expected)
+        return Voters(parameters, operation.empty_result(), self, self, expected)
 
     @property
     def elapsed(self):
@@ -73,7 +73,7 @@ class Cluster:
 
 
 def failure_of(call, *arguments):
-    with pytest.raises(act.Failure) as failure:
+    with pytest.raises(operation.StepFailure) as failure:
         call(*arguments)
     return failure.value.step, str(failure.value)
 
@@ -268,7 +268,7 @@ def test_the_forced_leader_flag_must_be_gone_after_the_request(error, stays, rea
     else:
         voters.reset_leader("token")
     assert cluster.requests == [(OWN, "/election/reset", {}, 20, "token")]
-    assert voters.result["done"] == ([] if reason else [RESET])
+    assert voters.result["done"] == ([] if reason else [RESET_MESSAGE])
 
 
 # --- rejoining ---

@@ -15,8 +15,8 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import dependents, watchdogs
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Action, Change, Survey, Watchdogs
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import rivals
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.pausing import RivalError
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import watchdog_detection
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.pausing import WatchdogError
 
 ORCHESTRATOR, JOB, UNIT = "python3 p2p_orchestrator.py", "python3 train.py", "keep.service"
 
@@ -36,14 +36,14 @@ class Node:
             "procfs": {"process": self.process, "start_ticks": self.start_ticks, "signal_process": self.signal},
             "launch": {"capture": self.capture, "obstacle": lambda launch: self.launch_obstacles.get(launch["pid"])},
             "parents": {"supervisors": self.supervisors, "is_main_process": lambda pid: pid == self.main_pid},
-            "jobs": {"move_out_of": lambda unit, pids: self.calls.append(("move", unit, pids))},
+            "job_scopes": {"move_out_of": lambda unit, pids: self.calls.append(("move", unit, pids))},
         }
         replacements["procfs"].update(pids=self.pids, open_files=self.open_files, descriptor_target=self.target)
         replacements["procfs"]["unit_of"] = procfs.unit_of
         for name, functions in replacements.items():
             monkeypatch.setattr(watchdogs, name, types.SimpleNamespace(**functions))
         monkeypatch.setattr(dependents, "procfs", watchdogs.procfs)
-        monkeypatch.setattr(rivals, "detect", self.detect)
+        monkeypatch.setattr(watchdog_detection, "detect", self.detect)
         self.watchdogs = Watchdogs("p2p", self, self)
 
     def add(self, pid, parent=1, command="bash", unit=None, state="S", descriptors=()):
@@ -109,7 +109,7 @@ class Node:
     def restore(self, record):
         self.calls.append(("restore", record["name"]))
         if record.get("broken"):
-            raise RivalError(f"{record['name']} is broken")
+            raise WatchdogError(f"{record['name']} is broken")
 
 
 @pytest.fixture
@@ -187,7 +187,9 @@ def test_ancestors_are_supervisors_and_the_remaining_daemons_are_other_watchdogs
     others = [watchdog(pid=11), watchdog("unit", UNIT)]
     node.detected = [watchdog(name="loop.py", pid=10), watchdog("cron"), watchdog(pid=12, active=False), *others]
     survey = node.watchdogs.survey(20, with_others, False)
-    assert survey == Survey([rivals.of_process(node.ancestors[0])], others if with_others else [], (), {"pid": 20}, [])
+    assert survey == Survey(
+        [watchdog_detection.from_process(node.ancestors[0])], others if with_others else [], (), {"pid": 20}, []
+    )
     assert survey.supervisor_pids == [10] and others[1]["processes"] == [[30, 300]] and "processes" not in others[0]
 
 

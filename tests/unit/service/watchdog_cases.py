@@ -16,9 +16,13 @@ import venv
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import command, launch, procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.original import OriginalStartup
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.original_startup import OriginalStartup
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Action, Watchdogs
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import parents, pausing, rivals
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import (
+    pausing,
+    supervisor_detection,
+    watchdog_detection,
+)
 from ansible_collections.ringrift.p2p.tests.unit import isolation
 
 TIMEOUT = float(os.environ.get("CASE_TIMEOUT", "60"))
@@ -86,7 +90,7 @@ def running(script):
     """Return the PIDs of the interpreters that run a script."""
     processes = filter(None, map(procfs.process, procfs.pids()))
     return [
-        item.pid for item in processes if not item.ended and command.program_name(item.argv, item.executable) == script
+        item.pid for item in processes if not item.exited and command.program_name(item.argv, item.executable) == script
     ]
 
 
@@ -129,7 +133,7 @@ def state(pid):
     ],
 )
 def test_supervisors_are_recognized_by_their_position_and_code(folder, line, names):
-    supervisors = parents.supervisors(start(folder, line), Files())
+    supervisors = supervisor_detection.find_supervisors(start(folder, line), Files())
     assert [command.program_name(process.argv, process.executable) for process in supervisors] == names
 
 
@@ -247,7 +251,7 @@ def test_a_watchdog_that_could_not_be_restored_is_not_disabled(folder, watchdogs
     while "started" not in (folder / "own.log").read_text():
         time.sleep(0.02)
     (folder / "universal_keepalive.py").unlink()
-    with pytest.raises(pausing.RivalError, match="could not be restored"):
+    with pytest.raises(pausing.WatchdogError, match="could not be restored"):
         watchdogs.disable()
     assert procfs.start_ticks(keepalive) and watchdogs.recorded() == []
 
@@ -268,9 +272,9 @@ def test_the_main_process_of_a_container_is_recognized(tmp_path):
 
     for values in ((1, "bash", 0, 1), (7, "python", 1, 2), (5, "python", 1, 9)):
         process(*values)
-    assert [parents.is_main_process(pid, str(tmp_path)) for pid in (1, 7, 5)] == [True, False, False]
+    assert [supervisor_detection.is_main_process(pid, str(tmp_path)) for pid in (1, 7, 5)] == [True, False, False]
     process(1, "docker-init", 0, 1)
-    assert [parents.is_main_process(pid, str(tmp_path)) for pid in (1, 7, 5)] == [True, True, False]
+    assert [supervisor_detection.is_main_process(pid, str(tmp_path)) for pid in (1, 7, 5)] == [True, True, False]
 
 
 def test_the_original_startup_is_stored_privately_and_repeated(folder, tmp_path):
@@ -345,7 +349,7 @@ def test_a_paused_unit_keeps_its_processes_and_its_timer_returns(folder, tmp_pat
     records = pausing.Rivals(
         str(tmp_path / "rivals"), Files(str(tmp_path)), lambda argv: commands.append(argv[1:]) or 0
     )
-    unit = {**rivals.of_process(procfs.process(keepalive)), "kind": "unit", "name": "keep.service"}
+    unit = {**watchdog_detection.from_process(procfs.process(keepalive)), "kind": "unit", "name": "keep.service"}
     unit["processes"] = [[keepalive, procfs.start_ticks(keepalive)]]
     record = records.disable(unit, "r1")
     assert state(keepalive) == "T" and commands[-1] == ["daemon-reload"]
@@ -358,6 +362,6 @@ def test_a_paused_unit_keeps_its_processes_and_its_timer_returns(folder, tmp_pat
 
 def test_a_unit_whose_state_is_unknown_is_not_changed(tmp_path):
     records = pausing.Rivals(str(tmp_path / "rivals"), Files(str(tmp_path)), lambda _argv: 124)
-    with pytest.raises(pausing.RivalError, match="did not report its state"):
+    with pytest.raises(pausing.WatchdogError, match="did not report its state"):
         records.disable({"kind": "unit", "name": "keep.service", "location": "/x", "line": None})
     assert list(tmp_path.iterdir()) == []

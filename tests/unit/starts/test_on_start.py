@@ -11,8 +11,8 @@ import re
 import subprocess
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import on_start
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.actions import ActionKind, find_actions
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import on_start_edit
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.command_actions import ActionKind, find_actions
 from ansible_collections.ringrift.p2p.tests.unit.starts import on_start_script
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -67,12 +67,14 @@ def run(text: str, shell: str, folder: pathlib.Path, isolation: list[str]) -> tu
 
 
 def parses(text: str) -> bool:
-    done = subprocess.run(on_start.checker(text), input=text, capture_output=True, encoding="utf-8", check=False)
+    done = subprocess.run(
+        on_start_edit.syntax_check_command(text), input=text, capture_output=True, encoding="utf-8", check=False
+    )
     return done.returncode == 0
 
 
 @pytest.mark.parametrize("shell", ["bash", "sh"])
-def test_after_a_container_restart_our_orchestrator_runs_and_all_other_commands_have_run(
+def test_after_a_container_restart_the_managed_orchestrator_and_all_other_commands_run(
     shell: str, tmp_path: pathlib.Path, isolation: list[str]
 ) -> None:
     script = on_start_script.script(shell)
@@ -80,7 +82,7 @@ def test_after_a_container_restart_our_orchestrator_runs_and_all_other_commands_
     status, before, name = run(script, shell, tmp_path / "before", isolation)
     # Before the edit, the script kills what runs, starts its own orchestrator and renames the node.
     assert (status, name) == (0, "C.30274242") and {"killed", "bare start"} <= set(before)
-    edited = on_start.edit(script, HOOK)
+    edited = on_start_edit.edit(script, HOOK)
     assert edited.refusals == [] and parses(edited.text)
     (tmp_path / "after").mkdir()
     status, after, name = run(edited.text, shell, tmp_path / "after", isolation)
@@ -97,8 +99,8 @@ def test_after_a_container_restart_our_orchestrator_runs_and_all_other_commands_
 
 def test_only_the_lines_of_a_start_change() -> None:
     script = on_start_script.script("bash").splitlines()
-    lines = on_start.edit("\n".join(script), HOOK).text.splitlines()
-    first, last = lines.index(on_start.BLOCK_BEGIN), lines.index(on_start.BLOCK_END)
+    lines = on_start_edit.edit("\n".join(script), HOOK).text.splitlines()
+    first, last = lines.index(on_start_edit.BLOCK_BEGIN), lines.index(on_start_edit.BLOCK_END)
     assert first == 1
     changed = [(old, new) for old, new in zip(script, lines[:first] + lines[last + 1 :]) if old != new]
     assert len(lines) == len(script) + last + 1 - first and len(changed) == 5
@@ -110,7 +112,7 @@ def test_the_managed_orchestrator_starts_even_if_the_script_fails_first(
     tmp_path: pathlib.Path, isolation: list[str]
 ) -> None:
     text = f"set -e\necho first >> $JOURNAL\nfalse\n{START_COMMAND} &\n"
-    status, journal, _name = run(on_start.edit(text, HOOK).text, "sh", tmp_path, isolation)
+    status, journal, _name = run(on_start_edit.edit(text, HOOK).text, "sh", tmp_path, isolation)
     assert (status, journal) == (1, ["first", "ours"])
 
 
@@ -139,10 +141,10 @@ def test_the_managed_orchestrator_starts_even_if_the_script_fails_first(
     ],
 )
 def test_the_managed_start_replaces_the_original_one(text: str, expected: str) -> None:
-    edited = on_start.edit(text, HOOK, ["RINGRIFT_IS_COORDINATOR"])
-    assert edited.refusals == [] and edited.text.partition(on_start.BLOCK_END + "\n")[2] == expected
+    edited = on_start_edit.edit(text, HOOK, ["RINGRIFT_IS_COORDINATOR"])
+    assert edited.refusals == [] and edited.text.partition(on_start_edit.BLOCK_END + "\n")[2] == expected
     assert parses("#!/bin/bash\n" + edited.text)
-    assert on_start.edit(edited.text, HOOK, ["RINGRIFT_IS_COORDINATOR"]).text == edited.text
+    assert on_start_edit.edit(edited.text, HOOK, ["RINGRIFT_IS_COORDINATOR"]).text == edited.text
 
 
 @pytest.mark.parametrize(
@@ -153,7 +155,7 @@ def test_the_managed_start_replaces_the_original_one(text: str, expected: str) -
     ],
 )
 def test_without_a_block_a_start_is_only_removed(text: str, expected: str) -> None:
-    assert on_start.edit(text) == (expected, [])
+    assert on_start_edit.edit(text) == (expected, [])
 
 
 @pytest.mark.parametrize(
@@ -174,7 +176,7 @@ def test_without_a_block_a_start_is_only_removed(text: str, expected: str) -> No
     ],
 )
 def test_commands_that_start_nothing_are_unchanged(text: str) -> None:
-    assert on_start.edit(text, switched_off=["RINGRIFT_IS_COORDINATOR"]) == (text, [])
+    assert on_start_edit.edit(text, switched_off=["RINGRIFT_IS_COORDINATOR"]) == (text, [])
 
 
 @pytest.mark.parametrize(
@@ -187,7 +189,7 @@ def test_commands_that_start_nothing_are_unchanged(text: str) -> None:
     ],
 )
 def test_a_start_that_cannot_be_replaced_is_reported_and_nothing_changes(text: str, line: int, reason: str) -> None:
-    edited = on_start.edit(text + "pkill -f p2p_orchestrator\n", HOOK)
+    edited = on_start_edit.edit(text + "pkill -f p2p_orchestrator\n", HOOK)
     assert edited.text == text + "pkill -f p2p_orchestrator\n"
     (refusal,) = edited.refusals
     assert refusal.startswith(f"line {line}: ") and reason in refusal.partition("; ")[0]
@@ -195,7 +197,7 @@ def test_a_start_that_cannot_be_replaced_is_reported_and_nothing_changes(text: s
 
 
 def test_a_refusal_shows_the_line_without_its_token() -> None:
-    (refusal,) = on_start.edit(f"if {BARE} --auth-token correct-horse-battery; then :; fi\n").refusals
+    (refusal,) = on_start_edit.edit(f"if {BARE} --auth-token correct-horse-battery; then :; fi\n").refusals
     assert "--auth-token" in refusal and "correct-horse" not in refusal
 
 
@@ -205,26 +207,26 @@ def test_called_scripts_are_classified_by_their_content() -> None:
         "/w/p2p.sh": "python3 scripts/p2p_orchestrator.py\n",
     }
 
-    edited = on_start.edit("/w/p2p.sh &\n", read=scripts.get)
+    edited = on_start_edit.edit("/w/p2p.sh &\n", read=scripts.get)
     assert edited.text == ": & # ringrift.p2p disabled: /w/p2p.sh &\n"
-    assert "all.sh" in on_start.edit("bash /w/all.sh\n", read=scripts.get).refusals[0].partition("; ")[0]
+    assert "all.sh" in on_start_edit.edit("bash /w/all.sh\n", read=scripts.get).refusals[0].partition("; ")[0]
 
 
 @pytest.mark.parametrize("ends", [1, -1])
 def test_a_script_with_crlf_line_endings_stays_valid(ends: int) -> None:
     text = f"#!/bin/bash\ncd /srv\n{START_COMMAND} &\necho ready\n".replace("\n", "\r\n", ends)
-    edited = on_start.edit(text, HOOK).text
+    edited = on_start_edit.edit(text, HOOK).text
     assert subprocess.run(["bash", "-n"], input=edited.encode(), check=False).returncode == 0
-    assert on_start.edit(edited, HOOK).text == edited and edited.endswith(text[text.index("echo") :])
+    assert on_start_edit.edit(edited, HOOK).text == edited and edited.endswith(text[text.index("echo") :])
 
 
 def test_the_block_comes_first_and_can_be_removed() -> None:
-    first = on_start.edit("#!/bin/sh\necho x\n", "one\n").text
-    assert first == f"#!/bin/sh\n{on_start.BLOCK_BEGIN}\none\n{on_start.BLOCK_END}\necho x\n"
-    assert on_start.edit(first, "two\n").text == first.replace("one", "two")
-    assert on_start.edit(first).text == "#!/bin/sh\necho x\n"
-    assert on_start.edit("", "one\n").text == f"{on_start.BLOCK_BEGIN}\none\n{on_start.BLOCK_END}\n"
-    assert on_start.edit("#!/bin/sh", "one\n").text.startswith("#!/bin/sh\n# BEGIN")
+    first = on_start_edit.edit("#!/bin/sh\necho x\n", "one\n").text
+    assert first == f"#!/bin/sh\n{on_start_edit.BLOCK_BEGIN}\none\n{on_start_edit.BLOCK_END}\necho x\n"
+    assert on_start_edit.edit(first, "two\n").text == first.replace("one", "two")
+    assert on_start_edit.edit(first).text == "#!/bin/sh\necho x\n"
+    assert on_start_edit.edit("", "one\n").text == f"{on_start_edit.BLOCK_BEGIN}\none\n{on_start_edit.BLOCK_END}\n"
+    assert on_start_edit.edit("#!/bin/sh", "one\n").text.startswith("#!/bin/sh\n# BEGIN")
 
 
 @pytest.mark.parametrize(
@@ -238,7 +240,7 @@ def test_the_block_comes_first_and_can_be_removed() -> None:
     ],
 )
 def test_a_script_is_checked_by_its_own_shell(first: str, shell: str) -> None:
-    assert on_start.checker(first + "\n") == [shell, "-n"]
+    assert on_start_edit.syntax_check_command(first + "\n") == [shell, "-n"]
 
 
 PIECES = (
@@ -253,11 +255,11 @@ PIECES = (
 @given(st.lists(st.sampled_from(PIECES), max_size=14))
 def test_a_valid_script_stays_valid_and_starts_nothing_else(pieces: list[str]) -> None:
     text = "#!/bin/bash\n" + "".join(pieces) + "\n"
-    edited = on_start.edit(text, HOOK)
+    edited = on_start_edit.edit(text, HOOK)
     if edited.refusals:
         assert edited.text == text
         return
-    assert on_start.edit(edited.text, HOOK).text == edited.text
+    assert on_start_edit.edit(edited.text, HOOK).text == edited.text
     assert [action for action, _command in find_actions(edited.text) if action.kind == ActionKind.START] == []
     if parses(text):
         assert parses(edited.text), edited.text

@@ -17,7 +17,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import actions, pausing, rivals
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import command_actions, pausing, watchdog_detection
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -38,7 +38,7 @@ UNIT = (
 
 
 def does(command: str) -> list[tuple[str, str]]:
-    return [(action.kind.value, action.name) for action, _command in actions.find_actions(command)]
+    return [(action.kind.value, action.name) for action, _command in command_actions.find_actions(command)]
 
 
 @pytest.mark.parametrize(
@@ -129,13 +129,13 @@ def test_commands_that_only_read_are_not_watchdogs(command: str) -> None:
 @settings(derandomize=True, max_examples=200, deadline=None)
 @given(st.text(max_size=80))
 def test_any_text_can_be_read(text: str) -> None:
-    assert all(act.name and item.line >= 1 for act, item in actions.find_actions(text))
-    assert actions.find_actions(f"python3 -c {shlex.quote(text)}") is not None
+    assert all(act.name and item.line >= 1 for act, item in command_actions.find_actions(text))
+    assert command_actions.find_actions(f"python3 -c {shlex.quote(text)}") is not None
 
 
 def test_keepalive_loops_are_recognized() -> None:
     def loop(text: str, shell: str = "bash") -> str | None:
-        return rivals.keepalive_loop([shell, "-c", text])
+        return watchdog_detection.keepalive_loop([shell, "-c", text])
 
     keeps = "while true; do pgrep -f p2p_orchestrator.py || python3 p2p_orchestrator.py & sleep 60; done"
     assert loop(keeps) == "p2p_orchestrator.py"
@@ -217,12 +217,12 @@ def contents(root: Path) -> dict[str, t.Any]:
     }
 
 
-def detect(root: Path) -> list[rivals.Rival]:
-    return rivals.detect(Files(str(root), "/root"), procfs_at=str(root / "proc"))
+def detect(root: Path) -> list[watchdog_detection.Watchdog]:
+    return watchdog_detection.detect(Files(str(root), "/root"), proc_root=str(root / "proc"))
 
 
-def active(root: Path) -> list[rivals.Rival]:
-    return rivals.to_pause(detect(root))
+def active(root: Path) -> list[watchdog_detection.Watchdog]:
+    return watchdog_detection.select_to_pause(detect(root))
 
 
 def where(found: t.Iterable[t.Mapping[str, t.Any]]) -> list[tuple[t.Any, ...]]:
@@ -259,7 +259,7 @@ def test_a_user_unit_is_reported_for_its_user_to_disable(host: Path, tmp_path: P
     (folder / "default.target.wants/node.service").symlink_to("../node.service")
     (found,) = [item for item in active(host) if item["name"] == "node.service"]
     assert (found["kind"], found["location"]) == ("unit", "/home/ubuntu/.config/systemd/user/node.service")
-    with pytest.raises(pausing.RivalError, match="systemctl --user disable --now node.service"):
+    with pytest.raises(pausing.WatchdogError, match="systemctl --user disable --now node.service"):
         pausing.Rivals(str(tmp_path / "records"), Files(str(host), "/root")).disable(found)
 
 
@@ -309,7 +309,7 @@ def test_restoring_brings_back_every_byte(host: Path, tmp_path: Path) -> None:
         act.disable(rival)
     assert where(active(host)) == []
     disabled = contents(host)
-    assert disabled["etc/crontab"][0].decode().splitlines()[3].startswith(rivals.MARKER)
+    assert disabled["etc/crontab"][0].decode().splitlines()[3].startswith(watchdog_detection.DISABLED_MARKER)
     assert disabled["etc/systemd/system/ringrift-resilience.service"][0] == "/dev/null"
     assert disabled["etc/systemd/system/ringrift-supervisor.service"][0] == "/dev/null"
     assert {name for name in before if before[name] != disabled.get(name)} == {
@@ -379,7 +379,7 @@ def test_two_commands_on_one_line_are_one_watchdog(host: Path, tmp_path: Path) -
 def test_a_command_that_cannot_be_replaced_is_reported_and_stays(host: Path, tmp_path: Path) -> None:
     (host / "etc/cron.hourly/watch").write_text("#!/bin/sh\nX=`python3 p2p_watchdog.py`\n")
     (found,) = [item for item in active(host) if item["location"] == "/etc/cron.hourly/watch"]
-    with pytest.raises(pausing.RivalError, match=r"/etc/cron.hourly/watch:2: .*by hand"):
+    with pytest.raises(pausing.WatchdogError, match=r"/etc/cron.hourly/watch:2: .*by hand"):
         acting(host, tmp_path).disable(found)
     assert not (tmp_path / "records").exists()
 
@@ -392,7 +392,7 @@ def test_a_users_link_is_not_followed(host: Path, tmp_path: Path) -> None:
     (host / "root/.bashrc").symlink_to("real")
     os.lchown(host / "root/.bashrc", 4711, 4711)
     (host / "root/real").chmod(0o644)
-    with pytest.raises(pausing.RivalError, match=r"/root/\.bashrc: .*link"):
+    with pytest.raises(pausing.WatchdogError, match=r"/root/\.bashrc: .*link"):
         acting(host, tmp_path).disable(found)
     assert (host / "root/real").read_text() == BASHRC
     os.lchown(host / "root/.bashrc", 0, 0)
@@ -406,7 +406,9 @@ def test_paused_and_disabled_watchdogs_are_recorded_differently(host: Path, tmp_
     act.disable(good)
     for rival in resting:
         act.disable(rival, "run 1")
-    assert where(rivals.paused(str(tmp_path / "records"))) == where({**rival, "active": False} for rival in resting)
+    assert where(watchdog_detection.paused_watchdogs(str(tmp_path / "records"))) == where(
+        {**rival, "active": False} for rival in resting
+    )
     assert {record["run"] for record in act.recorded() if record["paused"]} == {"run 1"}
     assert [record["location"] for record in act.recorded() if not record["paused"]] == [good["location"]]
 
@@ -419,7 +421,7 @@ def test_a_paused_watchdog_can_be_disabled_permanently_and_still_restored(host: 
     resting = contents(host)
     for record in act.recorded():
         act.keep_disabled(record)
-    assert rivals.paused(str(tmp_path / "records")) == [] and contents(host) == resting
+    assert watchdog_detection.paused_watchdogs(str(tmp_path / "records")) == [] and contents(host) == resting
     for record in act.recorded():
         act.restore(record)
     assert contents(host) == before
@@ -436,7 +438,7 @@ def test_the_record_of_a_run_that_was_killed_before_any_change_does_no_harm(
         acting(host, tmp_path).disable(rival, "run 1")
         os._exit(0)
     assert os.waitpid(child, 0)[1] == signal.SIGKILL
-    assert contents(host) == before and len(rivals.paused(str(tmp_path / "records"))) == 1
+    assert contents(host) == before and len(watchdog_detection.paused_watchdogs(str(tmp_path / "records"))) == 1
     act = acting(host, tmp_path)
     act.restore(act.recorded()[0])
     assert contents(host) == before and act.recorded() == []
@@ -446,13 +448,16 @@ def test_broken_records_are_skipped(tmp_path: Path) -> None:
     (tmp_path / "a.json").write_text("{")
     (tmp_path / "b.json").write_text("[]")
     (tmp_path / "c.json").write_text(json.dumps({"kind": "unit", "name": "n", "location": "/l", "line": None}))
-    assert rivals.paused(str(tmp_path)) == [] and rivals.paused(str(tmp_path / "nothing")) == []
+    assert (
+        watchdog_detection.paused_watchdogs(str(tmp_path)) == []
+        and watchdog_detection.paused_watchdogs(str(tmp_path / "nothing")) == []
+    )
 
 
 def test_files_that_the_caller_writes_are_skipped(host: Path) -> None:
     left = {"/etc/systemd/system/ringrift-supervisor.service", "/etc/crontab"}
     names = {item["location"] for item in active(host)} - {
-        item["location"] for item in rivals.to_pause(detect(host), left)
+        item["location"] for item in watchdog_detection.select_to_pause(detect(host), left)
     }
     assert names == {"/lib/systemd/system/ringrift-supervisor.service", "/etc/crontab"}
 
@@ -470,18 +475,20 @@ def test_a_line_that_has_moved_is_still_disabled(host: Path, tmp_path: Path) -> 
     rival = next(item for item in detect(host) if item["line"] == 4)
     (host / "etc/crontab").write_text("# one line more\n" + CRONTAB)
     acting(host, tmp_path).disable(rival)
-    assert (host / "etc/crontab").read_text().splitlines()[4] == rivals.MARKER + CRONTAB.splitlines()[3]
+    assert (host / "etc/crontab").read_text().splitlines()[
+        4
+    ] == watchdog_detection.DISABLED_MARKER + CRONTAB.splitlines()[3]
 
 
 def test_a_broken_record_is_reported(host: Path, tmp_path: Path) -> None:
     records = tmp_path / "records"
     records.mkdir()
     (records / "x.json").write_text("{")
-    with pytest.raises(pausing.RivalError, match=r"x\.json"):
+    with pytest.raises(pausing.WatchdogError, match=r"x\.json"):
         acting(host, tmp_path).recorded()
     (records / "x.json").write_text(json.dumps({"kind": "unit", "name": "n", "location": "/l"}))
     act = acting(host, tmp_path)
-    with pytest.raises(pausing.RivalError, match="lacks"):
+    with pytest.raises(pausing.WatchdogError, match="lacks"):
         act.restore(act.recorded()[0])
 
 
@@ -489,8 +496,8 @@ def test_a_manager_process_is_killed_and_restored(tmp_path: Path) -> None:
     script = tmp_path / "p2p_supervisor.py"
     script.write_text("import time\nprint('up', flush=True)\ntime.sleep(600)\n")
 
-    def mine() -> list[rivals.Rival]:
-        return [item for item in rivals.detect(Files("/nonexistent")) if item["location"] == str(script)]
+    def mine() -> list[watchdog_detection.Watchdog]:
+        return [item for item in watchdog_detection.detect(Files("/nonexistent")) if item["location"] == str(script)]
 
     environment = {"PATH": os.environ["PATH"], "RINGRIFT_NODE_ID": "here"}
     argv = [sys.executable, "p2p_supervisor.py", "60"]
@@ -533,7 +540,9 @@ def test_a_shell_that_runs_a_command_is_one_watchdog(tmp_path: Path, monkeypatch
                 pass
 
         monkeypatch.setattr("time.sleep", goes_on)
-        found = [item["pid"] for item in rivals.detect(Files("/nonexistent")) if item["location"] == str(script)]
+        found = [
+            item["pid"] for item in watchdog_detection.detect(Files("/nonexistent")) if item["location"] == str(script)
+        ]
         os.kill(forked, signal.SIGKILL)
         parent.kill()
     assert found == [parent.pid]
@@ -546,8 +555,12 @@ def test_a_process_of_the_training_pipeline_is_reported_but_not_killed(name: str
     with subprocess.Popen([sys.executable, str(script)], stdout=subprocess.PIPE) as process:
         assert process.stdout is not None
         process.stdout.readline()
-        (found,) = [item for item in rivals.detect(Files("/nonexistent")) if item["location"] == str(script)]
-        assert (found["kind"], found["active"]) == ("pipeline", False) and rivals.to_pause([found]) == []
+        (found,) = [
+            item for item in watchdog_detection.detect(Files("/nonexistent")) if item["location"] == str(script)
+        ]
+        assert (found["kind"], found["active"]) == ("pipeline", False) and watchdog_detection.select_to_pause(
+            [found]
+        ) == []
         process.kill()
 
 

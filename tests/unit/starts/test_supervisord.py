@@ -9,8 +9,8 @@ import pathlib
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import reader
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.found import coordinator_settings
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import discovery
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms import coordinator_settings
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.supervisord import read_supervisord
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
 from hypothesis import given, settings
@@ -80,7 +80,7 @@ directory=%(ENV_HOME)s/ringrift/ai-service
 command=/usr/bin/python3 scripts/p2p_orchestrator.py --node-id alpha-1
 """
     files = planted(tmp_path, {"/etc/supervisord.conf": text})
-    found = reader.read(files, "ringrift-p2p", False, None, {"/etc/supervisord.conf": 1})
+    found = discovery.discover(files, "ringrift-p2p", False, None, {"/etc/supervisord.conf": 1})
     (mechanism,) = found.mechanisms
     assert mechanism.start and (mechanism.start.directory, mechanism.active) == ("/root/ringrift/ai-service", True)
     assert coordinator_settings(found.coordinator) == [

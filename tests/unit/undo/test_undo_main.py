@@ -11,7 +11,7 @@ from unittest import mock
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.written import STATE_FOLDER
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation.managed_files import STATE_FOLDER
 from ansible_collections.ringrift.p2p.plugins.module_utils._undo import program
 from ansible_collections.ringrift.p2p.tests.safety.simulated_node import Process
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import BROKEN, RecordedNode

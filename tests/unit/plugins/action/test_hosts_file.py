@@ -183,7 +183,7 @@ def test_values_from_templates_become_plain_values():
     class TaggedNumber(int):
         """Stands for a number with tags."""
 
-    found = _settings.plain({wrap_var("a"): [wrap_var("b"), TaggedNumber(3), True, None, 1.5]})
+    found = _settings.to_builtin({wrap_var("a"): [wrap_var("b"), TaggedNumber(3), True, None, 1.5]})
     assert found == {"a": ["b", 3, True, None, 1.5]}
     assert [item.__class__ for item in found["a"]] == [str, int, bool, None.__class__, float]
     assert next(iter(found)).__class__ is str

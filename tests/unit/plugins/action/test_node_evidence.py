@@ -79,10 +79,10 @@ def test_evidence_of_the_maximum_size_is_kept(tmp_path):
     line = "é an ordinary line\x1b[0m\n"
     texts = [{"name": f"log-{number}.txt", "source": "x", "text": ""} for number in range(10)]
     for item in texts:
-        item["text"] = line * (evidence.LIMIT // 10 // len(json.dumps(line)))
+        item["text"] = line * (evidence.MAX_EVIDENCE_BYTES // 10 // len(json.dumps(line)))
     (tmp_path / "said").write_text(json.dumps({"changed": False, "evidence": {"texts": texts, "missing": {}}}))
     answer = asked(tmp_path, {"n1": saying(tmp_path, "n1", f"cat {tmp_path}/said")})[0]["n1"]
-    assert answer["missing"] == [] and 0 < answer["bytes"] < evidence.LIMIT
+    assert answer["missing"] == [] and 0 < answer["bytes"] < evidence.MAX_EVIDENCE_BYTES
 
 
 def test_invalid_evidence_is_not_written_and_fails_no_task(tmp_path):
@@ -106,7 +106,7 @@ def action(folder):
 
 
 def test_a_slow_node_is_abandoned_after_the_time_limit(tmp_path, monkeypatch):
-    monkeypatch.setattr(_evidence, "SECONDS", 0.3)
+    monkeypatch.setattr(_evidence, "TIMEOUT", 0.3)
     monkeypatch.setattr(ModuleAction, "run", lambda *_arguments: time.sleep(600))
     answer = action(tmp_path / "evidence").run()
     assert "0.3 s" in answer["missing"][0] and answer["path"] is None

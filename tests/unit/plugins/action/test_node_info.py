@@ -17,15 +17,15 @@ import typing as t
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import node_info
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import table
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _controller
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import probe_runner
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _task_context
 
 
 @pytest.fixture(name="said", scope="module")
 def fixture_said(tmp_path_factory: pytest.TempPathFactory) -> dict[str, t.Any]:
     root = tmp_path_factory.mktemp("root")
     (root / "proc").mkdir()
-    return table.observe({"node_id": "a", "port": 1}, Files(str(root), "/root"))
+    return probe_runner.observe({"node_id": "a", "port": 1}, Files(str(root), "/root"))
 
 
 def test_only_the_observation_in_a_response_is_returned(said: dict[str, t.Any]) -> None:
@@ -38,7 +38,7 @@ def test_only_the_observation_in_a_response_is_returned(said: dict[str, t.Any]) 
         "invocation": {"module_args": {}},
         "changed": True,
     }
-    assert set(node_info.checked(answer, "a")) == {"observation"}
+    assert set(node_info.validate_response(answer, "a")) == {"observation"}
 
 
 @pytest.mark.parametrize(
@@ -54,21 +54,21 @@ def test_only_the_observation_in_a_response_is_returned(said: dict[str, t.Any]) 
     ],
 )
 def test_an_invalid_response_is_reported_as_invalid(answer: dict[str, t.Any], result: dict[str, t.Any]) -> None:
-    assert node_info.checked(answer, "a") == result
+    assert node_info.validate_response(answer, "a") == result
 
 
-def test_time_and_memory_of_an_answer_are_limited() -> None:
+def test_time_and_memory_for_a_response_are_limited() -> None:
     started = time.monotonic()
-    with pytest.raises(node_info.LimitExceeded, match="within 0.6 s"), node_info.bounded(0.6, 1 << 40):
+    with pytest.raises(node_info.LimitExceeded, match="within 0.6 s"), node_info.limit_resources(0.6, 1 << 40):
         time.sleep(30)
     assert time.monotonic() - started < 25
     held: list[bytes] = []
-    with pytest.raises(node_info.LimitExceeded, match="16 MiB"), node_info.bounded(30, 16 << 20):
+    with pytest.raises(node_info.LimitExceeded, match="16 MiB"), node_info.limit_resources(30, 16 << 20):
         while len(held) < 2000:
             held.append(b"x" * (1 << 20))
             time.sleep(0.005)
     assert len(held) < 500
-    with node_info.bounded(0.1, 0):
+    with node_info.limit_resources(0.1, 0):
         pass
     time.sleep(0.5)
 
@@ -173,7 +173,7 @@ def test_manipulated_nodes_set_no_variables_and_do_not_end_the_run(tmp_path: pat
 
 def test_the_final_check_does_not_wait_for_nodes_that_stay_disconnected():
     begun = {"scope": ["a", "b", "c"], "expected": ["a", "b", "c", "outside", "out before"]}
-    assert _controller.waited_for({"p2p_begun": begun}) == begun["expected"]
+    assert _task_context.expected_nodes({"p2p_begun": begun}) == begun["expected"]
     judged = {"before": {"state": {"connected_ids": ["a", "b", "outside"]}}}
     end = {"p2p_begun": begun, "p2p_judged": judged, "p2p_end": {"expected": ["a", "b"]}}
-    assert _controller.waited_for(end) == ["a", "b", "outside"]
+    assert _task_context.expected_nodes(end) == ["a", "b", "outside"]

@@ -33,7 +33,9 @@ def test_the_program_responds_like_the_module_and_runs_nothing_from_its_working_
         check=False,
     )
     answer = json.loads(node_info.module_output({"stdout": done.stdout, "stderr": done.stderr, "rc": done.returncode}))
-    assert node_info.checked(answer, arguments["node_id"])["observation"]["addresses"] is not None, done.stderr
+    assert node_info.validate_response(answer, arguments["node_id"])["observation"]["addresses"] is not None, (
+        done.stderr
+    )
 
 
 def test_a_node_with_full_disks_can_be_checked(tmp_path: pathlib.Path) -> None:

@@ -15,7 +15,7 @@ import sys
 import pytest
 from ansible import constants
 from ansible_collections.ringrift.p2p.plugins.inventory import distributed_hosts
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _cluster_file
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
 
 ROOT = pathlib.Path(__file__).parents[4]
 
@@ -49,7 +49,7 @@ hosts:
 
 
 def hosts(text=HOSTS):
-    return _cluster_file.parse(text, "hosts.yaml")["hosts"]
+    return _parser.parse(text, "hosts.yaml")["hosts"]
 
 
 def ansible(folder, *arguments, **environment):

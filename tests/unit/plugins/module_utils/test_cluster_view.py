@@ -6,8 +6,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import (
-    Watch,
-    judge,
+    ClusterMonitor,
+    evaluate_cluster,
     reduce_sample,
     view_from_samples,
 )
@@ -223,7 +223,7 @@ class TestView:
     def test_whatever_a_node_sends_is_read(self, bodies):
         seen = view_from_samples("a", [sample(float(time), body) for time, body in enumerate(bodies)])
         assert seen["samples"] == len(bodies)
-        judge({"a": seen}, ["a", "b"], ["a", "b"])
+        evaluate_cluster({"a": seen}, ["a", "b"], ["a", "b"])
 
 
 NAMES = "abcde"
@@ -245,7 +245,7 @@ VIEWS = st.fixed_dictionaries(
 
 class TestJudge:
     def test_whole(self):
-        state = judge(whole(), "abc", "abc")
+        state = evaluate_cluster(whole(), "abc", "abc")
         assert (state["connected"], state["expected"], state["missing"]) == (3, 3, [])
         assert state["leader"] == "a" and state["leader_agreed"]
         assert state["quorum"] == {"voters": 3, "alive": 3, "alive_ids": ["a", "b", "c"], "majority": 2, "ok": True}
@@ -262,44 +262,46 @@ class TestJudge:
     def test_answering_alone_is_not_connected(self):
         views = whole()
         views["d"] = view("d", "a", moved="abc")
-        assert judge(views, "abcd", "abc")["missing"] == ["d"]
+        assert evaluate_cluster(views, "abcd", "abc")["missing"] == ["d"]
 
     def test_a_node_that_only_others_hear_is_connected_and_no_living_voter(self):
         views = whole("abcd")
         views["d"] = view("d", answers=False)
-        state = judge(views, "abcd", "abcd")
+        state = evaluate_cluster(views, "abcd", "abcd")
         assert state["missing"] == [] and state["nodes"]["d"]["seen_by"] == ["a", "b", "c"]
         assert state["quorum"]["alive_ids"] == ["a", "b", "c"]
-        assert judge(views, "abcd", "abcd", without="d")["missing"] == ["d"]
+        assert evaluate_cluster(views, "abcd", "abcd", without="d")["missing"] == ["d"]
 
     def test_a_node_that_was_not_asked_stands_on_the_others_records(self):
         views = whole("abcd")
         del views["d"]
-        state = judge(views, "abcde", "abc")
+        state = evaluate_cluster(views, "abcde", "abc")
         assert state["missing"] == ["e"] and state["nodes"]["d"]["answers"] is None
 
     def test_records_of_a_node_that_is_down_prove_nothing(self):
         views = {"a": view("a", moved="b"), "b": view("b", moved="a", answers=False)}
-        assert judge(views, "ab", "ab")["quorum"]["alive_ids"] == []
-        assert "a" not in judge(views, "ab", "ab")["connected_ids"]
+        assert evaluate_cluster(views, "ab", "ab")["quorum"]["alive_ids"] == []
+        assert "a" not in evaluate_cluster(views, "ab", "ab")["connected_ids"]
 
     def test_majority_is_of_all_voters_of_the_file(self):
         views = whole("abc")
-        state = judge(views, "abc", "abcdef")
+        state = evaluate_cluster(views, "abc", "abcdef")
         assert state["quorum"]["majority"] == 4 and state["quorum"]["alive"] == 3 and not state["quorum"]["ok"]
 
     def test_a_voter_that_does_not_vote_is_connected_and_no_part_of_the_quorum(self):
         views = whole("abcd")
         views["c"] = view("c", "b", moved="abd", voting=False)
-        state = judge(views, "abcd", "abc")
+        state = evaluate_cluster(views, "abcd", "abc")
         assert state["connected"] == 4 and state["quorum"]["alive_ids"] == ["a", "b"] and state["leader_agreed"]
         # What a worker says of itself is nothing to the quorum, and real orchestrators say nothing.
-        assert judge(dict(views, c=view("c", moved="abd", voting=None)), "abcd", "abc")["quorum"]["alive"] == 3
+        assert (
+            evaluate_cluster(dict(views, c=view("c", moved="abd", voting=None)), "abcd", "abc")["quorum"]["alive"] == 3
+        )
 
     def test_without_counts_as_down_for_itself_and_as_a_witness(self):
         views = {"a": view("a", moved="bc"), "b": view("b", moved="a", still="c"), "c": view("c", moved="a", still="b")}
-        assert judge(views, "abc", "abc")["quorum"]["alive"] == 3
-        assert judge(views, "abc", "abc", ["a"])["quorum"]["alive"] == 0
+        assert evaluate_cluster(views, "abc", "abc")["quorum"]["alive"] == 3
+        assert evaluate_cluster(views, "abc", "abc", ["a"])["quorum"]["alive"] == 0
 
     @pytest.mark.parametrize(
         ("change", "leader"),
@@ -314,27 +316,27 @@ class TestJudge:
         views = whole()
         for name, parts in change.items():
             views[name] = view(name, parts.pop("leader"), moved=[other for other in "abc" if other != name], **parts)
-        state = judge(views, "abc", "abc")
+        state = evaluate_cluster(views, "abc", "abc")
         assert not state["leader_agreed"] and state["leader"] == leader
 
     def test_a_worker_that_calls_itself_leader_breaks_the_agreement(self):
         views = whole("abcd")
         views["d"]["role"] = "leader"
-        assert not judge(views, "abcd", "abc")["leader_agreed"]
+        assert not evaluate_cluster(views, "abcd", "abc")["leader_agreed"]
 
     def test_a_dead_voter_does_not_take_part_in_the_agreement(self):
         views = whole()
         views["c"] = view("c", "b", answers=False)
-        state = judge(views, "abc", "abc")
+        state = evaluate_cluster(views, "abc", "abc")
         assert state["leader_agreed"] and state["quorum"]["alive_ids"] == ["a", "b"]
 
     def test_the_only_node_of_all_needs_no_witness(self):
-        assert judge({"a": view("a")}, "a", "a")["connected"] == 1
+        assert evaluate_cluster({"a": view("a")}, "a", "a")["connected"] == 1
 
     @settings(derandomize=True, max_examples=200, deadline=None)
     @given(VIEWS, st.sampled_from(NAMES))
     def test_counting_a_node_as_down_never_adds_a_voter(self, views, down):
-        now, without = judge(views, NAMES, NAMES), judge(views, NAMES, NAMES, [down])
+        now, without = evaluate_cluster(views, NAMES, NAMES), evaluate_cluster(views, NAMES, NAMES, [down])
         assert set(without["quorum"]["alive_ids"]) <= set(now["quorum"]["alive_ids"]) - {down}
         assert now["quorum"]["ok"] == (len(now["quorum"]["alive_ids"]) >= 3)
         for name in now["quorum"]["alive_ids"]:
@@ -366,14 +368,14 @@ class TestWatch:
             }
 
     def test_one_sample_proves_nothing(self):
-        watch = Watch("abc", "abc")
+        watch = ClusterMonitor("abc", "abc")
         states = [watch.add(one) for one in self.rounds(4)]
         assert [state["healthy"] for state in states] == [False, True, True, True]
         assert [state["stable_for"] for state in states] == [0.0, 0.0, 1.0, 2.0]
         assert states[0]["reason"] and states[3]["reason"] is None and states[3]["samples"] == 4
 
     def test_a_heartbeat_that_stops_is_noticed_when_the_window_has_passed(self):
-        watch = Watch("abc", "abc", window=3)
+        watch = ClusterMonitor("abc", "abc", window=3)
         states = [
             watch.add(one) for one in self.rounds(12, beat=lambda name, time: min(time, 5) if name == "c" else time)
         ]
@@ -381,13 +383,13 @@ class TestWatch:
         assert "missing: c" in states[11]["reason"]
 
     def test_the_window_is_spanned_in_full(self):
-        watch = Watch("abc", "abc", window=2.5)
+        watch = ClusterMonitor("abc", "abc", window=2.5)
         for one in self.rounds(10):
             watch.add(one)
         assert watch.views()["a"]["window"] == 3.0
 
     def test_a_change_of_leader_starts_the_count_again(self):
-        watch = Watch("abc", "abc")
+        watch = ClusterMonitor("abc", "abc")
         states = [watch.add(one) for one in self.rounds(8, leader=lambda time: "a" if time < 4 else "b")]
         assert [state["stable_for"] for state in states] == [0.0, 0.0, 1.0, 2.0, 0.0, 1.0, 2.0, 3.0]
         assert states[-1]["leaders_seen"] == ["a", "b"]

@@ -16,7 +16,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import follo
 @pytest.fixture
 def orchestrator(monkeypatch):
     """Run a server that reports the first of its `leaders`, and moves on to the next one with each reset."""
-    monkeypatch.setattr(follower, "INTERVAL", 0.01)
+    monkeypatch.setattr(follower, "POLL_INTERVAL", 0.01)
     monkeypatch.setattr(follower, "STABLE_SECONDS", 0.05)
 
     class Handler(BaseHTTPRequestHandler):
@@ -72,7 +72,7 @@ def test_waiting_for_a_leader_ends_after_the_timeout(orchestrator):
 
 def watched(leaders_of_b, required=None, **status):
     """Return the state after one round per second. Node a always follows the Mac."""
-    watch = view.Watch("ab", "ab", window=60, required_leader=required)
+    watch = view.ClusterMonitor("ab", "ab", window=60, required_leader=required)
     for second, leader in enumerate(leaders_of_b):
         peers = {name: {"last_heartbeat": 1000.0 + second} for name in ("a", "b", "mac")}
         nodes = {

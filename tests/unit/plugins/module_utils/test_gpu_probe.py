@@ -13,10 +13,10 @@ import typing as t
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import command, machine
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import unknown
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import gpus, table
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Gpu
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _observation
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import gpus, probe_runner
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Gpu
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
 
 NVIDIA_SMI = (pathlib.Path(__file__).parents[3] / "fieldlike/nvidia_smi.py").read_text(encoding="utf-8")
@@ -33,14 +33,14 @@ def device(place: str, vendor: str = "0x10de", kind: str = "0x030200") -> dict[s
 def observed(root: pathlib.Path, files: dict[str, str], case: str = "") -> t.Any:
     """Return the `gpus` part of this host's observation."""
     more = {"/tmp/nvidia-smi.case": case} if case else {}
-    seen = table.observe({"node_id": "a", "probes": ["gpus"]}, planted(root, {**files, **more}))
+    seen = probe_runner.observe({"node_id": "a", "probes": ["gpus"]}, planted(root, {**files, **more}))
     seen = json.loads(json.dumps(seen))
-    assert _observation.checked(seen, "a") == seen and seen["errors"] == {}
+    assert _validation.validate(seen, "a") == seen and seen["errors"] == {}
     return seen["gpus"]
 
 
 IDLE = {
-    **unknown(Gpu),
+    **empty_record(Gpu),
     **{"index": 0, "name": "NVIDIA GH200 480GB", "used_mib": 1},
     **{"driver": "570.133.20", "compute_capability": "9.0", "compute_mode": "Default"},
 }
@@ -75,7 +75,7 @@ def test_the_drivers_output_is_parsed(case: str, found: list[dict[str, t.Any]], 
 
 
 def test_a_hung_driver_times_out_without_failing_the_observation(tmp_path, monkeypatch) -> None:
-    monkeypatch.setattr(gpus, "SECONDS", 0.5)
+    monkeypatch.setattr(gpus, "QUERY_TIMEOUT", 0.5)
     began = time.monotonic()
     seen = observed(tmp_path, {**CARD, **PROGRAM}, "hang")
     assert seen == gpus.without_gpus(True, "no answer within 10 s")
@@ -85,7 +85,7 @@ def test_a_hung_driver_times_out_without_failing_the_observation(tmp_path, monke
 def test_a_process_that_survives_being_killed_in_the_driver_is_abandoned(tmp_path, monkeypatch) -> None:
     over = threading.Event()
     monkeypatch.setattr(command, "run", lambda *_arguments: over.wait())
-    monkeypatch.setattr(gpus, "LOCAL_LIMIT", 0.5)
+    monkeypatch.setattr(gpus, "PROBE_TIMEOUT", 0.5)
     seen = observed(tmp_path, {**CARD, **PROGRAM})
     over.set()
     assert seen["present"] and seen["error"].startswith("no answer within")
@@ -95,7 +95,7 @@ def test_the_driver_is_queried_while_other_probes_run(tmp_path, monkeypatch) -> 
     order, answered = [], threading.Event()
     ask = command.run
 
-    def slow(*arguments: t.Any) -> command.Done:
+    def slow(*arguments: t.Any) -> command.CommandResult:
         answered.wait(10)
         order.append("driver")
         return ask(*arguments)
@@ -106,8 +106,8 @@ def test_the_driver_is_queried_while_other_probes_run(tmp_path, monkeypatch) -> 
         return {"configured": False, "fingerprint": None}
 
     monkeypatch.setattr(gpus.command, "run", slow)
-    monkeypatch.setattr(table, "PROBES", (table.Probe("token", last),))
-    seen = table.observe({"node_id": "a", "probes": ["gpus", "token"]}, planted(tmp_path, {**CARD, **PROGRAM}))
+    monkeypatch.setattr(probe_runner, "PROBES", (probe_runner.Probe("token", last),))
+    seen = probe_runner.observe({"node_id": "a", "probes": ["gpus", "token"]}, planted(tmp_path, {**CARD, **PROGRAM}))
     assert order == ["probe", "driver", "driver"] and seen["gpus"] and seen["gpus"]["found"] == [IDLE]
 
 

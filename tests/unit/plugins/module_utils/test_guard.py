@@ -5,7 +5,11 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.guard import joined, may_stop, may_stop_jointly
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.guard import (
+    check_joined,
+    may_stop,
+    may_stop_jointly,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import view_from_samples
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -167,7 +171,7 @@ def test_during_a_change_of_voters_each_list_needs_its_majority():
 
 class TestJoined:
     def test_back_as_a_voter(self):
-        answer = joined("b", whole(), VOTERS)
+        answer = check_joined("b", whole(), VOTERS)
         assert answer == {"joined": True, "reason": None, "seen_by": ["a", "c", "d", "e"], "leader": "a"}
 
     @pytest.mark.parametrize(
@@ -184,25 +188,25 @@ class TestJoined:
         ],
     )
     def test_running_alone_is_not_enough(self, changes, reason):
-        answer = joined("b", whole(**changes), VOTERS)
+        answer = check_joined("b", whole(**changes), VOTERS)
         assert not answer["joined"] and reason in answer["reason"]
 
     def test_nobody_hears_it(self):
         views = whole()
         for seen in views.values():
             seen["peers"].pop("b", None)
-        assert "no other voter has received" in joined("b", views, VOTERS)["reason"]
+        assert "no other voter has received" in check_joined("b", views, VOTERS)["reason"]
 
     def test_a_worker_need_not_name_a_leader(self):
         views = whole()
         for seen in views.values():
             seen["peers"]["w"] = {"moved": True}
-        assert joined("w", dict(views, w=view("w", leader=None)), VOTERS)["joined"]
+        assert check_joined("w", dict(views, w=view("w", leader=None)), VOTERS)["joined"]
 
     def test_without_a_leader_where_that_is_the_fault_to_repair(self):
         views = whole(**{name: {"leader_id": None, "role": "follower"} for name in VOTERS})
-        assert not joined("b", views, VOTERS)["joined"]
-        assert joined("b", views, VOTERS, leader_required=False)["joined"]
+        assert not check_joined("b", views, VOTERS)["joined"]
+        assert check_joined("b", views, VOTERS, leader_required=False)["joined"]
 
 
 class TestNewVoter:
@@ -217,9 +221,9 @@ class TestNewVoter:
         return dict(views, n=view("n", **{"voting": False, **own}))
 
     def test_it_joins_as_a_member_first(self):
-        refused = joined("n", self.views(), self.NEW)
+        refused = check_joined("n", self.views(), self.NEW)
         assert not refused["joined"] and "does not list n as a voter" in refused["reason"]
-        answer = joined("n", self.views(leader_id=None), self.NEW, newly_listed=["n"])
+        answer = check_joined("n", self.views(leader_id=None), self.NEW, newly_listed=["n"])
         assert answer["joined"] and answer["seen_by"] == list(VOTERS) and answer["leader"] == "a"
 
     def test_it_has_to_be_seen_by_a_voter_that_is_no_new_one(self):
@@ -228,14 +232,14 @@ class TestNewVoter:
             views[name]["peers"]["n"]["moved"] = False
         views["m"] = view("m")
         views["m"]["peers"]["n"] = {"moved": True}
-        assert not joined("n", views, [*self.NEW, "m"], newly_listed=["n", "m"])["joined"]
+        assert not check_joined("n", views, [*self.NEW, "m"], newly_listed=["n", "m"])["joined"]
 
     def test_the_others_rejoin_beside_it_as_voters(self):
         """One that starts after it is measured by the voters that count, whatever the new one names as leader."""
         views = self.views(leader_id=None)
-        assert joined("b", views, self.NEW, newly_listed=["n"])["joined"]
+        assert check_joined("b", views, self.NEW, newly_listed=["n"])["joined"]
         views["b"]["voting"] = False
-        assert not joined("b", views, self.NEW, newly_listed=["n"])["joined"]
+        assert not check_joined("b", views, self.NEW, newly_listed=["n"])["joined"]
 
     def test_it_counts_against_the_majority_until_it_is_proven(self):
         """Joint majorities are for who changes the list: the guard counts each name of the list it is given."""

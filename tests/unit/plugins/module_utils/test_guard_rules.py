@@ -33,7 +33,7 @@ DOWN = {"answers": False, "error": "connection refused"}
     [("abcde", None, 3), ("abcde", 2, 2), ("abcde", 4, 3), ("ab", None, 2), ("ab", 2, 1), ("bc", 2, 2), ("a", 2, 0)],
 )
 def test_how_many_other_voters_are_needed(voters, minimum, needed):
-    assert guard.others_needed("a", list(voters), minimum) == needed
+    assert guard.required_other_voters("a", list(voters), minimum) == needed
 
 
 @pytest.mark.parametrize(
@@ -47,7 +47,7 @@ def test_how_many_other_voters_are_needed(voters, minimum, needed):
     ],
 )
 def test_each_list_needs_enough_voters_without_the_candidate(alive, lists, minimum, expected):
-    assert guard.enough("a", list(alive), map(list, lists), minimum) is expected
+    assert guard.has_enough_voters("a", list(alive), map(list, lists), minimum) is expected
 
 
 @pytest.mark.parametrize(
@@ -87,7 +87,11 @@ def test_the_reason_lists_every_problem_and_what_is_needed():
 
 def test_a_leader_that_does_not_claim_the_role_is_not_reported():
     views = views_of(b={"role": "follower"})
-    assert guard.may_stop("a", views, FIVE, 10.0, False)["leader"] is guard.joined("a", views, FIVE)["leader"] is None
+    assert (
+        guard.may_stop("a", views, FIVE, 10.0, False)["leader"]
+        is guard.check_joined("a", views, FIVE)["leader"]
+        is None
+    )
 
 
 def test_the_candidates_own_opinion_of_the_leader_counts():
@@ -103,11 +107,11 @@ def test_a_voter_without_a_term_does_not_disagree():
     [({}, 1), ({**DOWN, "voter_node_ids": THREE}, 1), ({"voter_node_ids": THREE}, 2)] + [({"voter_node_ids": None}, 2)],
 )
 def test_the_former_list_is_in_use_until_all_responding_nodes_report_the_new_one(change, lists):
-    assert guard.in_force([FIVE, THREE], {**views_of(c=change), "x": None}) == [FIVE, THREE][:lists]
+    assert guard.active_voter_lists([FIVE, THREE], {**views_of(c=change), "x": None}) == [FIVE, THREE][:lists]
 
 
 def test_without_responses_all_lists_are_in_use():
-    assert guard.in_force([FIVE, THREE], {"a": None}) == [FIVE, THREE]
+    assert guard.active_voter_lists([FIVE, THREE], {"a": None}) == [FIVE, THREE]
 
 
 def test_a_joint_verdict_has_the_reasons_and_the_evidence_of_all_lists_once():
@@ -126,31 +130,34 @@ def test_a_joint_verdict_requires_a_leader_and_a_quorum_by_default():
 def test_a_node_without_a_response_has_not_joined():
     views = views_of()
     del views["a"]
-    reason = guard.joined("a", views, FIVE)["reason"]
-    assert guard.joined("a", views_of(a={**DOWN, "error": None}), FIVE)["reason"] == reason and "(" not in reason
-    assert guard.joined("a", views_of(a={**DOWN, "voting": False}), FIVE)["reason"] == f"{reason} (connection refused)"
+    reason = guard.check_joined("a", views, FIVE)["reason"]
+    assert guard.check_joined("a", views_of(a={**DOWN, "error": None}), FIVE)["reason"] == reason and "(" not in reason
+    assert (
+        guard.check_joined("a", views_of(a={**DOWN, "voting": False}), FIVE)["reason"]
+        == f"{reason} (connection refused)"
+    )
 
 
 def test_the_only_voter_needs_no_witness():
-    assert guard.joined("a", views_of(["a"], leader="a"), ["a"])["joined"]
+    assert guard.check_joined("a", views_of(["a"], leader="a"), ["a"])["joined"]
 
 
 def test_a_worker_is_only_seen_by_voters():
-    assert guard.joined("a", views_of(), ["b", "c"])["seen_by"] == ["b", "c"]
+    assert guard.check_joined("a", views_of(), ["b", "c"])["seen_by"] == ["b", "c"]
 
 
 @pytest.mark.parametrize(("other_list", "joined"), [(THREE, True), (None, True), (["b", "c"], False)])
 def test_one_witness_that_may_list_the_node_as_a_voter_is_enough(other_list, joined):
     views = views_of(THREE, b={"voter_node_ids": ["b", "c"]}, c={"voter_node_ids": other_list})
-    verdict = guard.joined("a", views, THREE)
+    verdict = guard.check_joined("a", views, THREE)
     assert verdict["joined"] is joined and (joined or verdict["reason"].startswith("b, c "))
 
 
 def test_a_voter_that_abstains_has_only_joined_if_no_leader_is_required():
     views = views_of(a={"voting": False})
     assert (
-        guard.joined("a", views, FIVE)["reason"].endswith("election")
-        and guard.joined("a", views, FIVE, False)["joined"]
+        guard.check_joined("a", views, FIVE)["reason"].endswith("election")
+        and guard.check_joined("a", views, FIVE, False)["joined"]
     )
 
 
@@ -159,5 +166,5 @@ def test_a_voter_that_nobody_sees_is_compared_with_the_leader_of_the_others(own_
     views = views_of(a={"leader_id": own_leader, "voter_node_ids": None})
     for view in views.values():
         view["peers"].pop("a", None)
-    unseen, disagreement = guard.joined("a", views, FIVE)["reason"].split("; ")
+    unseen, disagreement = guard.check_joined("a", views, FIVE)["reason"].split("; ")
     assert "heartbeat" in unseen and text in disagreement and disagreement.endswith(" b")

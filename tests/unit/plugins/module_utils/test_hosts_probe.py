@@ -69,7 +69,7 @@ def test_candidates_are_tried_at_once_and_within_their_time() -> None:
         slow = [stack.enter_context(silent()) for _number in range(20)]
         dead = unused()
         started = time.monotonic()
-        entries, offsets = probe.try_candidates([good, other, bad, dead, "no port:x", *slow, good], timeout=1.5)
+        entries, offsets = probe.probe_candidates([good, other, bad, dead, "no port:x", *slow, good], timeout=1.5)
         took = time.monotonic() - started
     # One after the other, the silent ones alone would take 90 s.
     assert took < 60
@@ -123,7 +123,7 @@ def test_a_candidate_that_misses_once_is_not_dead() -> None:
         return 503 if len(asked) < 2 else {"node_id": "a", "timestamp": time.time()}
 
     with answering(forgetful) as address:
-        entries, _offsets = probe.try_candidates([address])
+        entries, _offsets = probe.probe_candidates([address])
     assert entries[address]["health"] and entries[address]["error"] is None and entries[address]["tries"] == 2
 
 
@@ -141,16 +141,16 @@ def test_an_overlay_address_is_not_tried_again_from_outside_the_overlay(monkeypa
             "error": "timed out",
         }, None
 
-    monkeypatch.setattr(probe, "try_candidate", dead)
-    monkeypatch.setattr(probe, "RETRY_AFTER", (0.0, 0.0))
-    probe.try_candidates(["100.64.0.9:8770", "203.0.113.9:8770"], on_tailscale=False)
+    monkeypatch.setattr(probe, "probe_candidate", dead)
+    monkeypatch.setattr(probe, "RETRY_DELAYS", (0.0, 0.0))
+    probe.probe_candidates(["100.64.0.9:8770", "203.0.113.9:8770"], on_tailscale=False)
     assert (tried.count("100.64.0.9:8770"), tried.count("203.0.113.9:8770")) == (1, 3)
 
 
 def look(
     observer: str, address: str, window: float, expected: t.Collection[str], watchers: t.Collection[str] = ()
 ) -> probe.NodeReport:
-    return probe.sample_view(address, probe.Watch(observer, expected, window, watchers))
+    return probe.sample_view(address, probe.ObserverWatch(observer, expected, window, watchers))
 
 
 def sample(
@@ -161,8 +161,8 @@ def sample(
 
 
 def test_a_watcher_waits_for_all_and_others_for_two_watchers() -> None:
-    watcher = probe.Watch("a", ["a", "b", "c", "d"], 10.0, ["a", "b", "c"])
-    other = probe.Watch("d", ["a", "b", "c", "d"], 10.0, ["a", "b", "c"])
+    watcher = probe.ObserverWatch("a", ["a", "b", "c", "d"], 10.0, ["a", "b", "c"])
+    other = probe.ObserverWatch("d", ["a", "b", "c", "d"], 10.0, ["a", "b", "c"])
     for moment in (sample(a=100.0, b=100.0, c=100.0, d=100.0), sample(a=101.0, b=101.0, c=100.0, d=101.0)):
         watcher.add(moment)
         other.add(moment)
@@ -170,18 +170,18 @@ def test_a_watcher_waits_for_all_and_others_for_two_watchers() -> None:
     watcher.add(sample(c=102.0))
     assert watcher.finished()
     # Where the watchers are gone, everybody watches.
-    alone = probe.Watch("d", ["a", "b", "c", "d"], 10.0, ["a", "b", "c"])
+    alone = probe.ObserverWatch("d", ["a", "b", "c", "d"], 10.0, ["a", "b", "c"])
     for beat in (100.0, 101.0):
         alone.add(sample(a=beat, b=100.0, c=100.0))
     assert not alone.finished()
 
 
 def test_a_peer_that_was_silent_for_a_whole_window_already_does_not_cost_another_one() -> None:
-    watcher = probe.Watch("a", ["b", "c"], 10.0)
+    watcher = probe.ObserverWatch("a", ["b", "c"], 10.0)
     watcher.add(sample(b=100.0, c=80.0))
     watcher.add(sample(b=101.0, c=80.0))
     assert watcher.finished() and "c" not in watcher.moved
-    late = probe.Watch("a", ["b", "c"], 10.0)
+    late = probe.ObserverWatch("a", ["b", "c"], 10.0)
     late.add(sample(b=100.0, c=95.0))
     late.add(sample(b=101.0, c=95.0))
     assert not late.finished()
@@ -189,7 +189,7 @@ def test_a_peer_that_was_silent_for_a_whole_window_already_does_not_cost_another
 
 def test_a_peer_stays_silent_in_a_watch_that_waits_for_others() -> None:
     """What it reports replaces the first look, in which the peer was proven to be out."""
-    watcher = probe.Watch("a", ["b"], 10.0)
+    watcher = probe.ObserverWatch("a", ["b"], 10.0)
     for beat in (100.0, 101.0):
         watcher.add(sample(a=50.0, b=beat, c=80.0, d=95.0))
     assert {name for name, peer in watcher.peers().items() if peer["silent"]} == {"c"}
@@ -197,7 +197,7 @@ def test_a_peer_stays_silent_in_a_watch_that_waits_for_others() -> None:
 
 def test_a_busy_machine_takes_longer_to_call_another_one_silent() -> None:
     for load, silent in ((0.2, True), (9.0, False)):
-        watcher = probe.Watch("a", ["b", "c"], 10.0, load=load)
+        watcher = probe.ObserverWatch("a", ["b", "c"], 10.0, load=load)
         for beat in (100.0, 101.0):
             watcher.add(sample(b=beat, c=80.0))
         assert ("c" in watcher.silent) is silent
@@ -205,15 +205,15 @@ def test_a_busy_machine_takes_longer_to_call_another_one_silent() -> None:
 
 def test_a_peer_that_was_never_heard_of_in_a_whole_window_is_not_waited_for() -> None:
     for known, uptime, settled in ((0.0, 11.0, True), (11.0, None, True), (9.0, None, False), (0.0, 9.0, False)):
-        watcher = probe.Watch("a", ["b", "c"], 10.0, uptime=known)
+        watcher = probe.ObserverWatch("a", ["b", "c"], 10.0, uptime=known)
         watcher.add(sample(uptime=uptime, b=100.0))
         watcher.add(sample(uptime=uptime, b=101.0))
         assert watcher.finished() == settled
 
 
 def test_watches_that_run_together_share_what_they_hear() -> None:
-    together = probe.Together()
-    first, second = (probe.Watch(name, ["a", "b", "c", "d"], 180.0, group=together) for name in ("a", "b"))
+    together = probe.WatchGroup()
+    first, second = (probe.ObserverWatch(name, ["a", "b", "c", "d"], 180.0, group=together) for name in ("a", "b"))
     for beat in (100.0, 101.0):
         first.add(sample(b=beat, c=beat, d=100.0))
         second.add(sample(a=beat, c=100.0, d=100.0))
@@ -225,7 +225,7 @@ def test_watches_that_run_together_share_what_they_hear() -> None:
 
 
 def test_a_node_that_is_waited_for_itself_has_nothing_to_wait_for() -> None:
-    watch, without_end = probe.Watch("c", ["c"], 180.0), probe.Watch("c", [], 180.0)
+    watch, without_end = probe.ObserverWatch("c", ["c"], 180.0), probe.ObserverWatch("c", [], 180.0)
     found = []
     for beat in (100.0, 101.0):
         watch.add(sample(a=beat))
@@ -236,7 +236,7 @@ def test_a_node_that_is_waited_for_itself_has_nothing_to_wait_for() -> None:
 
 def test_a_peer_is_silent_when_the_software_itself_has_given_it_up() -> None:
     """RingRift's orchestrator waits 450 s for a heartbeat from outside the overlay."""
-    watch = probe.Watch("a", ["a", "b", "c"], 180.0)
+    watch = probe.ObserverWatch("a", ["a", "b", "c"], 180.0)
     seen = {**sample(clock=1400.0, b=1300.0, c=1000.0), "patience": {"c": 450.0}}
     watch.add(seen)
     assert not watch.silent and watch.peers()["c"]["quiet_for"] == 400.0
@@ -249,8 +249,8 @@ def test_a_peer_is_silent_when_the_software_itself_has_given_it_up() -> None:
 
 
 def test_watches_that_disagree_on_the_leader_continue_until_an_election_would_be_over() -> None:
-    together = probe.Together()
-    first, second = (probe.Watch(name, ["a", "b"], 180.0, group=together) for name in ("a", "b"))
+    together = probe.WatchGroup()
+    first, second = (probe.ObserverWatch(name, ["a", "b"], 180.0, group=together) for name in ("a", "b"))
 
     def hear(time: float, leader: str) -> bool:
         for watch, lead in ((first, "b"), (second, leader)):
@@ -263,8 +263,8 @@ def test_watches_that_disagree_on_the_leader_continue_until_an_election_would_be
 
 def test_two_that_have_led_for_that_long_settle_it_for_all() -> None:
     """Those that follow may change sides for ever."""
-    together = probe.Together()
-    first, second, third = (probe.Watch(name, ["a", "b", "c"], 180.0, group=together) for name in "abc")
+    together = probe.WatchGroup()
+    first, second, third = (probe.ObserverWatch(name, ["a", "b", "c"], 180.0, group=together) for name in "abc")
 
     def hear(time: float) -> bool:
         beats = dict.fromkeys("abc", 100.0 + time)
@@ -280,19 +280,19 @@ def test_two_that_have_led_for_that_long_settle_it_for_all() -> None:
 
 
 def test_a_node_that_accepts_connections_and_does_not_answer_gets_a_minute(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(probe, "PATIENCE", 2.0)
+    monkeypatch.setattr(probe, "GRACE_PERIOD", 2.0)
     with answering(lambda path, headers: 503) as address:
-        started, together = time.monotonic(), probe.Together()
-        watch = probe.Watch("a", ["a", "b"], 60.0, group=together)
+        started, together = time.monotonic(), probe.WatchGroup()
+        watch = probe.ObserverWatch("a", ["a", "b"], 60.0, group=together)
         view = probe.sample_view(address, watch).view
     assert 2.0 <= time.monotonic() - started < 40.0 and together.unresponsive == {"a"}
-    assert view["samples"] == view["failures"] >= probe.MISSES
+    assert view["samples"] == view["failures"] >= probe.MIN_FAILED_SAMPLES
 
 
 def test_an_isolated_node_notices_by_its_own_clock() -> None:
     """All records stand still together, so that none is older than another."""
     for watchers in ([], ["b", "c"]):
-        alone = probe.Watch("a", ["b", "c"], 180.0, watchers)
+        alone = probe.ObserverWatch("a", ["b", "c"], 180.0, watchers)
         alone.add(sample(time=0.0, clock=1300.0, b=1000.0, c=1001.0))
         assert not alone.finished()
         alone.add(sample(time=60.0, clock=1360.0, b=1000.0, c=1001.0))
@@ -322,7 +322,7 @@ def test_what_listens_and_never_answers_is_asked_several_times() -> None:
     with silent() as address, pytest.MonkeyPatch.context() as patch:
         patch.setattr(probe, "SAMPLE_TIMEOUT", 0.3)
         said = look("a", address, 0.0, [])
-    assert not said.view["answers"] and said.view["failures"] == said.view["samples"] == probe.MISSES
+    assert not said.view["answers"] and said.view["failures"] == said.view["samples"] == probe.MIN_FAILED_SAMPLES
 
 
 def test_a_forced_leader_is_reported() -> None:
@@ -442,7 +442,7 @@ def test_unexpected_parts_of_an_answer_are_ignored() -> None:
 
 @pytest.mark.parametrize("window, interval", [(0.0, 0.5), (3.0, 0.5), (12.0, 1.2), (180.0, 5.0)])
 def test_samples_are_dense_in_short_windows_only(window: float, interval: float) -> None:
-    assert probe.interval_for(window) == pytest.approx(interval)
+    assert probe.sample_interval(window) == pytest.approx(interval)
 
 
 def test_a_node_that_is_asked_from_afar_says_itself_since_when_it_could_have_heard_of_others() -> None:
@@ -453,13 +453,13 @@ def test_a_node_that_is_asked_from_afar_says_itself_since_when_it_could_have_hea
 
     with answering(up_for_long) as address:
         started = time.monotonic()
-        said = network._sample_other_node([address], probe.Watch("a", ["b", "never-heard-of"], 30.0))
+        said = network._sample_other_node([address], probe.ObserverWatch("a", ["b", "never-heard-of"], 30.0))
         assert time.monotonic() - started < 25.0
     assert said.view["peers"]["b"]["moved"]
 
 
 def test_a_node_is_only_known_to_be_mute_if_it_accepts_connections() -> None:
-    assert network._sample_other_node([unused()], probe.Watch("a", ["a"], 0.0)) is None
+    assert network._sample_other_node([unused()], probe.ObserverWatch("a", ["a"], 0.0)) is None
     with answering(lambda path, headers: 503) as address:
-        said = network._sample_other_node([unused(), address], probe.Watch("a", ["a"], 0.0))
+        said = network._sample_other_node([unused(), address], probe.ObserverWatch("a", ["a"], 0.0))
     assert said is not None and not said.view["answers"]

@@ -135,12 +135,12 @@ def test_a_name_that_is_not_found_in_time_is_no_answer(monkeypatch):
 
 def test_a_refused_connection_is_an_error_text():
     assert _http.get_json("127.0.0.1:1", "/health", 1)[:2] == (None, None)
-    opened, problem, refused = _http.tcp("127.0.0.1:1", 1)
+    opened, problem, refused = _http.try_connect("127.0.0.1:1", 1)
     assert not opened and "127.0.0.1:1" in problem and refused
 
 
 def test_tcp_tells_an_open_port(server):
-    assert _http.tcp(server.address, 60) == (True, None, False)
+    assert _http.try_connect(server.address, 60) == (True, None, False)
 
 
 def test_addresses_of_a_node_are_tried_in_order(server):
@@ -184,8 +184,8 @@ def test_all_nodes_of_a_round_are_asked_at_once(server):
 
 
 def test_faults_of_endpoints_and_the_default_port():
-    assert _http.endpoint_faults({"a": ["x:1", "y"], "b": []}) == []
-    assert len(_http.endpoint_faults({"a": "x:1", "b": ["x:y", "z:0"]})) == 3
+    assert _http.validate_endpoints({"a": ["x:1", "y"], "b": []}) == []
+    assert len(_http.validate_endpoints({"a": "x:1", "b": ["x:y", "z:0"]})) == 3
     assert _http.with_port({"a": ["x", "x:1", "[::1]"]}, 8775) == {"a": ["x:8775", "x:1", "[::1]:8775"]}
 
 

@@ -85,7 +85,7 @@ def test_a_renewal_keeps_the_day_of_the_acquisition():
 
 
 def test_all_faults_of_a_holder_come_at_once():
-    assert len(_lease.holder_faults({"user": "ops", "run_id": ""})) == 7
+    assert len(_lease.validate_holder({"user": "ops", "run_id": ""})) == 7
 
 
 def test_the_process_of_a_run_is_told_from_one_that_ended():
@@ -177,7 +177,9 @@ def test_lease_files(tmp_path):
     with _lease.exclusive(path, 1):
         assert _lease.read_lease(path) is None
         _lease.write_lease(path, lease())
-        with pytest.raises(BlockingIOError, match="still working on this node after 0.1 s"), _lease.exclusive(path, 0.1):
+        with pytest.raises(BlockingIOError, match="still working on this node after 0.1 s"), _lease.exclusive(
+            path, 0.1
+        ):
             raise AssertionError("two at once")
     assert _lease.read_lease(path) == {**lease(), "format": 1}
     assert sorted(os.listdir(tmp_path / "folder")) == ["restart.lease", "restart.lease.flock"]

@@ -9,7 +9,7 @@ import os
 import pwd
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import node
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import observed_node
 
 NOBODY = pwd.getpwnam("nobody").pw_uid
 
@@ -31,4 +31,4 @@ def test_the_user_who_called_su_is_found(tmp_path, ancestors, user):
         (folder / "comm").write_text(f"{name}\n")
         (folder / "stat").write_text(f"{pid} ({name}) S {pid + 1}{' 0' * 20}\n")
         (folder / "status").write_text(f"Name:\t{name}\nUid:\t{uid}\t0\t0\t0\n")
-    assert node._user_who_called_su(str(tmp_path)) == user
+    assert observed_node._user_who_called_su(str(tmp_path)) == user

@@ -23,25 +23,25 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import files as
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import secrets
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import (
     host,
-    node,
+    observed_node,
+    probe_runner,
     process,
     software,
-    starting,
-    table,
+    startup_probes,
 )
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import reported
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import identity as _identity
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, rivals
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.actions import start_of
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.found import Mechanism, in_charge
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _observation
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import service_status
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import node_name as _identity
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, watchdog_detection
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.command_actions import parse_start_command
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms import Mechanism, primary_mechanism
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
 
 
 def observed(parameters: dict[str, t.Any], files: _node_files.Files) -> dict[str, t.Any]:
     """An observation, as it comes through the door of the controller."""
-    seen = json.loads(json.dumps(table.observe(parameters, node.Seen(files.root, files.home))))
-    assert _observation.checked(seen, parameters["node_id"]) == seen
+    seen = json.loads(json.dumps(probe_runner.observe(parameters, observed_node.CachedFiles(files.root, files.home))))
+    assert _validation.validate(seen, parameters["node_id"]) == seen
     return seen
 
 
@@ -163,7 +163,7 @@ def test_seeds_in_effect_stand_in_the_order_in_which_they_are_dialled() -> None:
 
 
 def test_the_next_start_is_by_an_active_mechanism_and_ours_before_others() -> None:
-    start = start_of(["python3", "scripts/p2p_orchestrator.py"])
+    start = parse_start_command(["python3", "scripts/p2p_orchestrator.py"])
     assert start is not None
 
     def mechanism(kind: str, name: str, active: bool) -> Mechanism:
@@ -175,11 +175,11 @@ def test_the_next_start_is_by_an_active_mechanism_and_ours_before_others() -> No
         mechanism("supervisord", "ringrift-p2p", True),
         mechanism("unit", "ringrift-p2p.service", False),
     )
-    assert in_charge([cron, unit, ours, off], "ringrift-p2p") is ours
-    assert in_charge([cron, unit, off], "ringrift-p2p") is unit
-    assert in_charge([off, cron], "ringrift-p2p") is cron
-    assert in_charge([off], "ringrift-p2p") is off
-    assert in_charge([], "ringrift-p2p") is None
+    assert primary_mechanism([cron, unit, ours, off], "ringrift-p2p") is ours
+    assert primary_mechanism([cron, unit, off], "ringrift-p2p") is unit
+    assert primary_mechanism([off, cron], "ringrift-p2p") is cron
+    assert primary_mechanism([off], "ringrift-p2p") is off
+    assert primary_mechanism([], "ringrift-p2p") is None
 
 
 SHOWN = """\
@@ -207,8 +207,8 @@ WatchdogUSec=infinity
 
 
 def test_systemd_answers_for_several_units_at_once() -> None:
-    units = reported.parse_systemctl(SHOWN)
-    ours = reported.from_systemctl("ringrift-p2p", units["ringrift-p2p.service"])
+    units = service_status.parse_systemctl(SHOWN)
+    ours = service_status.from_systemctl("ringrift-p2p", units["ringrift-p2p.service"])
     # A refused start exits 0: it looks clean, and is down.
     assert (ours["installed"], ours["enabled"], ours["active"], ours["pid"], ours["exit_status"], ours["restarts"]) == (
         True,
@@ -223,16 +223,16 @@ def test_systemd_answers_for_several_units_at_once() -> None:
         and ours["state"] == "inactive/dead"
     )
     assert ours["watchdog"] and not ours["notify"]
-    other = reported.from_systemctl("other", units["other.service"])
+    other = service_status.from_systemctl("other", units["other.service"])
     assert not other["installed"] and not other["watchdog"]
-    assert reported.runs_or_starts(units["ringrift-p2p.service"]) and not reported.runs_or_starts(
+    assert service_status.runs_or_starts(units["ringrift-p2p.service"]) and not service_status.runs_or_starts(
         units["other.service"]
     )
 
 
 def test_supervisord_tells_its_service() -> None:
     program = {"autostart": True, "location": "/etc/ringrift/supervisord.conf"}
-    running = reported.from_supervisord(
+    running = service_status.from_supervisord(
         "ringrift-p2p", program, {"name": "ringrift-p2p", "statename": "RUNNING", "pid": 7, "exitstatus": 0}, True
     )
     assert (running["installed"], running["enabled"], running["active"], running["pid"], running["exit_status"]) == (
@@ -242,7 +242,7 @@ def test_supervisord_tells_its_service() -> None:
         7,
         None,
     )
-    exited = reported.from_supervisord(
+    exited = service_status.from_supervisord(
         "ringrift-p2p", program, {"name": "ringrift-p2p", "statename": "EXITED", "pid": 0, "exitstatus": 0}, False
     )
     assert (exited["enabled"], exited["active"], exited["pid"], exited["exit_status"], exited["state"]) == (
@@ -280,14 +280,14 @@ def test_supervisords_configuration_is_found_as_it_does_it(
     monkeypatch.setattr(real, "default_configfile", lambda: None)
     options.Options.realize(real, words)
     places = [real.configfile] if real.configfile else real.searchpaths
-    found = reported.supervisord_configurations(["/usr/bin/python3", program, *words], str(tmp_path))
+    found = service_status.supervisord_configurations(["/usr/bin/python3", program, *words], str(tmp_path))
     assert found == [str(tmp_path / place) for place in places]
 
 
 def test_other_programs_are_not_taken_for_supervisord() -> None:
-    assert reported.supervisord_configurations(["/usr/bin/python3", "p2p_supervisor.py"], "/w") == []
+    assert service_status.supervisord_configurations(["/usr/bin/python3", "p2p_supervisor.py"], "/w") == []
     argv = ["/usr/bin/python3", "-m", "supervisor.supervisord", "-nc", "s.conf"]
-    assert reported.supervisord_configurations(argv, "/w") == ["/w/s.conf"]
+    assert service_status.supervisord_configurations(argv, "/w") == ["/w/s.conf"]
 
 
 class Supervisord:
@@ -337,14 +337,14 @@ def test_supervisord_is_asked_at_its_socket(tmp_path: pathlib.Path) -> None:
     path = str(tmp_path / "s.sock")
     told = [{"name": "ringrift-p2p", "statename": "RUNNING", "pid": 7, "exitstatus": 0}]
     with Supervisord(path, told):
-        assert reported.supervisord_processes(path, None, None) == told
+        assert service_status.supervisord_processes(path, None, None) == told
     os.unlink(path)
     with Supervisord(path, told, "secret"):
-        assert reported.supervisord_processes(path, "u", "secret") == told
+        assert service_status.supervisord_processes(path, "u", "secret") == told
         with pytest.raises(OSError, match="401"):
-            reported.supervisord_processes(path, None, None)
+            service_status.supervisord_processes(path, None, None)
     with pytest.raises(OSError):
-        reported.supervisord_processes(path, None, None, 1.0)
+        service_status.supervisord_processes(path, None, None, 1.0)
 
 
 def test_a_container_with_our_supervisord_is_observed(tmp_path: pathlib.Path) -> None:
@@ -524,7 +524,7 @@ def test_a_crash_loop_is_told_by_its_log_while_its_next_process_still_imports() 
     error = "ModuleNotFoundError: No module named 'aiohttp'"
 
     def imports(seconds: float, log: list[str], health: object = None) -> dict[str, t.Any]:
-        seen = node.Node({"node_id": "n"})
+        seen = observed_node.ObservedNode({"node_id": "n"})
         seen.observation = {"health": health, "service": {"log": log}}
         seen.main = t.cast(t.Any, {"pid": 7, "started_at": time.time() - seconds})
         return software.imports(seen)
@@ -554,7 +554,7 @@ def test_secrets_are_masked_everywhere_in_an_observation() -> None:
 
 
 def test_a_probe_that_hangs_or_fails_is_reported_as_an_error() -> None:
-    probe = node.Node({"node_id": "a", "probes": ["files"]})
+    probe = observed_node.ObservedNode({"node_id": "a", "probes": ["files"]})
     over = threading.Event()
     assert probe.run_with_timeout("slow", over.wait, "default", 0.1) == "default"
     over.set()
@@ -666,9 +666,13 @@ def test_what_a_run_has_paused_is_told_beside_what_is_active(tmp_path: pathlib.P
     for name in ("kept", "held"):
         (tables / name).write_text("* * * * * root /root/p2p_keepalive.sh\n")
     held = next(
-        item for item in rivals.detect(_node_files.Files(str(tmp_path))) if item["location"] == "/etc/cron.d/held"
+        item
+        for item in watchdog_detection.detect(_node_files.Files(str(tmp_path)))
+        if item["location"] == "/etc/cron.d/held"
     )
-    pausing.Rivals(str(tmp_path) + rivals.RECORDS, _node_files.Files(str(tmp_path))).disable(held, "run 1")
+    pausing.Rivals(str(tmp_path) + watchdog_detection.RECORDS_FOLDER, _node_files.Files(str(tmp_path))).disable(
+        held, "run 1"
+    )
     seen = observed({"node_id": "a", "probes": ["rivals"]}, _node_files.Files(str(tmp_path), "/root"))
     line = {"kind": "cron", "name": "p2p_keepalive.sh", "line": 1}
     assert [item for item in seen["rivals"] if item["kind"] == "cron"] == [
@@ -683,7 +687,7 @@ def test_python_keeps_the_name_that_our_files_have_for_it(tmp_path: pathlib.Path
     for named, kept in ((link, link), ("/opt/venv/bin/python3", None), ("/bin/sh", None)):
         guard = f"ExecStart=/usr/bin/env -i {named} -I /etc/ringrift/lock_guard.pyz --node a\n"
         files = planted(tmp_path / str(kept is None), {"etc/systemd/system/ringrift-p2p-lock-guard.service": guard})
-        assert software.python(node.Node({"node_id": "a"}, files))["in_use"] == kept
+        assert software.python(observed_node.ObservedNode({"node_id": "a"}, files))["in_use"] == kept
 
 
 def test_a_name_that_a_shell_makes_is_not_taken_as_written(tmp_path):
@@ -694,7 +698,7 @@ def test_a_name_that_a_shell_makes_is_not_taken_as_written(tmp_path):
 
 
 def test_all_probes_judge_the_same_state(tmp_path: pathlib.Path) -> None:
-    files = node.Seen(str(tmp_path))
+    files = observed_node.CachedFiles(str(tmp_path))
     (tmp_path / "a").write_text("first")
     assert (files.text("/a", 3), files.exists("/b"), files.names("/")) == ("fir", False, ["a"])
     (tmp_path / "a").write_text("second")
@@ -709,7 +713,7 @@ def test_all_probes_judge_the_same_state(tmp_path: pathlib.Path) -> None:
 def test_a_unit_that_starts_a_supervisor_decides_the_user_while_no_orchestrator_runs(tmp_path, monkeypatch, unit, user):
     (tmp_path / "run/systemd/system").mkdir(parents=True)
     values = {"ExecStart": "{ path=/usr/bin/python3 ; argv[]=/usr/bin/python3 scripts/p2p_supervisor.py ; }", **unit}
-    monkeypatch.setattr(reported, "systemd_units", lambda names: {"ringrift-p2p.service": values})
-    probe = node.Node({"node_id": "a"}, _node_files.Files(str(tmp_path)))
-    starting.read_starts(probe)
+    monkeypatch.setattr(service_status, "systemd_units", lambda names: {"ringrift-p2p.service": values})
+    probe = observed_node.ObservedNode({"node_id": "a"}, _node_files.Files(str(tmp_path)))
+    startup_probes.read_startup(probe)
     assert (probe.next_start["kind"], probe.next_start["user"]) == (None, user)

@@ -13,4 +13,4 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import probe
 def test_a_missed_sample_does_not_hide_a_wrong_name(name, responds):
     statuses = [{"node_id": name, "role": "follower"}] * 2 + [None]
     samples = [view.reduce_sample({"time": float(second), "status": body}) for second, body in enumerate(statuses)]
-    assert probe.view_of(probe.Watch("a", ["a", "b"], 10.0), samples)["answers"] is responds
+    assert probe.build_view(probe.ObserverWatch("a", ["a", "b"], 10.0), samples)["answers"] is responds

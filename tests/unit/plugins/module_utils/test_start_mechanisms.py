@@ -10,22 +10,26 @@ import shlex
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import script
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.actions import Start, find_actions, start_of
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.activation import interpreters
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import shell_parser
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.command_actions import (
+    StartCommand,
+    find_actions,
+    parse_start_command,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.cron import parse_crontab
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.environment import (
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.environment_files import (
     as_environment,
     parse_dotenv,
     parse_environment_file,
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.invocation import (
-    normal_address,
-    options,
+    normalize_address,
+    parse_options,
     updates_source,
 )
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.script import parse_script
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.shell_parser import parse_script
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.systemd import parse_unit
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.venv_activation import candidate_interpreters
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -158,7 +162,7 @@ def test_a_fallback_does_not_replace_a_known_value() -> None:
     assert list(parse_script(text))[-1].words == ["run", "/v/python", "1", "2", "$NEVER"]
 
 
-def started(line: str) -> Start | None:
+def started(line: str) -> StartCommand | None:
     return next((action.start for action, _command in find_actions(line) if action.start), None)
 
 
@@ -184,10 +188,10 @@ def test_starts_are_found_through_what_wraps_them(
 
 
 def test_the_command_line_of_a_process_tells_its_start() -> None:
-    assert start_of(["python3", "-u", "/x/p2p_orchestrator.py", "a b"]) == Start(
+    assert parse_start_command(["python3", "-u", "/x/p2p_orchestrator.py", "a b"]) == StartCommand(
         "python3", "/x/p2p_orchestrator.py", ["a b"]
     )
-    assert start_of(["python3", "x.py", "p2p_orchestrator.py"]) is None
+    assert parse_start_command(["python3", "x.py", "p2p_orchestrator.py"]) is None
 
 
 def test_a_script_gets_its_arguments() -> None:
@@ -251,7 +255,9 @@ def test_no_script_is_too_odd_to_be_read(pieces: list[str]) -> None:
     for action, command in find_actions(text, "x", {"HOME": "/h", "A": "0"}, "/d", arguments=["x", "y z"]):
         assert action.start is None or "p2p_orchestrator.py" in text
         assert 1 <= command.line <= text.count("\n") + 1
-    assert all("/bin/python" in path or path.endswith(("/python", "/python3")) for path in interpreters(text, "/p"))
+    assert all(
+        "/bin/python" in path or path.endswith(("/python", "/python3")) for path in candidate_interpreters(text, "/p")
+    )
 
 
 def test_a_variable_set_twice_on_the_way_is_no_fault() -> None:
@@ -260,7 +266,7 @@ def test_a_variable_set_twice_on_the_way_is_no_fault() -> None:
 
 
 def test_options_take_the_last_of_a_name_in_both_spellings() -> None:
-    found = options(
+    found = parse_options(
         ["--peers", "a:1", "--peers=b:2,c", "--port", "x", "--relay-peers=b:2", "--kill-duplicates", "--node-id=n"]
     )
     assert found["peers"] == ["b:2", "c"] and found["port"] is None and found["node_id"] == "n"
@@ -279,7 +285,7 @@ def test_options_take_the_last_of_a_name_in_both_spellings() -> None:
     ],
 )
 def test_addresses_become_comparable(text: str, address: str) -> None:
-    assert normal_address(text) == address
+    assert normalize_address(text) == address
 
 
 @pytest.mark.parametrize(
@@ -314,8 +320,8 @@ def test_commands_that_move_the_source_on(command: str, updates: bool) -> None:
     ],
 )
 def test_interpreter_behind_venv_activate(text: str | None, interpreter: str | None) -> None:
-    assert (interpreters(text, "/as") or [None])[0] == interpreter
+    assert (candidate_interpreters(text, "/as") or [None])[0] == interpreter
 
 
 def test_the_examples_of_the_script_reader_hold():
-    assert doctest.testmod(script) == (0, 4)
+    assert doctest.testmod(shell_parser) == (0, 4)

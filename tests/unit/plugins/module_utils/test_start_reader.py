@@ -10,8 +10,12 @@ import typing as t
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import invocation, reader
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts.found import Found, coordinator_settings, in_charge
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import discovery, invocation
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms import (
+    StartupConfiguration,
+    coordinator_settings,
+    primary_mechanism,
+)
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import UNIT, planted, shown_unit
 from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils import start_mechanism_cases as recorded
 
@@ -24,9 +28,9 @@ def read(
     cron: bool = False,
     supervisord: t.Iterable[str] = (),
     path: str = "/root/ringrift",
-) -> Found:
-    found = reader.read(files, "ringrift-p2p", cron, units, dict.fromkeys(supervisord, 1))
-    reader.read_environment(files, found, path)
+) -> StartupConfiguration:
+    found = discovery.discover(files, "ringrift-p2p", cron, units, dict.fromkeys(supervisord, 1))
+    discovery.add_environment_files(files, found, path)
     return found
 
 
@@ -34,11 +38,11 @@ def read(
 def test_each_start_mechanism_of_the_field_is_understood(name: str, tmp_path: pathlib.Path) -> None:
     case = recorded.CASES[name]
     found = read(planted(tmp_path, case.files), case.units, case.cron, case.supervisord, case.path)
-    chosen = in_charge(found.mechanisms, "ringrift-p2p")
+    chosen = primary_mechanism(found.mechanisms, "ringrift-p2p")
     assert chosen is not None and chosen.start, found.mechanisms
     known = {**chosen.start._asdict(), **chosen._asdict()}
     assert {key: known[key] for key in case.expected} == case.expected
-    options = invocation.options(chosen.start.arguments)
+    options = invocation.parse_options(chosen.start.arguments)
     assert {key: options[key] for key in case.options} == case.options
     assert {key: chosen.environment.get(key) for key in case.environment} == case.environment
     # One way to start it is one mechanism that counts, whatever lends it its environment.
@@ -55,7 +59,7 @@ def test_what_only_names_the_orchestrator_starts_nothing(line: str, tmp_path: pa
             "/etc/cron.d/x": "* * * * * root {}\n".format(line.partition("\n")[0]),
         },
     )
-    assert in_charge(read(files, cron=True).mechanisms, "ringrift-p2p") is None
+    assert primary_mechanism(read(files, cron=True).mechanisms, "ringrift-p2p") is None
 
 
 def test_every_place_that_makes_a_node_a_coordinator_is_named(tmp_path: pathlib.Path) -> None:
@@ -210,12 +214,12 @@ def test_a_python_script_that_names_the_orchestrator_is_no_written_start(tmp_pat
             "/opt/check.py": "run(['python3', 'scripts/p2p_orchestrator.py'])\n",
         },
     )
-    assert in_charge(read(files, cron=True).mechanisms, "ringrift-p2p") is None
+    assert primary_mechanism(read(files, cron=True).mechanisms, "ringrift-p2p") is None
 
 
 def test_the_home_folder_is_written_out(tmp_path: pathlib.Path) -> None:
     script = "ROOT=~/ringrift\ncd $ROOT\npython3 scripts/p2p_orchestrator.py --ringrift-path $ROOT &\n"
-    found = in_charge(read(planted(tmp_path, {"/root/onstart.sh": script})).mechanisms, "ringrift-p2p")
+    found = primary_mechanism(read(planted(tmp_path, {"/root/onstart.sh": script})).mechanisms, "ringrift-p2p")
     assert found and found.start and found.start.arguments == ["--ringrift-path", "/root/ringrift"]
     assert found.start.directory == "/root/ringrift"
 

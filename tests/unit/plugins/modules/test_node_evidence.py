@@ -72,13 +72,13 @@ server.serve_forever()
 @pytest.fixture(autouse=True)
 def fixture_patient(monkeypatch: pytest.MonkeyPatch) -> None:
     """Extend the timeouts, because the machine may be busy with other tests."""
-    for name in ("NEEDS_LIMIT", "PARTS_LIMIT"):
+    for name in ("PREPARATION_TIMEOUT", "PARTS_TIMEOUT"):
         monkeypatch.setattr(evidence, name, 120.0)
 
 
 def collected(**parameters: t.Any) -> dict[str, t.Any]:
     """Return the collected evidence after the controller has validated it."""
-    return _evidence.checked(json.loads(json.dumps(evidence.collect({"node_id": "a", **parameters}))))
+    return _evidence.validate(json.loads(json.dumps(evidence.collect({"node_id": "a", **parameters}))))
 
 
 def text_of(found: dict[str, t.Any], name: str) -> str:
@@ -130,7 +130,7 @@ def plant(tree: pathlib.Path, outside: pathlib.Path) -> None:
         "Traceback: the orchestrator's last words",
     ]
     end = "\n".join([*pem[20:], *lines]) + "\n"
-    filler = "an ordinary line\n" * ((evidence.LOG_LIMIT - len(end)) // 17)
+    filler = "an ordinary line\n" * ((evidence.MAX_LOG_BYTES - len(end)) // 17)
     with open(tree / "logs/p2p_orchestrator.log", "wb") as stream:
         stream.truncate(100 * 1024 * 1024)
         stream.seek(0, os.SEEK_END)
@@ -152,7 +152,7 @@ def test_evidence_contains_no_secret_in_any_form(tree: pathlib.Path, port: int, 
     forms = {TOKEN, urllib.parse.quote(TOKEN, safe=""), base64.b64encode(TOKEN.encode()).decode(), json.dumps(TOKEN)}
     assert [secret for secret in [*forms, *PLANTED.values()] if secret in whole] == []
 
-    assert sum(len(content) for _source, content in found["texts"].values()) < _evidence.LIMIT
+    assert sum(len(content) for _source, content in found["texts"].values()) < _evidence.MAX_EVIDENCE_BYTES
     assert "Traceback: the orchestrator's last words" in log(found, tree / "logs/p2p_orchestrator.log")
     assert json.loads(text_of(found, "status.json"))["config"]["environment"]["RINGRIFT_ENV"] == "production"
     family = json.loads(text_of(found, "processes.json"))
@@ -186,30 +186,30 @@ def test_a_user_can_not_get_files_of_root_into_the_evidence(tree: pathlib.Path, 
 
 
 def test_only_the_newest_logs_are_kept_and_the_others_are_listed(tree: pathlib.Path) -> None:
-    for number in range(evidence.LOG_FILES + 2):
+    for number in range(evidence.MAX_LOG_FILES + 2):
         path = tree / f"logs/{number}.log"
         path.write_text(f"log {number}\n")
         os.utime(path, (number, number))
     found = collected(path=str(tree), port=1)
     kept = {source for name, (source, _content) in found["texts"].items() if name.startswith("log-")}
     assert {str(tree / f"logs/{number}.log") for number in range(2)}.isdisjoint(kept)
-    assert str(tree / f"logs/{evidence.LOG_FILES + 1}.log") in kept
+    assert str(tree / f"logs/{evidence.MAX_LOG_FILES + 1}.log") in kept
     assert found["missing"][str(tree / "logs/0.log")].startswith("only the")
 
 
 def test_evidence_beyond_the_limit_is_omitted_and_reported(monkeypatch: pytest.MonkeyPatch) -> None:
-    def part(name: str, text: str) -> t.Callable[..., list[evidence.Text]]:
-        return lambda _node, _missing: [evidence.Text(name, "somewhere", text)]
+    def part(name: str, text: str) -> t.Callable[..., list[evidence.EvidenceFile]]:
+        return lambda _node, _missing: [evidence.EvidenceFile(name, "somewhere", text)]
 
     monkeypatch.setattr(
         evidence,
         "PARTS",
         {"a": part("a.txt", "x" * 900_000), "b": part("b.txt", "y" * 900), "c": part("c.txt", "z" * 90)},
     )
-    monkeypatch.setattr(evidence, "LIMIT", evidence.TEXT_LIMIT + 200)
+    monkeypatch.setattr(evidence, "MAX_EVIDENCE_BYTES", evidence.MAX_TEXT_LENGTH + 200)
     found = evidence.collect({"node_id": "a", "port": 1})
     assert [(item["name"], len(item["text"])) for item in found["texts"]] == [
-        ("a.txt", evidence.TEXT_LIMIT),
+        ("a.txt", evidence.MAX_TEXT_LENGTH),
         ("c.txt", 90),
     ]
     assert "cut after" in found["missing"]["a.txt"] and "would exceed the total limit" in found["missing"]["b.txt"]
@@ -218,11 +218,11 @@ def test_evidence_beyond_the_limit_is_omitted_and_reported(monkeypatch: pytest.M
 def test_a_part_that_fails_is_reported_and_the_others_are_kept(monkeypatch: pytest.MonkeyPatch) -> None:
     silent, other = socket.socketpair()
     with silent, other:
-        monkeypatch.setattr(evidence, "PARTS_LIMIT", 0.2)
+        monkeypatch.setattr(evidence, "PARTS_TIMEOUT", 0.2)
         parts: dict[str, t.Any] = {
             "hangs": lambda _node, _missing: silent.recv(1),
             "breaks": lambda _node, _missing: {}["x"],
-            "works": lambda _node, _missing: [evidence.Text("works.txt", "here", "fine")],
+            "works": lambda _node, _missing: [evidence.EvidenceFile("works.txt", "here", "fine")],
         }
         monkeypatch.setattr(evidence, "PARTS", parts)
         found = evidence.collect({"node_id": "a", "port": 1})
@@ -238,7 +238,7 @@ def test_evidence_of_an_empty_host_is_empty() -> None:
     )
     command = [*isolated(), sys.executable, "-c", source]
     done = subprocess.run(command, capture_output=True, env=module_environment(), check=True)
-    found = _evidence.checked(json.loads(done.stdout))
+    found = _evidence.validate(json.loads(done.stdout))
     assert json.loads(text_of(found, "processes.json")) == [] and "refused" in found["missing"]["status.json"]
 
 
@@ -257,7 +257,7 @@ def test_with_systemd_the_evidence_has_units_journal_and_kernel_messages(
 ) -> None:
     asked: list[list[str]] = []
 
-    def run(argv: t.Sequence[str], _timeout: float, **_more: t.Any) -> command.Done:
+    def run(argv: t.Sequence[str], _timeout: float, **_more: t.Any) -> command.CommandResult:
         asked.append(list(argv))
         outputs = {
             ("systemctl", "show"): SHOW,
@@ -265,7 +265,7 @@ def test_with_systemd_the_evidence_has_units_journal_and_kernel_messages(
             ("journalctl", f"--lines={evidence.JOURNAL_LINES}"): "2026-01-25 a: token=planted-unit-token refused\n"
             "2026-01-25 b: licensed to planted words of a node\n",
         }
-        return command.Done(3, outputs.get((argv[0], argv[1]), ""), "")
+        return command.CommandResult(3, outputs.get((argv[0], argv[1]), ""), "")
 
     monkeypatch.setattr(command, "run", run)
     for folder in ("run/systemd/system", "dev", "proc", "etc/ringrift"):
@@ -275,7 +275,7 @@ def test_with_systemd_the_evidence_has_units_journal_and_kernel_messages(
     (tmp_path / "etc/ringrift/secrets.conf").write_text('RINGRIFT_LICENSE="planted words of a node"\n')
     oom = "6,1,5000000,-;Out of memory: Killed process 77 (python3), planted-token-before\n"
     (tmp_path / "dev/kmsg").write_text(oom)
-    found = _evidence.checked(evidence.collect({"node_id": "a", "port": 1}, files.Files(str(tmp_path))))
+    found = _evidence.validate(evidence.collect({"node_id": "a", "port": 1}, files.Files(str(tmp_path))))
     assert "planted" not in json.dumps({name: text_of(found, name) for name in found["texts"]})
     service = text_of(found, "service.txt")
     assert "RINGRIFT_NODE_ID=a" in service and "ActiveState=failed" in service and "--auth-token *" in service
@@ -300,7 +300,7 @@ def test_in_a_container_the_evidence_has_the_state_of_supervisord(tmp_path: path
     (tmp_path / "run").mkdir()
     service = {"name": "ringrift-p2p", "statename": "FATAL", "pid": 0, "spawnerr": "bad token=planted-token"}
     with Supervisord(str(tmp_path / "run/s.sock"), [service]):
-        found = _evidence.checked(evidence.collect({"node_id": "a", "port": 1}, files.Files(str(tmp_path), "/root")))
+        found = _evidence.validate(evidence.collect({"node_id": "a", "port": 1}, files.Files(str(tmp_path), "/root")))
     assert json.loads(text_of(found, "service.txt"))[0]["statename"] == "FATAL"
     # A log whose path is in the program's configuration.
     assert log(found, pathlib.Path("/data/p2p.out")).startswith("claim refused")

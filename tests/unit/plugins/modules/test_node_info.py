@@ -21,7 +21,7 @@ import pytest
 import yaml
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.modules import node_info
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _observation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
 from ansible_collections.ringrift.p2p.tests.unit.isolation import isolated
 from ansible_collections.ringrift.p2p.tests.unit.orchestrator.real_cluster import LIMIT, free_ports
 
@@ -150,7 +150,7 @@ def test_all_probes_observe_a_running_node_and_change_nothing(node: Node) -> Non
     )
     assert result["changed"] is False and "failed" not in result
     seen = result["observation"]
-    assert seen["errors"] == {} and _observation.checked(seen, "a") == seen
+    assert seen["errors"] == {} and _validation.validate(seen, "a") == seen
     assert digest(node.folder) == before
     assert SECRET not in json.dumps(result) and SECRET[::-1] not in json.dumps(result)
 
@@ -210,7 +210,7 @@ def test_file_names_that_are_not_utf8_are_no_problem(tmp_path: pathlib.Path) -> 
     parameters: dict[str, t.Any] = {"node_id": "a", "path": str(tmp_path / "ai-service"), "port": 1}
     parameters["probes"] = ["orchestrator", "seeds", "start_mechanisms", "coordinator_environment"]
     seen = run(parameters, before=isolated())
-    checked = _observation.checked(seen["observation"], "a")
+    checked = _validation.validate(seen["observation"], "a")
     assert checked["errors"] == {} and checked["seeds"]["effective"] == ["203.0.113.9:8770"]
     assert len(checked["coordinator_environment"]) == 1
 
@@ -297,4 +297,4 @@ def test_rarely_needed_modules_are_imported_on_demand() -> None:
 
 def test_the_documentation_names_each_part_of_an_observation() -> None:
     returned = yaml.safe_load(node_info.RETURN)["observation"]["description"]
-    assert re.findall(r"C\((\w+)\)", returned[1]) == list(_observation.OBSERVATION)
+    assert re.findall(r"C\((\w+)\)", returned[1]) == list(_validation.OBSERVATION_FIELDS)

@@ -8,12 +8,12 @@ Every node runs the embedded orchestrator with the very files that it should hav
 
 from __future__ import annotations
 
-from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_text
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import unknown
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Observation, Running
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_digest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation, RunningOrchestrator
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options, _paths
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _judgement, _questions, _wanted_nodes
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths, _role_options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _desired_nodes, _evaluation, _inputs, _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 NOW = 1769310000.0
@@ -21,7 +21,7 @@ PASSWORD = "correct horse battery"
 TOKEN = "a token that nobody guesses"
 PYTHON = {"version": "3.11.2", "executable": "/usr/bin/python3", "in_use": None}
 PROVIDERS = ("hetzner", "vultr", "nebius", "lambda")
-SETTINGS = {**_options.default_settings(), "p2p_reports_directory": "reports"}
+SETTINGS = {**_role_options.default_settings(), "p2p_reports_directory": "reports"}
 
 
 def address(number: int) -> str:
@@ -93,7 +93,7 @@ def down(observed: dict[str, dict], *names: str) -> dict[str, dict]:
     """The same cluster after the orchestrators of these nodes have ended."""
     for name in names:
         seen = observed[name]["observation"]
-        seen.update(processes=[], health=None, running=unknown(Running))
+        seen.update(processes=[], health=None, running=empty_record(RunningOrchestrator))
         seen["view"].update(answers=False, failures=3, peers={})
         seen["service"].update(active=False, pid=None)
     return unheard(observed, *names)
@@ -101,7 +101,7 @@ def down(observed: dict[str, dict], *names: str) -> dict[str, dict]:
 
 def observation(name: str, peers: list[str], leader: str) -> dict:
     """What `node_info` returns for a node, without its files."""
-    parts = unknown(Observation)
+    parts = empty_record(Observation)
     process = {
         "pid": 700,
         "ppid": 1,
@@ -166,7 +166,7 @@ def observation(name: str, peers: list[str], leader: str) -> dict:
 def given(name, cluster, seen, planned):
     """The operator's variables: only what is necessary."""
     secrets = {"orchestrator_election_password": PASSWORD, "orchestrator_cluster_token": TOKEN}
-    return _settings.checked(_options.options("orchestrator"), secrets)
+    return _settings.validate(_role_options.options("orchestrator"), secrets)
 
 
 def judge(text, scope, observed, **more):
@@ -181,15 +181,17 @@ def judge(text, scope, observed, **more):
 def judge_complete(text, scope, observed, **more):
     """Return the same for complete observations, at no cost besides that of the judgement."""
     settings, by = {**SETTINGS, **more.pop("settings", {})}, more.pop("given", given)
-    return _judgement.judge(text.encode(), "hosts.yaml", settings, scope, _judgement.Inputs(observed, **more), by, dict)
+    return _evaluation.evaluate(
+        text.encode(), "hosts.yaml", settings, scope, _evaluation.EvaluationInputs(observed, **more), by, dict
+    )
 
 
 def cluster(text: str, leader: str | None = None) -> dict[str, dict]:
     """{node: what the task that observed it registered} of a healthy cluster with this hosts file."""
-    setup = _questions.prepare(text.encode(), "hosts.yaml", SETTINGS, [])
+    setup = _probe_plan.plan_probes(text.encode(), "hosts.yaml", SETTINGS, [])
     members = setup["expected"]
     leader = leader or members[0]
-    watch = set(_questions.prepare(text.encode(), "hosts.yaml", SETTINGS, members)["watch"])
+    watch = set(_probe_plan.plan_probes(text.encode(), "hosts.yaml", SETTINGS, members)["watch"])
     # The watchers see all nodes, and the others only see the watchers.
     observed = {
         name: {"observation": observation(name, members if name in watch else sorted(watch), leader)}
@@ -224,7 +226,7 @@ def cluster(text: str, leader: str | None = None) -> dict[str, dict]:
         seen["hosts_file"].update(
             path=hosts_path,
             sha256=target["files"].pop(hosts_path, None),
-            own_sha256=hosts_text.digest_for(name, text),
+            own_sha256=hosts_digest.digest_for(name, text),
             exists=True,
         )
         seen["files"].pop(hosts_path, None)
@@ -238,4 +240,4 @@ def _nodes(text, members, observed):
     plan = _inputs.make_plan(
         cluster_, observations, dict(_inputs.plan_settings(SETTINGS), touch=members, working=members)
     )
-    return _wanted_nodes.wanted_nodes(cluster_, plan, observations, text, given, dict)[0]
+    return _desired_nodes.desired_nodes(cluster_, plan, observations, text, given, dict)[0]

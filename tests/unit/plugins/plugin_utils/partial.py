@@ -7,27 +7,27 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import State, View
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Candidate, Observation
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import ClusterState, View
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import CandidateResult, Observation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._host import Host
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._node_plan import NodePlan
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._shapes import DiagnosisSummary
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file._shapes import Cluster
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._types import DiagnosisSummary
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file._types import Cluster
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _wave_order
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan._shapes import ClusterPlan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan._types import ClusterPlan
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._released._completion import complete
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report._run_shapes import Judgement
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report._run_types import RunPlan
 
 
 def _completer(record: t.Any) -> t.Callable[..., t.Any]:
     return lambda given=None: complete(record, given)
 
 
-candidate = _completer(Candidate)
+candidate = _completer(CandidateResult)
 cluster = _completer(Cluster)
 diagnosis = _completer(DiagnosisSummary)
 host = _completer(Host)
-judgement = _completer(Judgement)
+judgement = _completer(RunPlan)
 node_plan = _completer(NodePlan)
 observation = _completer(Observation)
 view = _completer(View)
@@ -35,5 +35,5 @@ view = _completer(View)
 
 def waves(names: t.Iterable[str], hosts: t.Any, plan: t.Any, state: t.Any, options: t.Any) -> list[list[str]]:
     """Return the order of restarts for a partial cluster, plan and state."""
-    given = _wave_order.Options(**{name: value for name, value in options.items() if value is not None})
-    return _wave_order.waves(names, cluster(hosts), complete(ClusterPlan, plan), complete(State, state), given)
+    given = _wave_order.WaveOptions(**{name: value for name, value in options.items() if value is not None})
+    return _wave_order.waves(names, cluster(hosts), complete(ClusterPlan, plan), complete(ClusterState, state), given)

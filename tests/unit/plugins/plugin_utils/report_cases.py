@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import act
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import operation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
@@ -128,7 +128,7 @@ def well(size=22):
 def restarts(found):
     rolled = []
     for wave, name in enumerate(found["work"]["down"], 1):
-        result = act.empty_result()
+        result = operation.empty_result()
         result["guard"].update(required=True, alive=4, majority=3)
         result.update(
             before={"pid": None if wave % 2 else 77},

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from ansible_collections.ringrift.p2p.plugins.filter.cluster import FilterModule
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _changes
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _observation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
@@ -18,7 +18,7 @@ TEXT = healthy.hosts_file(3).replace("ssh_user: root", "tailscale_ip: 100.64.0.1
 def test_a_completed_observation_is_valid():
     given = {"node_id": "a", "service": {"manager": "none"}, "view": {"answers": True}}
     completed = _completion.observation(given)
-    assert _observation.checked(completed, "a") == completed
+    assert _validation.validate(completed, "a") == completed
 
 
 def test_a_complete_observation_stays_as_it_is():

@@ -165,7 +165,7 @@ def _read(path: str) -> str:
 
 def _is_private(host: str) -> bool:
     """Whether nobody beyond this host or its overlay gets to what listens at `host`."""
-    return address.kind(host) in (address.LOOPBACK, address.OVERLAY)
+    return address.kind(host) in (address.LOOPBACK, address.TAILSCALE)
 
 
 def _identity(argument: str, environment: dict, root: str) -> tuple[str, str]:

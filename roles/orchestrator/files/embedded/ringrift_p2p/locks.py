@@ -56,7 +56,7 @@ def _end(process: procfs.Process) -> str | None:
         return is_orchestrator(procfs.arguments(process.pid))
 
     try:
-        return procfs.end(process.pid, process.start_ticks, is_it, GRACE, GRACE)[1]
+        return procfs.terminate(process.pid, process.start_ticks, is_it, GRACE, GRACE)[1]
     except OSError as problem:
         return problem.strerror
 

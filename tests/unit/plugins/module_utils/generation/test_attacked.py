@@ -18,9 +18,9 @@ import time
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.rights import Actor
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.privileges import Actor
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import install
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.rules import ReleaseError
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 from ansible_collections.ringrift.p2p.plugins.modules import bootstrap_seeds
 
 USER = 34567

@@ -8,8 +8,8 @@ from __future__ import annotations
 import itertools
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation.managed_files import read_current_generation
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.written import written
 
 
 @pytest.fixture
@@ -144,7 +144,7 @@ def test_pruned_records_are_merged_into_the_oldest_kept_one(store, place, tmp_pa
     for number in range(1, 6):
         write(store, place, f"g{number}", run=f"run {number}", keep=3)
         store.proved(f"g{number}")
-    assert written(str(tmp_path / "state"))[1].keys() == {str(place), other["path"]}
+    assert read_current_generation(str(tmp_path / "state"))[1].keys() == {str(place), other["path"]}
     told = [store.rolled_back()["runs"] for _step in range(3)]
     assert told == [["run 5", "run 5"], ["run 4", "run 4"], ["run 0", "run 3"]]
     assert place.read_text() == "own\n" and not (tmp_path / "other").exists()

@@ -11,9 +11,9 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation import own_command, written
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation import managed_files, original_command
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import our_options
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import managed_options
 
 PORT = 28772
 NAMED = ["--node-id", "vast-1", "--port", str(PORT)]
@@ -59,8 +59,8 @@ sys.stdin.read()
     ],
 )
 def test_original_arguments_are_separated_from_managed_ones(arguments, overridden, own):
-    parts = our_options.split(arguments, overridden)
-    assert (parts and parts.own) == own
+    parts = managed_options.split_arguments(arguments, overridden)
+    assert (parts and parts.original) == own
 
 
 class Container:
@@ -69,12 +69,12 @@ class Container:
     def __init__(self, folder, monkeypatch):
         self.folder, self.store, self.command = folder, Store(str(folder / "state")), folder / "command"
         for name, file in (("NODE_CONF", "node.conf"), ("SECRET_SETTINGS", "secrets.conf"), ("SETTINGS", "p2p.conf")):
-            monkeypatch.setattr(written, name, str(folder / file))
-        monkeypatch.setattr(own_command, "SETTINGS", written.SETTINGS)
-        monkeypatch.setattr(own_command, "HIDDEN", written.SECRET_SETTINGS)
+            monkeypatch.setattr(managed_files, name, str(folder / file))
+        monkeypatch.setattr(original_command, "SETTINGS", managed_files.SETTINGS)
+        monkeypatch.setattr(original_command, "SECRET_SETTINGS", managed_files.SECRET_SETTINGS)
         (folder / "scripts").mkdir()
         (folder / "scripts/p2p_orchestrator.py").write_text(ORCHESTRATOR)
-        self.start = own_command.Start(
+        self.start = original_command.OriginalCommand(
             [sys.executable],
             "scripts/p2p_orchestrator.py",
             ARGUMENTS,
@@ -85,15 +85,15 @@ class Container:
     def set_up_by_earlier_release(self):
         text = "# Managed by ringrift.p2p\n" + "".join(f"{name}={value}\n" for name, value in NODE_CONF.items())
         entries = [
-            {"path": written.NODE_CONF, "content": text},
-            {"path": written.SECRET_SETTINGS, "environment": SECRETS},
+            {"path": managed_files.NODE_CONF, "content": text},
+            {"path": managed_files.SECRET_SETTINGS, "environment": SECRETS},
         ]
         self.write(entries, "4-1")
 
     def write(self, entries, generation):
         """Write a generation, in which the operator has no secret variables unless `entries` has some."""
-        remove = {written.SECRET_SETTINGS} - {entry["path"] for entry in entries}
-        settings = {"path": written.SETTINGS, "content": "\n"}
+        remove = {managed_files.SECRET_SETTINGS} - {entry["path"] for entry in entries}
+        settings = {"path": managed_files.SETTINGS, "content": "\n"}
         result = self.store.present([*entries, settings], sorted(remove), generation)
         self.store.proved(generation)
         return result
@@ -133,17 +133,17 @@ def test_a_command_that_an_earlier_release_started_is_saved_without_managed_sett
 
 def test_a_command_saved_with_managed_settings_is_corrected_once_and_can_be_rolled_back(container):
     container.set_up_by_earlier_release()
-    saved = own_command.script(container.start, {})
+    saved = original_command.render_script(container.start, {})
     container.write([{"path": str(container.command), "content": saved, "mode": "0700"}], "5-1")
     assert "planted secret" not in json.dumps(container.write_command())
     container.assert_starts_with_its_own_command()
-    assert our_options.in_saved_command(container.command.read_text()) is None
+    assert managed_options.find_in_saved_command(container.command.read_text()) is None
     assert not container.write_command()["changed"]
     container.store.rolled_back()
     assert container.command.read_text() == saved
 
 
 def test_an_original_command_that_only_resembles_a_managed_one_is_kept(container):
-    saved = own_command.script(container.start, {})
+    saved = original_command.render_script(container.start, {})
     container.write([{"path": str(container.command), "content": saved, "mode": "0700"}], "5-1")
     assert not container.write_command()["changed"]

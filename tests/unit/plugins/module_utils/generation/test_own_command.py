@@ -11,10 +11,10 @@ import subprocess
 import sys
 import time
 
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation import own_command
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation import original_command
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import reported
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import on_start
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import service_status
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import on_start_edit
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
 
 PORT = 28770
@@ -30,7 +30,7 @@ def test_the_running_command_is_saved_once_and_never_shown(tmp_path):
     process = subprocess.Popen(words, cwd=folder, env={**os.environ, "RINGRIFT_TIER": "planted two"})
     try:
         end = time.monotonic() + 30
-        while "planted two" not in own_command.create(**ASKED):
+        while "planted two" not in original_command.create_script(**ASKED):
             assert time.monotonic() < end
             time.sleep(0.1)
         store = Store(str(tmp_path / "state"))
@@ -41,7 +41,10 @@ def test_the_running_command_is_saved_once_and_never_shown(tmp_path):
     assert "planted" not in json.dumps(result) and place.stat().st_mode & 0o777 == 0o700
     text = place.read_text()
     assert "export RINGRIFT_CLUSTER_AUTH_TOKEN='planted it'\"'\"'s'\n" in text and "--auth-token" not in text
-    assert f":-{folder}" in text and f' -u "${{{own_command.SCRIPT}:-scripts/p2p_orchestrator.py}}" --port ' in text
+    assert (
+        f":-{folder}" in text
+        and f' -u "${{{original_command.SCRIPT_VARIABLE}:-scripts/p2p_orchestrator.py}}" --port ' in text
+    )
     # The saved command stays, whatever is running now.
     assert not store.present([{"path": str(place), "command_of": ASKED}], (), "two")["changed"]
     store.absent()
@@ -49,17 +52,17 @@ def test_the_running_command_is_saved_once_and_never_shown(tmp_path):
 
 
 def test_a_node_without_an_orchestrator_gets_the_standard_command():
-    text = own_command.create("no-such-service", PORT + 1, OTHERWISE)
-    assert f'exec "${{{own_command.PYTHON}:-{sys.executable}}}"' in text and text.endswith(' --x "$@"\n')
+    text = original_command.create_script("no-such-service", PORT + 1, OTHERWISE)
+    assert f'exec "${{{original_command.PYTHON_VARIABLE}:-{sys.executable}}}"' in text and text.endswith(' --x "$@"\n')
 
 
 def test_the_command_is_read_from_a_paused_cron_job(tmp_path):
-    usual = own_command.Start(["python3"], "scripts/p2p_orchestrator.py", ["--x"], {}, "/srv")
+    usual = original_command.OriginalCommand(["python3"], "scripts/p2p_orchestrator.py", ["--x"], {}, "/srv")
     for command, arguments in (("--port 1 --host ::", ["--port", "1", "--host", "::"]), ("$ARGUMENTS", ["--x"])):
         job = f"* * * * * cd /srv && python3 scripts/p2p_orchestrator.py {command}"
-        tree = {"/var/spool/cron/crontabs/root": f"CUDA_VISIBLE_DEVICES=1\n{on_start.MARKER}{job}\n"}
-        files = own_command._FilesBeforePause(str(planted(tmp_path / command[:5], tree).root), "/root")
-        found = own_command._next_start("ringrift-p2p", usual, files)
+        tree = {"/var/spool/cron/crontabs/root": f"CUDA_VISIBLE_DEVICES=1\n{on_start_edit.DISABLED_MARKER}{job}\n"}
+        files = original_command._FilesBeforePause(str(planted(tmp_path / command[:5], tree).root), "/root")
+        found = original_command._next_start("ringrift-p2p", usual, files)
         assert found.arguments == arguments and found.environment["CUDA_VISIBLE_DEVICES"] == "1"
 
 
@@ -67,8 +70,12 @@ def test_variables_that_the_unit_sets_are_not_saved(tmp_path):
     (tmp_path / "a.env").write_text('X=1\nY="two words"\n')
     shown = f'Environment=A=1 "B=x y"\nEnvironmentFiles={tmp_path}/a.env (ignore_errors=no)\n'
     shown += f"EnvironmentFiles={tmp_path}/*.none (ignore_errors=yes)\n"
-    variables = own_command._unit_variables(reported.properties(shown))
+    variables = original_command._unit_variables(service_status.properties(shown))
     assert variables == {"A": "1", "B": "x y", "X": "1", "Y": "two words"}
-    start = own_command.Start(["python3"], "scripts/p2p_orchestrator.py", [], {**variables, "A": "2", "C": "3"}, "/srv")
-    exported = [line for line in own_command.script(start, variables).splitlines() if line.startswith("export ")]
+    start = original_command.OriginalCommand(
+        ["python3"], "scripts/p2p_orchestrator.py", [], {**variables, "A": "2", "C": "3"}, "/srv"
+    )
+    exported = [
+        line for line in original_command.render_script(start, variables).splitlines() if line.startswith("export ")
+    ]
     assert exported[:2] == ["export A=2", "export C=3"] and exported[2].startswith("export PYTHONPATH=")

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import reload
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.command import Done
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.command import CommandResult
 
 FOLDER = "/etc/systemd/system/ringrift-p2p.service.d"
 OURS = f"{FOLDER}/{reload.DROP_IN}"
@@ -26,7 +26,7 @@ START = "ExecStart={ path=/usr/bin/python3 ; argv[]=/usr/bin/python3 /etc/ringri
 )
 def test_a_drop_in_without_effect_is_an_error_with_the_reason(monkeypatch, shown, reason):
     asked = []
-    monkeypatch.setattr(reload.command, "run", lambda argv, _seconds: asked.append(argv) or Done(0, shown, ""))
+    monkeypatch.setattr(reload.command, "run", lambda argv, _seconds: asked.append(argv) or CommandResult(0, shown, ""))
     if reason is None:
         reload._check_drop_in(OURS)
     else:

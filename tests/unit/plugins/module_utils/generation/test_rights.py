@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation import checks
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation import preflight
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
 
@@ -82,17 +82,20 @@ def test_the_permissions_of_the_users_groups_count(home):
     (home / "data").mkdir(mode=0o775)
     (home / "data").chmod(0o775)
     os.chown(str(home / "data"), 0, USER)
-    assert checks.unwritable(USER, [str(home / "data")]) == []
+    assert preflight.check_write_access(USER, [str(home / "data")]) == []
 
 
 @pytest.mark.parametrize("first_line", ["#!/bin/bash", "#!/usr/bin/env sh", ""])
 def test_a_script_that_its_shell_can_not_parse_is_reported(first_line):
-    fault = checks.shell_fault("/root/onstart.sh", first_line + "\nif true; then\n")
+    fault = preflight.check_shell_syntax("/root/onstart.sh", first_line + "\nif true; then\n")
     assert str(fault).startswith("/root/onstart.sh: ")
     bashism = first_line + "\nwords=(one two)\n"
-    assert (checks.shell_fault("/root/onstart.sh", bashism) is None) is ("bash" in first_line)
+    assert (preflight.check_shell_syntax("/root/onstart.sh", bashism) is None) is ("bash" in first_line)
 
 
 def test_checking_a_script_does_not_run_it(tmp_path):
-    assert checks.shell_fault("/root/onstart.sh", f"#!/bin/sh\ntouch {tmp_path}/run\n$(touch {tmp_path}/run)\n") is None
+    assert (
+        preflight.check_shell_syntax("/root/onstart.sh", f"#!/bin/sh\ntouch {tmp_path}/run\n$(touch {tmp_path}/run)\n")
+        is None
+    )
     assert os.listdir(str(tmp_path)) == []

@@ -11,7 +11,7 @@ import pwd
 import subprocess
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation import edits, entries, states
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation import entries, path_states, text_edits
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
 from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils.generation.trees import tree
@@ -408,8 +408,8 @@ def test_a_link_may_point_to_a_file_of_its_own_generation(etc, store):
 
 
 def test_a_changed_unit_needs_a_reload_of_systemd():
-    assert states.needs_daemon_reload(["/etc/a", "/etc/systemd/system/x.service.d/y.conf"])
-    assert not states.needs_daemon_reload(["/etc/systemd/journald.conf", "/etc/ringrift/node.conf"])
+    assert path_states.needs_daemon_reload(["/etc/a", "/etc/systemd/system/x.service.d/y.conf"])
+    assert not path_states.needs_daemon_reload(["/etc/systemd/journald.conf", "/etc/ringrift/node.conf"])
 
 
 ON_START = """#!/bin/bash
@@ -508,10 +508,10 @@ LINES = st.lists(
 @given(LINES, st.sampled_from(["\n", "\r\n"]), st.booleans())
 def test_a_second_edit_changes_nothing_and_other_lines_stay(lines, newline, ended):
     text = newline.join(lines) + (newline if ended and lines else "")
-    edited = edits.without_lines(text, ["run me"])
-    assert edits.without_lines(edited, ["run me"]) == edited
+    edited = text_edits.disable_lines(text, ["run me"])
+    assert text_edits.disable_lines(edited, ["run me"]) == edited
     assert not [line for line in edited.splitlines() if "run me" in line and not line.lstrip().startswith("#")]
-    assert edited.replace(edits.MARKER, "") == text.replace(edits.MARKER, "")
+    assert edited.replace(text_edits.DISABLED_MARKER, "") == text.replace(text_edits.DISABLED_MARKER, "")
 
 
 CONTENTS = st.dictionaries(st.sampled_from(["a", "b", "c", "d/e"]), st.sampled_from(["1\n", "2\n", ""]), max_size=4)

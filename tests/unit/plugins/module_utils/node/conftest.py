@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.rights import Actor
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.privileges import Actor
 
 # No account has these IDs on any machine that runs the tests.
 USER = Actor(54321, 54321)

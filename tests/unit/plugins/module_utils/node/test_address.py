@@ -87,7 +87,7 @@ def test_a_host_is_classified_by_its_name_or_address(host, kind):
     ],
 )
 def test_an_ssh_target_is_split_into_user_host_and_port(target, parts):
-    assert address.split(target) == parts
+    assert address.split_ssh_target(target) == parts
 
 
 @pytest.mark.parametrize(
@@ -140,9 +140,9 @@ def test_an_invalid_address_is_refused_with_the_reason(text, reason):
     ],
 )
 def test_a_tailscale_address_is_recognized_with_and_without_a_port(text, expected):
-    assert address.is_overlay(text) is expected
+    assert address.is_tailscale(text) is expected
 
 
 def test_an_ip_address_is_distinguished_from_a_name():
-    assert address.is_number("203.0.113.1") and address.is_number("2001:db8::1")
-    assert not address.is_number("node.example") and not address.is_number("1.2.3")
+    assert address.is_ip_address("203.0.113.1") and address.is_ip_address("2001:db8::1")
+    assert not address.is_ip_address("node.example") and not address.is_ip_address("1.2.3")

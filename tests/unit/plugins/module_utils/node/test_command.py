@@ -75,7 +75,7 @@ def test_a_process_that_changed_its_title_is_recognized_by_its_cgroup():
         (["x" * 500], None, "x" * 80),
     ],
 )
-def test_in_a_message_a_process_is_called_by_its_program_never_by_its_arguments(argv, executable, name):
+def test_a_message_shows_the_program_but_never_its_arguments(argv, executable, name):
     assert command.program_name(argv, executable) == name
 
 

@@ -13,7 +13,7 @@ import threading
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import files
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.rights import Actor, acting_as
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.privileges import Actor, acting_as
 
 
 def plant(link, target, owner):
@@ -24,7 +24,7 @@ def plant(link, target, owner):
 # --- reading ---------------------------------------------------------------------------------------------------------
 
 
-def test_a_users_link_leads_root_no_further_than_the_user(ground, home, vault, user):
+def test_a_users_link_gives_root_no_more_access_than_the_user_has(ground, home, vault, user):
     (ground / "open").write_bytes(b"for everybody")
     plant(home / "log", vault, user)
     plant(home / "fine", ground / "open", user)
@@ -114,7 +114,7 @@ def test_the_tail_of_a_file_has_complete_lines_and_no_link_is_followed(ground):
     (ground / "log").write_text("first\nsecond\nthird\n")
     (ground / "line").write_text("x" * 100)
     (ground / "link").symlink_to(ground / "log")
-    with files.opened_folder(str(ground)) as folder:
+    with files.open_folder(str(ground)) as folder:
         assert files.tail_in(folder, "log", 100) == b"first\nsecond\nthird\n"
         # A line without its beginning could be the rest of a secret.
         assert files.tail_in(folder, "log", 10) == b"third\n"
@@ -142,7 +142,7 @@ def test_intermediate_folders_need_not_be_readable(ground, user):
 # --- writing ---------------------------------------------------------------------------------------------------------
 
 
-def test_what_is_written_below_a_users_folder_is_the_users_and_never_leaves_it(ground, home, vault, user):
+def test_files_written_in_a_users_folder_belong_to_the_user_and_stay_inside_it(ground, home, vault, user):
     files.write(str(home / "new"), b"content", 0o600, Actor(0, 0))
     assert (home / "new").stat().st_uid == user.uid
     assert oct((home / "new").stat().st_mode) == "0o100600"
@@ -153,7 +153,7 @@ def test_what_is_written_below_a_users_folder_is_the_users_and_never_leaves_it(g
     for act in (
         lambda: files.write(str(home / "way" / "vault"), b"overwritten"),
         lambda: files.remove(str(home / "way" / "vault")),
-        lambda: files.link(str(home / "way" / "vault"), "/x"),
+        lambda: files.write_link(str(home / "way" / "vault"), "/x"),
         lambda: files.make_folders(str(home / "way" / "made")),
         lambda: files.locked(str(home / "way" / "lock")).__enter__(),
     ):
@@ -193,8 +193,8 @@ def test_a_full_disk_leaves_a_file_complete_or_unchanged(ground, monkeypatch):
 
 
 def test_a_link_is_replaced_atomically(ground):
-    files.link(str(ground / "current"), "releases/a")
-    files.link(str(ground / "current"), "releases/b")
+    files.write_link(str(ground / "current"), "releases/a")
+    files.write_link(str(ground / "current"), "releases/b")
     assert os.readlink(ground / "current") == "releases/b"
     assert files.remove(str(ground / "current")) is True
     assert files.remove(str(ground / "current")) is False
@@ -227,7 +227,7 @@ def test_only_one_process_can_hold_a_lock(ground):
         pass
 
 
-def test_an_attacker_who_swaps_folders_and_links_all_the_time_gets_nothing(ground, home, vault, user):
+def test_an_attacker_who_keeps_swapping_folders_and_links_gains_nothing(ground, home, vault, user):
     """Root writes, reads and creates folders in a user's folder, while the user swaps them for links to root's."""
     (home / "way").mkdir()
     os.chown(home / "way", *user)

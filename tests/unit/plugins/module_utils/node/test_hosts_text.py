@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_text
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_digest
 
 TEXT = """\
 p2p_voters: [a, b]
@@ -33,12 +33,12 @@ hosts:
 def test_only_some_corrections_concern_all_nodes(before, after, concerned):
     changed = TEXT.replace(before, after)
     assert [
-        name for name in "ab" if hosts_text.digest_for(name, TEXT) != hosts_text.digest_for(name, changed)
+        name for name in "ab" if hosts_digest.digest_for(name, TEXT) != hosts_digest.digest_for(name, changed)
     ] == concerned
 
 
 def test_the_preferred_leader_is_read_as_yaml_would():
     for line in ("preferred_leader: mac", "preferred_leader: 'mac'  # at home", '"preferred_leader" : "mac"\r'):
-        assert hosts_text.preferred_leader(f"hosts: {{}}\n{line}\n") == "mac"
+        assert hosts_digest.preferred_leader(f"hosts: {{}}\n{line}\n") == "mac"
     for line in ("preferred_leader:", "preferred_leader: null", "# preferred_leader: mac", "  preferred_leader: mac"):
-        assert hosts_text.preferred_leader(f"{line}\nhosts: {{}}\n") is None
+        assert hosts_digest.preferred_leader(f"{line}\nhosts: {{}}\n") is None

@@ -75,7 +75,7 @@ def test_a_process_is_read_as_a_consistent_snapshot(child):
     assert found.executable == os.path.realpath(sys.executable)
     assert abs(found.started_at - time.time()) < 60
     assert procfs.environment(child.pid) == {"A": "b=c", "PATH": "/bin"}
-    assert procfs.start_ticks(child.pid) == found.start_ticks and not found.ended
+    assert procfs.start_ticks(child.pid) == found.start_ticks and not found.exited
     assert child.pid in procfs.pids()
     assert procfs.ancestry()[:2] == [os.getpid(), os.getppid()]
 
@@ -132,7 +132,7 @@ def test_a_zombie_counts_as_exited():
     with subprocess.Popen(["true"]) as child:
         os.waitid(os.P_PID, child.pid, os.WEXITED | os.WNOWAIT)
         assert procfs.start_ticks(child.pid) is None
-        assert procfs.process(child.pid).ended
+        assert procfs.process(child.pid).exited
         assert procfs.exists(child.pid)
 
 
@@ -149,9 +149,9 @@ def test_the_process_that_listens_on_a_port_is_found_by_its_socket(family, host)
     with socket.socket(family) as server:
         server.bind((host, 0))
         port = server.getsockname()[1]
-        assert procfs.listening(port) == []
+        assert procfs.listening_sockets(port) == []
         server.listen()
-        (found,) = procfs.listening(port)
+        (found,) = procfs.listening_sockets(port)
         assert found in procfs.open_files(os.getpid())
 
 
@@ -174,9 +174,9 @@ def test_waiting_for_a_process_ends_when_it_exits(child, forbidden, monkeypatch)
         monkeypatch.setattr(os, "pidfd_open", refuse, raising=False)
     pidfd = procfs.open_pidfd(child.pid)
     try:
-        assert procfs.exited(pidfd, 0.05) is False
-        procfs.send(pidfd, signal.SIGTERM)
-        assert procfs.exited(pidfd, 10) is True
+        assert procfs.wait_for_exit(pidfd, 0.05) is False
+        procfs.send_signal(pidfd, signal.SIGTERM)
+        assert procfs.wait_for_exit(pidfd, 10) is True
     finally:
         os.close(pidfd)
 

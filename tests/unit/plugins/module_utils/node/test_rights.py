@@ -9,11 +9,11 @@ import subprocess
 import threading
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._node import rights
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import privileges
 
 
 def test_root_can_do_no_more_than_the_user_it_acts_as(home, vault, user):
-    with rights.acting_as(user):
+    with privileges.acting_as(user):
         with pytest.raises(PermissionError):
             vault.read_bytes()
         with pytest.raises(PermissionError):
@@ -24,14 +24,14 @@ def test_root_can_do_no_more_than_the_user_it_acts_as(home, vault, user):
 
 
 def test_privileges_are_restored_after_an_error(home, vault, user, other_user):
-    with pytest.raises(ZeroDivisionError), rights.acting_as(user):
+    with pytest.raises(ZeroDivisionError), privileges.acting_as(user):
         raise ZeroDivisionError
     assert vault.read_bytes()
-    with rights.acting_as(user):
-        with rights.acting_as(other_user), pytest.raises(PermissionError):
+    with privileges.acting_as(user):
+        with privileges.acting_as(other_user), pytest.raises(PermissionError):
             (home / "others").touch()
         # The inner block returns to the user, not to root, and can't gain privileges.
-        with rights.acting_as(rights.ROOT), pytest.raises(PermissionError):
+        with privileges.acting_as(privileges.ROOT), pytest.raises(PermissionError):
             vault.read_bytes()
         (home / "own").touch()
 
@@ -45,7 +45,7 @@ def test_other_threads_keep_their_privileges(vault, user):
 
     thread = threading.Thread(target=look)
     thread.start()
-    with rights.acting_as(user):
+    with privileges.acting_as(user):
         go.set()
         thread.join()
     assert read == [b"root's secret"]
@@ -75,10 +75,10 @@ def test_the_groups_of_root_do_not_help_the_user(ground, user):
     assert done.stdout == "refused\n"
 
 
-def test_a_demoted_command_only_has_the_users_rights(home, vault, user):
+def test_a_command_run_as_a_user_only_has_that_users_permissions(home, vault, user):
     script = f"id -u; id -g; id -G; cat {vault}; touch {home}/made; id -ru"
     done = subprocess.run(
-        rights.demoted(["sh", "-c", script], user), capture_output=True, text=True, check=False, cwd="/"
+        privileges.command_as_user(["sh", "-c", script], user), capture_output=True, text=True, check=False, cwd="/"
     )
     assert done.stdout.split() == [str(user.uid), str(user.gid), str(user.gid), str(user.uid)]
     assert "ermission denied" in done.stderr
@@ -87,12 +87,12 @@ def test_a_demoted_command_only_has_the_users_rights(home, vault, user):
 
 def test_a_missing_or_forbidden_command_is_an_error(vault, user):
     for program in ("no-such-program", str(vault)):
-        done = subprocess.run(rights.demoted([program], user), capture_output=True, text=True, check=False)
+        done = subprocess.run(privileges.command_as_user([program], user), capture_output=True, text=True, check=False)
         assert (done.returncode, done.stderr.partition(":")[0]) == (127, program)
 
 
 def test_without_root_nothing_changes(monkeypatch, other_user):
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
-    assert rights.demoted(["id"], other_user) == ["id"]
-    with rights.acting_as(other_user):
-        assert rights.current().gid == os.getegid()
+    assert privileges.command_as_user(["id"], other_user) == ["id"]
+    with privileges.acting_as(other_user):
+        assert privileges.current_actor().gid == os.getegid()

@@ -54,30 +54,36 @@ def test_a_secret_is_masked_by_its_name_in_every_syntax(name):
     }
     assert {
         form: shown
-        for form, shown in ((form, secrets.text(content)) for form, content in written.items())
+        for form, shown in ((form, secrets.mask_text(content)) for form, content in written.items())
         if VALUE in shown
     } == {}
-    assert VALUE not in secrets.assignments(f'{name}={VALUE} x\nEnvironment="A=1" "{name}={VALUE}"\n')
-    assert VALUE not in str(secrets.environment({name: VALUE}))
-    assert VALUE not in str(secrets.without_secrets({name: VALUE}))
-    assert VALUE not in str(secrets.arguments(["run", f"--{name}", VALUE, f"--{name}={VALUE} x", f"{name}={VALUE}"]))
-    assert secrets.values_in({name: VALUE}) == {VALUE}
-    assert secrets.values_in({}, ["run", f"--{name}", VALUE]) == secrets.values_in({}, [f"--{name}={VALUE}"]) == {VALUE}
+    assert VALUE not in secrets.mask_assignments(f'{name}={VALUE} x\nEnvironment="A=1" "{name}={VALUE}"\n')
+    assert VALUE not in str(secrets.mask_environment({name: VALUE}))
+    assert VALUE not in str(secrets.mask_secret_variables({name: VALUE}))
+    assert VALUE not in str(
+        secrets.mask_arguments(["run", f"--{name}", VALUE, f"--{name}={VALUE} x", f"{name}={VALUE}"])
+    )
+    assert secrets.find_secret_values({name: VALUE}) == {VALUE}
+    assert (
+        secrets.find_secret_values({}, ["run", f"--{name}", VALUE])
+        == secrets.find_secret_values({}, [f"--{name}={VALUE}"])
+        == {VALUE}
+    )
 
 
 @pytest.mark.parametrize("name", PLAIN_NAMES)
 def test_ordinary_text_is_not_masked(name):
     for content in (f"{name}=value", f"{name}: value", f"--{name.lower()} value", json.dumps({name: "value"})):
-        assert secrets.text(content) == content
+        assert secrets.mask_text(content) == content
 
 
 @pytest.mark.parametrize("secret", FORMS)
 def test_a_secret_is_masked_by_its_format_whatever_its_name(secret):
-    assert secrets.text(f"before {secret} after").startswith(f"before {secrets.MASK}")
+    assert secrets.mask_text(f"before {secret} after").startswith(f"before {secrets.MASK}")
     for line in secret.split("\n")[1:-1]:
-        assert line not in secrets.text(f"before {secret} after")
-    assert secrets.environment({"HOME": secret}) == {"HOME": secrets.MASK}
-    assert secrets.without_secrets({"ANYTHING": secret}) == {"ANYTHING": secrets.MASK}
+        assert line not in secrets.mask_text(f"before {secret} after")
+    assert secrets.mask_environment({"HOME": secret}) == {"HOME": secrets.MASK}
+    assert secrets.mask_secret_variables({"ANYTHING": secret}) == {"ANYTHING": secrets.MASK}
 
 
 @pytest.mark.parametrize(
@@ -98,11 +104,11 @@ def test_a_secret_is_masked_by_its_format_whatever_its_name(secret):
     ],
 )
 def test_a_secret_is_masked_by_its_position_in_text(content, shown):
-    assert secrets.text(content) == shown
+    assert secrets.mask_text(content) == shown
 
 
 def test_only_allowed_variables_are_shown():
-    shown = secrets.environment({"RINGRIFT_NODE_ID": "n", "RINGRIFT_NEW_THING": "x", "EMPTY": "", "A_FILE": "/f"})
+    shown = secrets.mask_environment({"RINGRIFT_NODE_ID": "n", "RINGRIFT_NEW_THING": "x", "EMPTY": "", "A_FILE": "/f"})
     assert shown == {"RINGRIFT_NODE_ID": "n", "RINGRIFT_NEW_THING": secrets.MASK, "EMPTY": "", "A_FILE": "/f"}
 
 
@@ -112,7 +118,7 @@ def test_a_file_of_assignments_shows_allowed_variables_and_its_own_syntax():
         'Environment="HOME=/root" "UNKNOWN=x y" PATH=/bin\nexport OTHER=1 SHELL=/bin/sh\n'
         "RINGRIFT_NODE_ID=n\nSOMETHING=else and more\nEMPTY=\ncommand=/etc/ringrift/start\nlibrary=$(readlink -f /x)\n"
     )
-    assert secrets.assignments(content) == (
+    assert secrets.mask_assignments(content) == (
         "# a comment\n[Service]\nUser=ringrift\nExecStart=/usr/bin/env TOKEN=******** /etc/ringrift/start\n"
         'Environment="HOME=/root" "UNKNOWN=********" PATH=/bin\nexport OTHER=******** SHELL=/bin/sh\n'
         "RINGRIFT_NODE_ID=n\nSOMETHING=********\nEMPTY=\ncommand=/etc/ringrift/start\nlibrary=$(readlink -f /x)\n"
@@ -120,7 +126,7 @@ def test_a_file_of_assignments_shows_allowed_variables_and_its_own_syntax():
 
 
 def test_masked_arguments_are_valid_text_without_secrets():
-    shown = secrets.arguments(
+    shown = secrets.mask_arguments(
         ["p", "--auth-token", VALUE, "--token", "--port=1", "caf\udce9", "TOKEN=a b", "u://a:b@c"]
     )
     assert shown == [
@@ -137,8 +143,10 @@ def test_masked_arguments_are_valid_text_without_secrets():
 
 def test_scrubbing_masks_whole_secrets_but_not_paths_or_short_words():
     longer = VALUE + "-and-more"
-    hidden = secrets.values_in({"A_TOKEN": VALUE, "B_TOKEN": longer, "C_TOKEN": "/ab/cd+ef==", "PIN_PASS": "1234"})
-    hidden |= secrets.values_in({"SSH_KEY": "/root/.ssh/id_ed25519", "KEY": "~/.ssh/id"})
+    hidden = secrets.find_secret_values(
+        {"A_TOKEN": VALUE, "B_TOKEN": longer, "C_TOKEN": "/ab/cd+ef==", "PIN_PASS": "1234"}
+    )
+    hidden |= secrets.find_secret_values({"SSH_KEY": "/root/.ssh/id_ed25519", "KEY": "~/.ssh/id"})
     assert hidden == {VALUE, longer, "/ab/cd+ef=="}
     data = {"a": [f"x{longer}y", 1, None], VALUE: ("/ab/cd+ef==", "/root/.ssh/id_ed25519")}
     assert secrets.scrub(data, hidden) == {
@@ -148,7 +156,7 @@ def test_scrubbing_masks_whole_secrets_but_not_paths_or_short_words():
 
 
 def test_data_is_masked_by_its_keys_at_any_depth():
-    shown = secrets.data(
+    shown = secrets.mask_data(
         {
             "node_id": "a",
             "apiKey": VALUE,
@@ -164,15 +172,15 @@ def test_data_is_masked_by_its_keys_at_any_depth():
 
 def test_a_pem_block_without_its_beginning_is_masked_completely():
     end = f"{VALUE}\n{VALUE}\n-----END RSA PRIVATE KEY-----\n"
-    assert secrets.end_of_text(end + "after") == f"{secrets.MASK}\nafter"
+    assert secrets.mask_tail(end + "after") == f"{secrets.MASK}\nafter"
     whole = f"before\n-----BEGIN RSA PRIVATE KEY-----\n{end}after"
-    assert secrets.end_of_text(whole) == f"before\n{secrets.MASK}\nafter" == secrets.text(whole)
-    assert secrets.end_of_text("an ordinary line\n") == "an ordinary line\n"
+    assert secrets.mask_tail(whole) == f"before\n{secrets.MASK}\nafter" == secrets.mask_text(whole)
+    assert secrets.mask_tail("an ordinary line\n") == "an ordinary line\n"
 
 
 def test_a_secret_is_recognized_in_every_encoding():
     secret = 'p"a/ss+w ord'
-    hidden = secrets.spellings({secret})
+    hidden = secrets.with_encodings({secret})
     basic = base64.b64encode(secret.encode()).decode()
     written = [secret, json.dumps(secret), quote(secret, safe=""), quote_plus(secret), basic]
     assert [text for text in written if secrets.scrub(text, hidden) == text] == []
@@ -185,6 +193,6 @@ def test_a_secret_is_recognized_in_every_encoding():
 def test_masking_takes_linear_time(unit):
     content = unit * (200_000 // len(unit))
     begin = time.process_time()
-    secrets.assignments(content)
-    secrets.end_of_text(content)
+    secrets.mask_assignments(content)
+    secrets.mask_tail(content)
     assert time.process_time() - begin < 2

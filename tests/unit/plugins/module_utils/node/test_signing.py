@@ -67,9 +67,9 @@ def test_the_signature_covers_method_path_addressee_life_and_time():
     assert refusal(elsewhere, header) == "other_addressee"
     # After a restart of the same node, a captured request is useless.
     assert refusal(receiver(OLD), header) == "other_life"
-    for now in (1010.0 + signing.WINDOW + 1, 1010.0 - signing.WINDOW - 1):
+    for now in (1010.0 + signing.TIME_TOLERANCE + 1, 1010.0 - signing.TIME_TOLERANCE - 1):
         assert refusal(there, header, now=now) == "out_of_time"
-    there.check(header, "POST", "/heartbeat", 1010.0 + signing.WINDOW - 1)
+    there.check(header, "POST", "/heartbeat", 1010.0 + signing.TIME_TOLERANCE - 1)
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.checkout import Checkout
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.rules import ReleaseError
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 
 SCRIPT = "ai-service/scripts/p2p_orchestrator.py"
 SOURCE = 'import json\n\nBOOTSTRAP_SEEDS = ["100.64.0.1:8770"]\n'
@@ -108,7 +108,9 @@ def test_a_generation_moves_the_checkout_and_a_rollback_moves_it_back(place, tmp
     assert store.forward()["changed"] and git(node, "rev-parse", "HEAD") == main
     store.proved("g1")
     back = store.rolled_back("g1")
-    assert back["generation"] == "g1" and back["done"] == [f"rolled back one generation: {node / 'ai-service'} (changed)"]
+    assert back["generation"] == "g1" and back["done"] == [
+        f"rolled back one generation: {node / 'ai-service'} (changed)"
+    ]
     assert git(node, "rev-parse", "HEAD") == first and git(node, "rev-parse", "--abbrev-ref", "HEAD") == "main"
     assert git(node, "status", "--porcelain") == "?? data.db"
 

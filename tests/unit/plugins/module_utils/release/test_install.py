@@ -11,10 +11,10 @@ import os
 import tarfile
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.rights import Actor, acting_as, current
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.privileges import Actor, acting_as, current_actor
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import install as installing
-from ansible_collections.ringrift.p2p.plugins.module_utils._release import rules
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.rules import ReleaseError
+from ansible_collections.ringrift.p2p.plugins.module_utils._release import layout
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 
 LAUNCHER = """\
 # ringrift.p2p embedded orchestrator
@@ -57,7 +57,7 @@ def install(root, archive, release, check=False, **changes):
         "keep": 8,
     }
     wanted.update(changes)
-    return installing.install(wanted, current(), check)
+    return installing.install(wanted, current_actor(), check)
 
 
 @pytest.fixture
@@ -133,7 +133,7 @@ SEEDED = LAUNCHER.replace("= [\n]", "= [\n    '203.0.113.60:8770',  # vultr\n]")
     ],
 )
 def test_a_launcher_with_edited_seeds_is_kept(present, action):
-    assert rules.launcher_action(present, LAUNCHER) is rules.LauncherAction(action)
+    assert layout.launcher_action(present, LAUNCHER) is layout.LauncherAction(action)
 
 
 def test_an_older_managed_launcher_is_replaced(tmp_path, root):
@@ -200,9 +200,9 @@ def test_a_folder_named_current_is_refused(tmp_path, root):
 
 def test_the_newest_releases_and_those_in_use_are_kept():
     releases = [("old", 1.0), ("used", 2.0), ("mid", 3.0), ("new", 4.0)]
-    assert rules.removable(releases, 2, {"used"}) == ["old"]
-    assert rules.removable(releases, 0, set()) == ["mid", "old", "used"]
-    assert rules.removable(releases, 9, set()) == []
+    assert layout.releases_to_remove(releases, 2, {"used"}) == ["old"]
+    assert layout.releases_to_remove(releases, 0, set()) == ["mid", "old", "used"]
+    assert layout.releases_to_remove(releases, 9, set()) == []
 
 
 USER = 34567

@@ -104,13 +104,13 @@ def test_the_folder_of_a_running_release_is_not_mistaken_for_the_orchestrators_f
 def test_the_active_folder_is_that_of_the_start_with_the_highest_precedence(
     started: list[str | None], folder: str, tmp_path: pathlib.Path
 ) -> None:
-    assert installed.folder_in_force(deployed(tmp_path), "/as", started) == folder
+    assert installed.active_folder(deployed(tmp_path), "/as", started) == folder
 
 
 def test_without_a_start_a_release_is_used_if_there_is_no_other_code(tmp_path: pathlib.Path) -> None:
-    assert installed.folder_in_force(deployed(tmp_path / "new", checkout=False), "/as", []) == "/as/current"
+    assert installed.active_folder(deployed(tmp_path / "new", checkout=False), "/as", []) == "/as/current"
     # The embedded orchestrator runs from its path, through its launcher.
-    assert installed.folder_in_force(deployed(tmp_path / "ours", kind="embedded"), "/as", ["/as/current"]) == "/as"
+    assert installed.active_folder(deployed(tmp_path / "ours", kind="embedded"), "/as", ["/as/current"]) == "/as"
 
 
 def test_changed_files_of_a_release_are_listed(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -149,10 +149,15 @@ def test_the_embedded_orchestrator_is_recognized_by_its_marker(tmp_path: pathlib
             "/b/scripts/p2p_orchestrator.py": "print('# ringrift.p2p embedded orchestrator, not')\n",
         },
     )
-    assert [installed.kind(files, path) for path in ("/a", "/b", "/c", None)] == ["embedded", "field", None, None]
+    assert [installed.orchestrator_kind(files, path) for path in ("/a", "/b", "/c", None)] == [
+        "embedded",
+        "field",
+        None,
+        None,
+    ]
     (tmp_path / "a/releases/0123").mkdir(parents=True)
     (tmp_path / "a/current").symlink_to("releases/0123")
-    assert installed.release(files, "/a") == "0123" and installed.release(files, "/b") is None
+    assert installed.linked_release(files, "/a") == "0123" and installed.linked_release(files, "/b") is None
 
 
 def git(folder: pathlib.Path, *arguments: str) -> str:

@@ -14,7 +14,7 @@ import sys
 import packaging
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import requirements
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.rules import ReleaseError
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 
 FILES = {
     "requirements.txt": """\
@@ -36,7 +36,7 @@ git+https://user:secret@example.com/x.git
 
 
 def test_included_requirements_files_are_read_too():
-    found, checked, unread = requirements.read(["requirements.txt", "none.txt"], FILES.get)
+    found, checked, unread = requirements.read_requirements(["requirements.txt", "none.txt"], FILES.get)
     assert [f"{place}: {text}" for place, text in found.items()] == [
         "requirements.txt:4: aiohttp[speedups]>=3.9,<4",
         'requirements.txt:5: PyYAML ; python_version < "3.9"',
@@ -150,4 +150,4 @@ def test_without_requirements_files_the_interpreter_is_not_run(tmp_path):
 )
 def test_a_broken_interpreter_is_an_error_with_its_reason(status, output, errors, message):
     with pytest.raises(ValueError, match=message):
-        requirements.read_answer([], status, output, errors)
+        requirements.parse_program_output([], status, output, errors)

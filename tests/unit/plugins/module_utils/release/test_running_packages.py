@@ -13,7 +13,7 @@ import sys
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import software
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation.node import Node
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import installed
 
 SITE = f"lib/python{sys.version_info.major}.{sys.version_info.minor}/site-packages"
@@ -42,7 +42,7 @@ def top(tmp_path_factory):
 
 
 def reported(top, argv, environment, venv_activate=None):
-    node = Node({"node_id": "a", "venv_activate": venv_activate}, Files("/"))
+    node = ObservedNode({"node_id": "a", "venv_activate": venv_activate}, Files("/"))
     node.main = {"argv": argv, "cwd": str(top), "uid": os.getuid(), "executable": os.path.realpath(sys.executable)}
     node.path, node.arguments, node.environment = str(top), argv, environment
     python, paths = software.interpreter(node), software.import_paths(node)

@@ -33,7 +33,7 @@ def test_every_registered_change_is_listed_once_for_its_node():
             "some_setting": {"done": "no list of words"} and 7,
         },
     }
-    assert _changes.changes(_changes.acts(variables)) == {
+    assert _changes.changes_by_node(_changes.collect_steps(variables)) == {
         "controller": ["hosts file, g1.role: coordinator → gpu_training_primary"],
         "g1": [
             "installed release a",
@@ -47,27 +47,27 @@ def test_every_registered_change_is_listed_once_for_its_node():
 def test_a_failed_restart_and_its_rollback_are_both_listed():
     failed = did("stopped the orchestrator", failed=True, changed=True, msg="it did not join")
     variables = {"v1": {"p2p_restarted": did("started what ran before"), "p2p_failed": {"result": failed}}}
-    assert _changes.changes(_changes.acts(variables)) == {
+    assert _changes.changes_by_node(_changes.collect_steps(variables)) == {
         "v1": ["started what ran before", "stopped the orchestrator", "failed: it did not join"]
     }
 
 
 def test_the_audit_log_has_the_run_each_change_and_each_guard_verdict():
     restarted = did(failed=True, msg="v1 is not stopped", guard=GUARD, before={"pid": 5}, after={"pid": 5})
-    acts = _changes.acts({"v1": {"p2p_restarted": restarted}})
-    log = _changes.events(acts, RUN, {"connected_before": 3})
+    acts = _changes.collect_steps({"v1": {"p2p_restarted": restarted}})
+    log = _changes.audit_events(acts, RUN, {"connected_before": 3})
     assert [item["event"] for item in log] == ["run", "guard", "act"]
     assert log[0]["connected_before"] == 3 and all(item["run"] == "r1" and item["user"] == "alice" for item in log)
     assert log[1]["answer"]["reason"] == "2 of 3 voters are alive" and log[1]["node"] == "v1"
     assert log[2]["failed"] == "v1 is not stopped" and log[2]["before"] == {"pid": 5} and log[2]["done"] == []
-    assert _changes.changes(acts) == {}
+    assert _changes.changes_by_node(acts) == {}
 
 
 def test_a_run_that_did_nothing_has_one_event():
-    acts = _changes.acts(
+    acts = _changes.collect_steps(
         {"v1": {"p2p_restarted": {"changed": False, "skipped": True}, "orchestrator_configured": did()}}
     )
-    assert [item["event"] for item in _changes.events(acts, RUN, {})] == ["run"]
+    assert [item["event"] for item in _changes.audit_events(acts, RUN, {})] == ["run"]
 
 
 def test_only_new_files_and_disabled_watchdogs_are_lasting_changes():
@@ -77,7 +77,7 @@ def test_only_new_files_and_disabled_watchdogs_are_lasting_changes():
         "v3": {"p2p_restarted": did("restarted")},
         "v4": {"orchestrator_configured": did("wrote generation abc"), "p2p_withdrawn": did("rolled back")},
     }
-    assert _changes.lasting(_changes.acts(variables)) == ["v1", "v2"]
+    assert _changes.nodes_with_lasting_changes(_changes.collect_steps(variables)) == ["v1", "v2"]
 
 
 @pytest.mark.parametrize(
@@ -99,4 +99,4 @@ def test_only_new_files_and_disabled_watchdogs_are_lasting_changes():
     ],
 )
 def test_the_reason_of_a_failed_task_is_one_line(said, reason):
-    assert reason in _changes.reason(said) and "\n" not in _changes.reason(said)
+    assert reason in _changes.failure_reason(said) and "\n" not in _changes.failure_reason(said)

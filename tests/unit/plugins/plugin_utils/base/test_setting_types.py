@@ -13,15 +13,15 @@ from ansible_collections.ringrift.p2p.plugins.filter.cluster import FilterModule
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _host_entry, _values
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options, _shapes
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options, _types
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
 KINDS = {"int": int, "float": float, "bool": bool, "str": str, "path": str, "list": list, "dict": dict}
-OF_RUN = {name: option for name, option in _options.options("p2p").items() if not option.get("no_log")}
+OF_RUN = {name: option for name, option in _role_options.options("p2p").items() if not option.get("no_log")}
 # The options of a provider are merged into the others.
 OF_NODE = {
     name.removeprefix("orchestrator_"): option
-    for name, option in _options.options("orchestrator").items()
+    for name, option in _role_options.options("orchestrator").items()
     if name != "orchestrator_provider"
 }
 
@@ -31,7 +31,7 @@ def without_none(hint):
     return t.get_args(hint)[0] if is_optional else hint
 
 
-@pytest.mark.parametrize(("record", "options"), [(_settings.Settings, OF_RUN), (_shapes.RoleOptions, OF_NODE)])
+@pytest.mark.parametrize(("record", "options"), [(_settings.Settings, OF_RUN), (_types.RoleOptions, OF_NODE)])
 def test_each_option_has_a_key_of_its_type(record, options):
     assert record.__required_keys__ == options.keys()
     hints = t.get_type_hints(record)
@@ -47,12 +47,12 @@ def test_a_setting_of_a_run_may_be_none_only_if_it_has_no_default():
     hints = t.get_type_hints(_settings.Settings)
     optional = {name for name in OF_RUN if hints[name] is not without_none(hints[name])}
     unset = {name for name, option in OF_RUN.items() if "default" not in option and option["type"] != "raw"}
-    assert optional == {name for name in unset if _options.defaults("p2p").get(name) is None}
+    assert optional == {name for name in unset if _role_options.defaults("p2p").get(name) is None}
 
 
 def test_the_tables_of_settings_have_only_settings():
-    known = {*_options.options("p2p"), *_options.options("orchestrator")}
-    assert {*_settings.RANGES, *_settings.DURATIONS, *_settings.NOT_PREMISES} <= known
+    known = {*_role_options.options("p2p"), *_role_options.options("orchestrator")}
+    assert {*_settings.RANGES, *_settings.DURATIONS, *_settings.NOT_PRECONDITIONS} <= known
 
 
 def test_the_released_diagnosis_gets_every_setting(monkeypatch):
@@ -64,4 +64,4 @@ def test_the_released_diagnosis_gets_every_setting(monkeypatch):
 
 
 def test_each_converted_key_of_a_hosts_entry_has_a_type():
-    assert _host_entry.Values.__annotations__.keys() == _values.KINDS.keys()
+    assert _host_entry.EntryValues.__annotations__.keys() == _values.KINDS.keys()

@@ -10,7 +10,7 @@ import re
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
 
 
 class Vaulted:
@@ -25,7 +25,7 @@ class Vaulted:
 
 def test_all_validation_errors_are_reported_at_once():
     given = {"p2p_window": "soon", "p2p_batch": 0, "p2p_fail_on": "bad", "p2p_add_relays": "perhaps", "p2p_timeout": 60}
-    found, faults = _settings.checked(_options.options("p2p"), given)
+    found, faults = _settings.validate(_role_options.options("p2p"), given)
     assert len(faults) == 4, faults
     for name in ("p2p_window", "p2p_batch is 0; expected a value from 1 to 100", "p2p_fail_on", "p2p_add_relays"):
         assert any(name in fault for fault in faults), (name, faults)
@@ -34,46 +34,46 @@ def test_all_validation_errors_are_reported_at_once():
 
 def test_values_of_the_command_line_get_their_types():
     given = {"p2p_window": "12", "p2p_add_relays": "true", "p2p_relay_capacity": "", "p2p_seeds_count": "5"}
-    found, faults = _settings.checked(_options.options("p2p"), given)
+    found, faults = _settings.validate(_role_options.options("p2p"), given)
     assert not faults
     assert found["p2p_window"] == 12.0 and found["p2p_add_relays"] is True and found["p2p_seeds_count"] == 5
     assert "p2p_relay_capacity" not in found
 
 
 def test_a_vaulted_token_is_accepted_and_a_number_is_not():
-    found, faults = _settings.checked(
-        _options.options("orchestrator"), {"orchestrator_cluster_token": Vaulted("s3cret")}
+    found, faults = _settings.validate(
+        _role_options.options("orchestrator"), {"orchestrator_cluster_token": Vaulted("s3cret")}
     )
     assert found["orchestrator_cluster_token"] == "s3cret" and not faults
-    _found, faults = _settings.checked(_options.options("orchestrator"), {"orchestrator_cluster_token": 12345678})
+    _found, faults = _settings.validate(_role_options.options("orchestrator"), {"orchestrator_cluster_token": 12345678})
     assert faults == ["orchestrator_cluster_token must be a string"] and "12345678" not in str(faults)
 
 
 def test_a_token_with_curly_quotes_is_rejected_without_showing_it():
-    (fault,) = _settings.checked(
-        _options.options("orchestrator"), {"orchestrator_cluster_token": "\u201cs3cret\u201d"}
+    (fault,) = _settings.validate(
+        _role_options.options("orchestrator"), {"orchestrator_cluster_token": "\u201cs3cret\u201d"}
     )[1]
     assert fault.startswith("orchestrator_cluster_token ") and "s3cret" not in fault
 
 
 def test_an_empty_value_counts_as_not_set():
     given = {"orchestrator_source": "", "orchestrator_port": None, "orchestrator_restart": "no"}
-    assert _settings.checked(_options.options("orchestrator"), given) == ({"orchestrator_restart": False}, [])
+    assert _settings.validate(_role_options.options("orchestrator"), given) == ({"orchestrator_restart": False}, [])
 
 
 def test_every_default_passes_its_own_check():
     for role in ("p2p", "orchestrator", "vast"):
-        defaults = {name: value for name, value in _options.defaults(role).items() if "{{" not in str(value)}
-        assert _settings.checked(_options.options(role), defaults)[1] == [], role
+        defaults = {name: value for name, value in _role_options.defaults(role).items() if "{{" not in str(value)}
+        assert _settings.validate(_role_options.options(role), defaults)[1] == [], role
 
 
 def known():
-    return {*_options.options("p2p"), *_options.options("orchestrator")}
+    return {*_role_options.options("p2p"), *_role_options.options("orchestrator")}
 
 
 def test_a_misspelt_setting_suggests_the_right_one():
     given = ["p2p_windw", "p2p_seed_count", "p2p_fail_om", "orchestrator_restrat", "orchestrator_sourc", "p2p_window"]
-    faults = _settings.misspelt(given, known())
+    faults = _settings.find_misspelt(given, known())
     assert len(faults) == 5 and faults["orchestrator_restrat"] == "orchestrator_restart"
 
 
@@ -89,7 +89,7 @@ def test_a_misspelt_setting_suggests_the_right_one():
     ],
 )
 def test_a_typo_anywhere_in_a_setting_name_is_detected(given, meant):
-    assert _settings.misspelt([given], known()) == {given: meant}
+    assert _settings.find_misspelt([given], known()) == {given: meant}
 
 
 @pytest.mark.parametrize(
@@ -109,7 +109,7 @@ def test_a_typo_anywhere_in_a_setting_name_is_detected(given, meant):
 )
 def test_a_variable_cannot_ask_for_a_check_or_a_limit(variables, given, option):
     texts = [f"{name}=x" for name in variables] + [f'{{"{name}": "x"}}' for name in variables]
-    faults = _settings.for_ansible(variables, texts if given else ())
+    faults = _settings.ineffective_variables(variables, texts if given else ())
     assert [option in fault for fault in faults] == ([True] if option else [])
 
 
@@ -118,12 +118,12 @@ def test_variables_of_the_collection_are_not_misspelt_settings():
     files = [*root.glob("roles/*/tasks/*.yml"), *root.glob("playbooks/*.yml"), *root.glob("plugins/inventory/*.py")]
     names = {name for file in files for name in re.findall(r"\b(?:p2p|orchestrator)_\w+", file.read_text())}
     assert {"p2p_provider", "p2p_judged", "p2p_leases", "p2p_report_written"} <= names
-    assert _settings.misspelt(names, known()) == {}
+    assert _settings.find_misspelt(names, known()) == {}
 
 
 @pytest.mark.parametrize("value", ["beta-1, gamma-1", '["beta-1","gamma-1"]', "beta-1,gamma-1", ["beta-1", "gamma-1"]])
 def test_a_list_is_read_as_people_type_it(value):
-    found, faults = _settings.checked(_options.options("p2p"), {"p2p_gone": value})
+    found, faults = _settings.validate(_role_options.options("p2p"), {"p2p_gone": value})
     assert (found, faults) == ({"p2p_gone": ["beta-1", "gamma-1"]}, [])
 
 
@@ -152,10 +152,10 @@ VALUES = {
 
 @pytest.mark.parametrize("name", VALUES)
 def test_a_value_is_read_as_people_type_it(name):
-    options = _options.options(name.partition("_")[0])
+    options = _role_options.options(name.partition("_")[0])
     for right, texts in VALUES[name].items():
         for text in texts:
-            found, faults = _settings.checked(options, {name: text})
+            found, faults = _settings.validate(options, {name: text})
             value = found.get(name)
             assert (tuple(value) if isinstance(value, (list, dict)) else value, faults) == (right, []), text
 
@@ -180,26 +180,26 @@ def test_a_value_is_read_as_people_type_it(name):
     ],
 )
 def test_an_ambiguous_value_is_rejected_and_shown(name, value, meant):
-    (fault,) = _settings.checked(_options.options(name.partition("_")[0]), {name: value})[1]
+    (fault,) = _settings.validate(_role_options.options(name.partition("_")[0]), {name: value})[1]
     assert fault.startswith(f"{name} is ") and str(value) in fault and meant in fault
 
 
 def test_the_values_of_a_mapping_are_not_shown():
     given = {"orchestrator_environment": ["TOKEN=s3cret"], "orchestrator_extra_args": {"--auth-token": "s3cret"}}
-    faults = _settings.checked(_options.options("orchestrator"), given)[1]
+    faults = _settings.validate(_role_options.options("orchestrator"), given)[1]
     assert len(faults) == 2 and "s3cret" not in str(faults)
 
 
 def test_settings_of_all_hosts_are_validated_and_reported_together():
-    run, nodes = _options.options("p2p"), _options.options("orchestrator")
+    run, nodes = _role_options.options("p2p"), _role_options.options("orchestrator")
     variables = {
         "a": {"p2p_window": 10},
         "b": {"orchestrator_port": "eight", "p2p_maintenance": "disk", "orchestrator_path": "{{ x }}"},
         "c": {"orchestrator_port": "eight", "orchestrator_restrat": False},
     }
-    faults, warnings = _settings.of_hosts(run, nodes, variables, {"p2p_timeot": 60})
+    faults, warnings = _settings.validate_host_variables(run, nodes, variables, {"p2p_timeot": 60})
     assert len(faults) == 3 and not warnings
-    assert _settings.differing(run, variables) == ["p2p_window"]
+    assert _settings.inconsistent_settings(run, variables) == ["p2p_window"]
     for words in ("'eight'", "Did you mean orchestrator_restart?", "Did you mean p2p_timeout?"):
         assert any(words in fault for fault in faults), words
     assert any(fault.endswith("(set for b, c)") for fault in faults)
@@ -226,39 +226,43 @@ def test_an_operators_own_variable_is_accepted(own, warned):
 
     If it may still be a mistake, there is a warning.
     """
-    found = _settings.of_hosts(_options.options("p2p"), _options.options("orchestrator"), {"a": own}, {})
-    assert found.faults == [] and bool(found.warnings) == warned
+    found = _settings.validate_host_variables(
+        _role_options.options("p2p"), _role_options.options("orchestrator"), {"a": own}, {}
+    )
+    assert found.errors == [] and bool(found.warnings) == warned
 
 
 @pytest.mark.parametrize("name", ["orchestrator_shared_paths", "orchestrator_requirements_files", "p2p_gone"])
 def test_an_empty_text_leaves_a_list_as_it_is(name):
-    assert _settings.checked(_options.options(name.partition("_")[0]), {name: ""}) == ({}, [])
+    assert _settings.validate(_role_options.options(name.partition("_")[0]), {name: ""}) == ({}, [])
 
 
 def test_a_time_may_be_switched_off():
-    assert _settings.checked(_options.options("p2p"), {"p2p_busy_wait": False}) == ({"p2p_busy_wait": 0}, [])
+    assert _settings.validate(_role_options.options("p2p"), {"p2p_busy_wait": False}) == ({"p2p_busy_wait": 0}, [])
 
 
 def test_quotes_within_an_item_of_a_list_stay():
-    found, _faults = _settings.checked(_options.options("orchestrator"), {"orchestrator_extra_args": "--name='a b'"})
+    found, _faults = _settings.validate(
+        _role_options.options("orchestrator"), {"orchestrator_extra_args": "--name='a b'"}
+    )
     assert found == {"orchestrator_extra_args": ["--name='a b'"]}
 
 
 @pytest.mark.parametrize("given", ["--port 8771", ["--port 8771"], "--a=1 --b=2"])
 def test_two_arguments_in_one_item_are_refused(given):
-    (fault,) = _settings.checked(_options.options("orchestrator"), {"orchestrator_extra_args": given})[1]
+    (fault,) = _settings.validate(_role_options.options("orchestrator"), {"orchestrator_extra_args": given})[1]
     assert fault.startswith("orchestrator_extra_args ") and "8771" not in fault
 
 
 def test_choices_ignore_case():
-    found, faults = _settings.checked(_options.options("orchestrator"), {"orchestrator_source": " Git"})
+    found, faults = _settings.validate(_role_options.options("orchestrator"), {"orchestrator_source": " Git"})
     assert (found, faults) == ({"orchestrator_source": "git"}, [])
 
 
 @pytest.mark.parametrize(("given", "used"), ((5, 95), ("10", 90), (50, 50), (51, 51), (85, 85)))
 def test_a_small_disk_limit_means_free_space(given, used):
     given = {"p2p_disk_limit_percent": given}
-    found, _faults = _settings.checked(_options.options("p2p"), given)
+    found, _faults = _settings.validate(_role_options.options("p2p"), given)
     assert found == {"p2p_disk_limit_percent": used}
     # Release 1.1.0 took every value for the used share.
-    assert bool(_settings.unclear(given, found)) == (str(used) != str(given["p2p_disk_limit_percent"]))
+    assert bool(_settings.ambiguity_warnings(given, found)) == (str(used) != str(given["p2p_disk_limit_percent"]))

@@ -21,14 +21,14 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 )
 def test_control_characters_are_escaped(said, shown):
     assert _text.printable(said) == shown
-    assert _text.cleaned({said: [said, 1, None, True, float("nan")]}) == {shown: [shown, 1, None, True, None]}
+    assert _text.sanitize({said: [said, 1, None, True, float("nan")]}) == {shown: [shown, 1, None, True, None]}
 
 
 def test_a_table_cell_contains_no_html_link_or_column():
-    cell = _text.cell("<script>x</script> | ![i](http://e.example/) \n\\|")
+    cell = _text.markdown_cell("<script>x</script> | ![i](http://e.example/) \n\\|")
     assert cell == "&lt;script&gt;x&lt;/script&gt; \\| !\\[i](http://e.example/) \\\\\\|"
 
 
 def test_long_lists_and_times_are_abbreviated():
-    assert _text.names(["a", "b"]) == "a, b" and _text.names(list("abcdefgh"), 3) == "a, b and 6 more"
-    assert [_text.duration(each) for each in (3.4, 180, 3900, 9000)] == ["3 s", "3 min", "65 min", "2 h 30 min"]
+    assert _text.join_names(["a", "b"]) == "a, b" and _text.join_names(list("abcdefgh"), 3) == "a, b and 6 more"
+    assert [_text.format_duration(each) for each in (3.4, 180, 3900, 9000)] == ["3 s", "3 min", "65 min", "2 h 30 min"]

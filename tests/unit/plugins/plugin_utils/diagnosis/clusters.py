@@ -5,15 +5,15 @@
 
 from __future__ import annotations
 
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis, _first_findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis, _early_findings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 NOW = 1_800_000_000.0
 VOTERS = ["v1", "v2", "v3"]
 NODES = [*VOTERS, "gpu1", "vast1"]
-SETTINGS = _options.default_settings()
+SETTINGS = _role_options.default_settings()
 
 
 def view(name, leader="v1", moved=None):
@@ -175,7 +175,7 @@ def diagnose(changed=None, the_plan=None, the_cluster=None, **settings):
     kept = {(item["code"], item["node"], item["severity"]) for item in result["findings"]}
     untouched = {*(settings.get("maintenance") or ()), *(settings.get("bare") or ())}
     for name in [name for name, item in observations.items() if item and name not in untouched]:
-        first = _first_findings.find(name, _completion.observation(observations[name]), _run_settings(settings))
+        first = _early_findings.find(name, _completion.observation(observations[name]), _run_settings(settings))
         assert {(item["code"], item["node"], item["severity"]) for item in first} <= kept
     return result
 

@@ -71,6 +71,6 @@ def test_a_diagnosis_does_not_change_the_observations():
     assert observations == kept
 
 
-def test_an_invalid_answer_of_one_node_is_a_finding_and_not_an_error():
+def test_an_invalid_response_of_one_node_is_a_finding_and_not_an_error():
     result = diagnose({"gpu1": None}, invalid={"gpu1": "observation.time: expected a number"})
     assert codes(result, "gpu1") == ["OBSERVATION_INVALID"] and result["state"]["connected"] == len(NODES) - 1

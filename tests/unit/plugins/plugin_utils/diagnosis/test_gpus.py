@@ -11,7 +11,7 @@ import typing as t
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _gpus, _machine
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _cluster_file
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
 from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils import test_gpu_probe as probe
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis import clusters
@@ -24,7 +24,7 @@ def host(gpu: str | None, provider: str = "lambda") -> t.Any:
     """The host, as a hosts file with this `gpu` describes it."""
     entry = f"hosts:\n  {provider}-1:\n    ssh_host: 203.0.113.1\n"
     text = entry + (f"    gpu: {gpu}\n" if gpu else "")
-    return _cluster_file.parse(text.encode(), "hosts.yaml")["hosts"][f"{provider}-1"]
+    return _parser.parse(text.encode(), "hosts.yaml")["hosts"][f"{provider}-1"]
 
 
 def seen(gpus: t.Any, torch: t.Any = ..., jobs: int | None = 0, machine: str = "aarch64") -> t.Any:
@@ -87,7 +87,7 @@ BROKEN = ["GPU_UNUSABLE"]
         ("lost", "2x RTX 4090", "vast", 0, ((2, 2, 2), [])),
     ],
 )
-def test_which_gpus_can_work_and_have_nothing_to_do(case, gpu, provider, jobs, expected, tmp_path) -> None:
+def test_gpus_are_counted_as_ready_and_idle(case, gpu, provider, jobs, expected, tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM}, case)
     assert judged(seen(gpus, jobs=jobs), host(gpu, provider)) == expected
 
@@ -128,7 +128,7 @@ def test_the_remedy_differs_between_a_machine_and_a_rented_container(tmp_path) -
     assert not own["repairable"] and not own.get("missed")
 
 
-def test_a_pytorch_without_cuda_is_named_with_the_command_that_replaces_it(tmp_path) -> None:
+def test_pytorch_without_cuda_is_reported_with_the_command_that_replaces_it(tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM})
     assert judged(seen(gpus, CPU), host("GH200")) == ((1, 0, 0), ["TORCH_WITHOUT_CUDA"])
     (found,) = _gpus.find("n", seen(gpus, CPU), host("GH200"))
@@ -142,14 +142,14 @@ def test_a_missing_pytorch_is_not_replaced_by_one_without_cuda(tmp_path) -> None
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM})
     observation = seen(gpus)
     observation["orchestrator"]["imports"].update(ok=False, missing="torch.nn")
-    (found,) = _machine.imports("n", observation)
+    (found,) = _machine.check_imports("n", observation)
     assert " install --extra-index-url https://download.pytorch.org/whl/cu128 torch'" in str(found["first"])
     observation["gpus"] = NONE
-    (found,) = _machine.imports("n", observation)
+    (found,) = _machine.check_imports("n", observation)
     assert " install torch'" in str(found["first"])
 
 
-def test_text_of_a_node_is_no_part_of_a_command(tmp_path) -> None:
+def test_text_from_a_node_never_becomes_part_of_a_command(tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM})
     observation = seen(gpus, {"version": "2.9.1'; reboot; '", "cuda": None})
     observation["orchestrator"]["interpreter"] = "/opt/{{ lookup('pipe', 'reboot') }}/python"

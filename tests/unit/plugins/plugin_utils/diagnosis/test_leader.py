@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import view
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _questions
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
 TEXT = healthy.hosts_file(7)
@@ -149,7 +149,7 @@ def test_quorum_lost_to_unreachable_voters_needs_an_operator(observed):
 
 def second_look(*pictures):
     """The result of `cluster_health` after one round per second. A picture has the leader of each voter."""
-    watch = view.Watch(VOTERS, VOTERS, min_connected=0, window=len(pictures) - 1)
+    watch = view.ClusterMonitor(VOTERS, VOTERS, min_connected=0, window=len(pictures) - 1)
     for time, follows in enumerate(pictures):
         nodes = {
             name: {
@@ -165,7 +165,7 @@ def second_look(*pictures):
             for name, leader in follows.items()
         }
         state = watch.add({"time": float(time), "nodes": nodes})
-    return view.reached(state, len(pictures) - 1)
+    return view.check_stability(state, len(pictures) - 1)
 
 
 NEW = dict.fromkeys(VOTERS, SECOND)
@@ -213,23 +213,23 @@ def test_a_second_check_runs_unless_one_leader_led_all_the_time(observed, leader
     says(observed, SECOND, leader, **more)
     for item in observed.values():
         item["observation"]["view"]["leader_for"] = lasting
-    begun = _questions.prepare(TEXT.encode(), "hosts.yaml", healthy.SETTINGS, list(observed))
+    begun = _probe_plan.plan_probes(TEXT.encode(), "hosts.yaml", healthy.SETTINGS, list(observed))
     begun["settings"] = healthy.SETTINGS
     views = {name: item["observation"]["view"] for name, item in observed.items()}
-    assert _questions.leader_in_doubt(begun, views) is doubt
-    look = _questions.second_look(TEXT.encode(), "hosts.yaml", begun, views)
+    assert _probe_plan.leader_in_doubt(begun, views) is doubt
+    look = _probe_plan.plan_leader_check(TEXT.encode(), "hosts.yaml", begun, views)
     assert set(VOTERS) == set(look["endpoints"]) and look["asked"] == LEADER and look["timeout"] > look["seconds"] > 30
 
 
 def test_two_stable_leaders_need_no_second_check(observed):
     """This holds even if the followers keep switching between them."""
     says(observed, SECOND, SECOND)
-    begun = _questions.prepare(TEXT.encode(), "hosts.yaml", healthy.SETTINGS, list(observed))
+    begun = _probe_plan.plan_probes(TEXT.encode(), "hosts.yaml", healthy.SETTINGS, list(observed))
     views = {name: item["observation"]["view"] for name, item in observed.items()}
     views[LEADER]["leader_for"] = 40.0
-    assert _questions.leader_in_doubt(begun, views)
+    assert _probe_plan.leader_in_doubt(begun, views)
     views[SECOND]["leader_for"] = 40.0
-    assert not _questions.leader_in_doubt(begun, views) and judge(observed)[1]["severity"] == "critical"
+    assert not _probe_plan.leader_in_doubt(begun, views) and judge(observed)[1]["severity"] == "critical"
 
 
 def test_a_leader_that_ssh_does_not_reach_is_still_agreed_on(observed):

@@ -164,7 +164,7 @@ def test_a_firewall_that_was_removed_is_loaded_again():
         found = diagnose({}, unfiltered={"gpu1": why})["findings"]
         return next(_findings.first_command([item]) for item in found if item["code"] == "FIREWALL_MISSING")
 
-    assert first(_firewall.TAKEN_OUT) == f"ansible gpu1 -b -m command -a '{_firewall.LOAD}'"
-    assert first(_firewall.Missing("there is no nft on the node")).startswith(
+    assert first(_firewall.RULES_REMOVED) == f"ansible gpu1 -b -m command -a '{_firewall.LOAD_COMMAND}'"
+    assert first(_firewall.InactiveFirewall("there is no nft on the node")).startswith(
         "ansible-playbook ringrift.p2p.stabilize -l gpu1 "
     )

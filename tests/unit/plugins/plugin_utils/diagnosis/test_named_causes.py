@@ -12,8 +12,8 @@ import sys
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import host, killed_jobs, table
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation.node import Node
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import host, killed_jobs, probe_runner
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
@@ -40,7 +40,7 @@ def serving(folder, body, status_padding=0):
     with subprocess.Popen(argv, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
         try:
             parameters = {"node_id": "gpu1", "port": int(process.stdout.readline()), "probes": ["view"]}
-            observation = table.observe(parameters)
+            observation = probe_runner.observe(parameters)
             yield (
                 process,
                 {key: observation[key] for key in ("view", "health", "health_error", "status_error", "port_owner")},
@@ -88,7 +88,9 @@ def test_a_job_that_the_cleaner_has_killed_is_reported_for_a_day(tmp_path):
         return f"{moment},123 WARNING Killed orphan pid {pid} (selfplay, running 15.5m)\n"
 
     log = line(90000, 11) + line(600, 22) + "an ordinary line\n" * 5000
-    node = Node({"node_id": "a"}, planted(tmp_path, {"/r/scripts/p2p_orchestrator.py": "", "/r/logs/p2p.log": log}))
+    node = ObservedNode(
+        {"node_id": "a"}, planted(tmp_path, {"/r/scripts/p2p_orchestrator.py": "", "/r/logs/p2p.log": log})
+    )
     node.path = node.folder = "/r"
     result = clusters.diagnose(
         {"gpu1": clusters.observation("gpu1", resources={"killed_jobs": killed_jobs.recent(node)})}
@@ -119,7 +121,7 @@ def on_tailscale(observations):
 def probed_tailscale(root, arguments, script):
     files = {"/proc/7/comm": "tailscaled\n", "/proc/7/cmdline": "\0".join(["tailscaled", *arguments, ""])}
     files.update({"/usr/local/bin/tailscale": f"#!/bin/sh\n{script}\n"} if script else {})
-    observation = table.observe({"node_id": "gpu1", "probes": ["overlay"]}, planted(root, files))
+    observation = probe_runner.observe({"node_id": "gpu1", "probes": ["overlay"]}, planted(root, files))
     return clusters.observation("gpu1", overlay=observation["overlay"], errors=observation["errors"])
 
 

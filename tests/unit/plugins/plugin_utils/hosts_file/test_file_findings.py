@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _cluster_file
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
 
 # Three good voters, so that a test only gets findings about what it adds.
 SOUND = """\
@@ -18,7 +18,7 @@ hosts:
 
 
 def findings(text):
-    return _cluster_file.parse(text, "hosts.yaml")["findings"]
+    return _parser.parse(text, "hosts.yaml")["findings"]
 
 
 def about(body, name="lambda-1"):
@@ -213,7 +213,7 @@ def test_findings_are_in_the_order_of_the_file():
 
 def test_a_voter_that_is_listed_twice_is_reported():
     hosts = "".join(f"  {name}:\n    ssh_host: 192.0.2.{number}\n" for number, name in enumerate("abc", 1))
-    cluster = _cluster_file.parse(f"p2p_voters:\n- a\n- a\n- b\nhosts:\n{hosts}", "hosts.yaml")
+    cluster = _parser.parse(f"p2p_voters:\n- a\n- a\n- b\nhosts:\n{hosts}", "hosts.yaml")
     (finding,) = [item for item in cluster["findings"] if "twice" in item["summary"]]
     assert cluster["voters"] == ["a", "b"] and (finding["line"], finding["severity"]) == (3, "medium")
     assert finding["summary"].startswith("a is listed twice in p2p_voters")

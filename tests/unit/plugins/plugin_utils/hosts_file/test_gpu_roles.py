@@ -5,13 +5,13 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _cluster_file, _gpu_roles
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _gpu_roles, _parser
 
 COORDINATOR = "ssh_host: 203.0.113.1, role: coordinator"
 
 
 def edits(entry, extra="", **options):
-    return _cluster_file.parse(f"hosts:\n  node-1: {{{entry}}}\n{extra}", "hosts.yaml", **options)["gpu_edits"]
+    return _parser.parse(f"hosts:\n  node-1: {{{entry}}}\n{extra}", "hosts.yaml", **options)["gpu_edits"]
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import pytest
 import yaml
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _hosts_edit, _yaml_lines
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _hosts_edit, _yaml_tree
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
@@ -234,7 +234,7 @@ def test_a_key_can_be_added_to_an_entry_in_braces(before, after):
 def test_an_entry_that_can_not_be_edited_does_not_prevent_other_edits():
     text = b"hosts:\n  a: &a\n    k: 1\n  b: *a\n  c:\n    k: 1\n"
     edits = {"b": {"k": 2}, "c": {"k": 2}}
-    possible, blocked = _hosts_edit.possible(text, edits, "hosts.yaml")
+    possible, blocked = _hosts_edit.split_editable(text, edits, "hosts.yaml")
     assert possible == {"c": {"k": 2}} and list(blocked) == ["b"]
 
 
@@ -307,8 +307,8 @@ def test_all_problems_are_reported_at_once():
 def test_a_written_value_is_read_back_unchanged(value, style):
     text = _hosts_edit.render(value, style)
     for document in (f"a: {text}\n", f"{{a: {text}, b: 1}}\n"):
-        assert _hosts_edit.same(_yaml_lines.load(document).root["a"], value)
-        assert _hosts_edit.same(yaml.safe_load(document)["a"], value)
+        assert _hosts_edit.yaml_equal(_yaml_tree.load(document).root["a"], value)
+        assert _hosts_edit.yaml_equal(yaml.safe_load(document)["a"], value)
 
 
 # Random files in the layouts that people use.
@@ -389,8 +389,8 @@ def documents(draw):
 @settings(derandomize=True, max_examples=250, deadline=None)
 def test_an_edit_of_a_random_file_changes_the_requested_keys_and_no_other_line(text, edits):
     try:
-        before = _yaml_lines.load(text).root
-    except _yaml_lines.YamlError:
+        before = _yaml_tree.load(text).root
+    except _yaml_tree.YamlError:
         assume(False)
     edits = {name: values for name, values in edits.items() if name in before["hosts"]}
     assume(edits)
@@ -398,7 +398,7 @@ def test_an_edit_of_a_random_file_changes_the_requested_keys_and_no_other_line(t
         result = edit(text, edits)
     except _hosts_edit.HostsEditError:
         return
-    after = _yaml_lines.load(result.content.decode()).root
+    after = _yaml_tree.load(result.content.decode()).root
     expected = {name: dict(entry) for name, entry in before["hosts"].items()}
     for name, values in edits.items():
         for key, value in values.items():
@@ -406,7 +406,7 @@ def test_an_edit_of_a_random_file_changes_the_requested_keys_and_no_other_line(t
                 expected[name].pop(key, None)
             else:
                 expected[name][key] = value
-    assert _hosts_edit.same(after, {**before, "hosts": expected})
+    assert _hosts_edit.yaml_equal(after, {**before, "hosts": expected})
     assert edit(result.content, edits).changes == []
 
     # All other lines are unchanged and in their order.
@@ -433,8 +433,8 @@ def test_an_edit_of_a_random_file_changes_the_requested_keys_and_no_other_line(t
 @settings(derandomize=True, max_examples=80, deadline=None)
 def test_a_simple_edit_of_a_random_file_is_not_refused(text, values):
     try:
-        before = _yaml_lines.load(text).root
-    except _yaml_lines.YamlError:
+        before = _yaml_tree.load(text).root
+    except _yaml_tree.YamlError:
         assume(False)
     # A list or mapping cannot be replaced by a word. Text that ends with the file, or that includes the blank lines
     # after it, cannot get a line below it.
@@ -446,19 +446,19 @@ def test_a_simple_edit_of_a_random_file_is_not_refused(text, values):
 
 
 def test_a_faulty_edit_is_noticed_and_refused(monkeypatch):
-    genuine = _hosts_edit.spliced
+    genuine = _hosts_edit.apply_splices
 
     def misplaced(text, splices):
         return genuine(text, [(start - 2, end, replacement) for start, end, replacement in splices])
 
-    monkeypatch.setattr(_hosts_edit, "spliced", misplaced)
+    monkeypatch.setattr(_hosts_edit, "apply_splices", misplaced)
     with pytest.raises(_hosts_edit.HostsEditError):
         edit(FILE, {"alpha": {"ssh_host": "203.0.113.9"}})
 
 
 @pytest.mark.parametrize("loader", [yaml.SafeLoader, getattr(yaml, "CSafeLoader", yaml.SafeLoader)])
 def test_edits_do_not_depend_on_the_yaml_parser(loader, monkeypatch):
-    monkeypatch.setattr(_yaml_lines, "Loader", loader)
+    monkeypatch.setattr(_yaml_tree, "Loader", loader)
     result = edited(
         FILE, {"alpha": {"role": "x", "note": None, "new": 1}, "beta": {"tags": None, "n": 2}, "gamma": {"role": "y"}}
     )

@@ -13,9 +13,9 @@ import copy
 import hashlib
 
 import yaml
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import unknown
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Observation
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _questions
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from hypothesis import settings
 from hypothesis import strategies as st
@@ -129,7 +129,7 @@ class HostsFile(RuleBasedStateMachine):
     def judge_cluster(self) -> dict:
         """Observes the nodes, and returns the judgement."""
         text = self.text()
-        members = _questions.prepare(text.encode(), "hosts.yaml", healthy.SETTINGS, [])["expected"]
+        members = _probe_plan.plan_probes(text.encode(), "hosts.yaml", healthy.SETTINGS, [])["expected"]
         running = [name for name in members if name in self.nodes and self.nodes[name].generation]
         voting = [name for name in running if self.hosts[name].get("p2p_voter")]
         leader = next(iter(voting), None)
@@ -143,7 +143,7 @@ class HostsFile(RuleBasedStateMachine):
         node = self.nodes.setdefault(name, Node())
         seen = healthy.observation(name, running, leader)
         if name not in running:
-            seen.update({part: nothing for part, nothing in unknown(Observation).items() if part in NOT_RUNNING})
+            seen.update({part: nothing for part, nothing in empty_record(Observation).items() if part in NOT_RUNNING})
         kept = {"exists": True, "owner": "root", "group": "root", "size": 1, "modified": None}
         seen["files"] = {
             path: {**kept, "sha256": digest, "mode": node.modes.get(path, "0644")}

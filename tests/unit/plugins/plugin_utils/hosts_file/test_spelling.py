@@ -5,13 +5,13 @@
 
 import pytest
 import yaml
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _cluster_file, _spelling
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser, _spelling
 
 HOSTS = "hosts:\n  alpha-1:\n    ssh_host: 203.0.113.1\n  beta-1:\n    ssh_host: 203.0.113.2\n"
 
 
 def parse(text):
-    return _cluster_file.parse(text, "hosts.yaml")
+    return _parser.parse(text, "hosts.yaml")
 
 
 @pytest.mark.parametrize(
@@ -29,9 +29,9 @@ def parse(text):
     ],
 )
 def test_a_misspelt_host_name_is_corrected_in_the_file(written, right):
-    content, corrections = _spelling.corrected_file(f"{written}\n{HOSTS}".encode())
+    content, corrections = _spelling.correct_file(f"{written}\n{HOSTS}".encode())
     assert content.decode() == f"{right}\n{HOSTS}"
-    assert corrections and _spelling.corrected_file(content) == (content, [])
+    assert corrections and _spelling.correct_file(content) == (content, [])
     assert parse(f"{written}\n{HOSTS}")["voters"] == parse(content)["voters"]
 
 
@@ -55,7 +55,7 @@ def test_a_misspelt_host_name_is_corrected_in_the_file(written, right):
 )
 def test_a_misspelt_key_or_value_is_corrected_in_the_file(written, right, key, value):
     text = HOSTS + "    {}\n"
-    content = _spelling.corrected_file(text.format(written).encode())[0].decode()
+    content = _spelling.correct_file(text.format(written).encode())[0].decode()
     assert content == text.format(right)
     assert parse(content)["hosts"]["beta-1"][key] == value == parse(text.format(written))["hosts"]["beta-1"][key]
 
@@ -111,9 +111,9 @@ VALUES = {
 )
 def test_a_value_can_be_written_in_many_ways(key, field, right, written):
     text = f"{HOSTS}    {key}: {written}\n"
-    content = _spelling.corrected_file(text.encode())[0]
+    content = _spelling.correct_file(text.encode())[0]
     assert parse(text)["hosts"]["beta-1"][field] == right == parse(content)["hosts"]["beta-1"][field]
-    assert _spelling.corrected_file(content) == (content, [])
+    assert _spelling.correct_file(content) == (content, [])
 
 
 @pytest.mark.parametrize(
@@ -133,7 +133,7 @@ def test_a_value_can_be_written_in_many_ways(key, field, right, written):
 def test_ringrift_can_read_the_corrected_file(written, readable):
     """It uses yaml.safe_load, which refuses a whole file for what other readers accept."""
     text = f"p2p_voters: [alpha-1]\n{HOSTS}    {written}\n"
-    content = _spelling.corrected_file(text.encode())[0]
+    content = _spelling.correct_file(text.encode())[0]
     assert content.decode() == text.replace(written, readable)
     assert yaml.safe_load(content)["p2p_voters"] == parse(text)["voters"] == ["alpha-1"]
 
@@ -141,9 +141,9 @@ def test_ringrift_can_read_the_corrected_file(written, readable):
 @pytest.mark.parametrize("written", ["note: &since 2026-02-30", "note: |\t\n      a", "{x?: 1}"])
 def test_what_ringrift_cannot_read_is_refused_with_its_line(written):
     text = f"{HOSTS}    more: {written}\n" if written[0] == "{" else f"{HOSTS}    {written}\n"
-    with pytest.raises(_cluster_file.ClusterFileError) as caught:
+    with pytest.raises(_parser.ClusterFileError) as caught:
         parse(text)
-    assert [fault.line for fault in caught.value.faults] == [6]
+    assert [fault.line for fault in caught.value.errors] == [6]
 
 
 @pytest.mark.parametrize(
@@ -180,9 +180,9 @@ def test_an_ssh_address_can_be_pasted_as_copied(written, user, host, port):
 @pytest.mark.parametrize("entry", ["\n    ssh_host: {}\n", " {{ssh_host: {}}}\n"])
 def test_the_key_of_a_copied_command_becomes_the_hosts_key(command, target, entry):
     text = f"hosts:\n  beta-1:{entry.format(command)}"
-    content = _spelling.corrected_file(text.encode())[0]
+    content = _spelling.correct_file(text.encode())[0]
     assert yaml.safe_load(content)["hosts"]["beta-1"] == {"ssh_host": target, "ssh_key": "~/.ssh/id_ed25519"}
-    assert _spelling.corrected_file(content) == (content, [])
+    assert _spelling.correct_file(content) == (content, [])
     found = parse(text)["hosts"]["beta-1"]
     assert found["ssh_key"] == "~/.ssh/id_ed25519" and found["ssh_user"] == target.partition("@")[0]
 
@@ -203,11 +203,11 @@ def test_options_that_are_not_applied_are_reported_and_stay_in_the_file(options,
     assert (host["ssh_user"], host["ssh_host"], host["ssh_port"]) == ("root", "198.51.100.21", port)
     (finding,) = [item for item in cluster["findings"] if item["node"] == "beta-1"]
     assert finding["summary"].endswith(f"are not applied: {ignored}")
-    assert _spelling.corrected_file(text.encode()) == (text.encode(), [])
+    assert _spelling.correct_file(text.encode()) == (text.encode(), [])
 
 
 def test_a_command_with_a_remote_command_is_refused():
-    with pytest.raises(_cluster_file.ClusterFileError, match="more than an address.* ssh_proxy"):
+    with pytest.raises(_parser.ClusterFileError, match="more than an address.* ssh_proxy"):
         parse("hosts:\n  beta-1:\n    ssh_host: ssh root@198.51.100.21 tmux attach\n")
 
 
@@ -218,7 +218,7 @@ def test_a_status_that_means_gone_excludes_the_host_with_a_warning_and_no_edit(s
     assert not cluster["hosts"]["beta-1"]["belongs"]
     (finding,) = [item for item in cluster["findings"] if item["node"] == "beta-1" or item["code"] == "FILE_MISSPELT"]
     assert f"excluded for its status {status!r}" in finding["summary"]
-    assert _spelling.corrected_file(text.encode()) == (text.encode(), [])
+    assert _spelling.correct_file(text.encode()) == (text.encode(), [])
 
 
 @pytest.mark.parametrize("status", ["maintenance", "broken", "down", "not sold", "returned from repair"])
@@ -248,9 +248,9 @@ def test_other_unknown_statuses_leave_the_host_a_member(status):
     ],
 )
 def test_an_ambiguous_key_or_value_is_refused_with_its_line(written, path, meant):
-    with pytest.raises(_cluster_file.ClusterFileError) as caught:
+    with pytest.raises(_parser.ClusterFileError) as caught:
         parse(f"{HOSTS}    {written}\n")
-    (fault,) = caught.value.faults
+    (fault,) = caught.value.errors
     assert fault.path == path and fault.line >= 6 and meant in fault.message
 
 
@@ -258,7 +258,7 @@ def reported(text):
     """What the file is read as, and the places that are reported although no run changes them."""
     cluster = parse(text)
     findings = [item for item in cluster["findings"] if item["code"] == "FILE_MISSPELT"]
-    assert not _spelling.corrected_file(text.encode())[1] and not any(item["repairable"] for item in findings)
+    assert not _spelling.correct_file(text.encode())[1] and not any(item["repairable"] for item in findings)
     return cluster, {item["path"]: item["summary"] for item in findings}
 
 
@@ -327,13 +327,13 @@ def test_a_host_named_by_domain_or_address_is_reported_with_its_right_name(writt
         (summary,) = reported(f"{place.format(written)}\n{HOSTS}")[1].values()
         assert f"Did you mean {meant}?" in summary
     # A run would vote it out.
-    with pytest.raises(_cluster_file.ClusterFileError, match=f"Did you mean {meant}?"):
+    with pytest.raises(_parser.ClusterFileError, match=f"Did you mean {meant}?"):
         parse(f"p2p_voters: [{written}]\n{HOSTS}")
 
 
 @pytest.mark.parametrize("line", ["owner: ops", "notes: spare", "region: eu", "role: tpu_selfplay", "gpus: 8"])
 def test_unknown_keys_and_roles_stay_as_they_are(line):
-    assert _spelling.corrected_file(f"{HOSTS}    {line}\n".encode())[1] == [] and parse(f"{HOSTS}    {line}\n")
+    assert _spelling.correct_file(f"{HOSTS}    {line}\n".encode())[1] == [] and parse(f"{HOSTS}    {line}\n")
 
 
 @pytest.mark.parametrize(
@@ -348,16 +348,16 @@ def test_unknown_keys_and_roles_stay_as_they_are(line):
     ],
 )
 def test_an_ambiguous_ssh_address_is_rejected_with_its_line(written):
-    with pytest.raises(_cluster_file.ClusterFileError) as caught:
+    with pytest.raises(_parser.ClusterFileError) as caught:
         parse(f"hosts:\n  beta-1:\n    ssh_host: {written}\n")
-    (fault,) = caught.value.faults
+    (fault,) = caught.value.errors
     assert (fault.path, fault.line) == ("hosts.beta-1.ssh_host", 3)
 
 
 def test_a_host_that_is_indented_too_little_is_reported():
     cluster, findings = reported(f"{HOSTS}gamma-1:\n  ssh_host: 203.0.113.3\n")
     assert list(findings) == ["gamma-1"] and "gamma-1" not in cluster["hosts"]
-    with pytest.raises(_cluster_file.ClusterFileError, match="not below hosts"):
+    with pytest.raises(_parser.ClusterFileError, match="not below hosts"):
         parse(f"p2p_voters: [alpha-1, beta-1, gamma-1]\n{HOSTS}gamma-1:\n  ssh_host: 203.0.113.3\n")
 
 

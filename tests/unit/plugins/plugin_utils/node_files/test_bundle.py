@@ -170,11 +170,11 @@ def test_a_package_that_only_supports_the_nodes_python_is_installed(source, tmp_
 
 def test_a_controller_without_pip_is_reported_unless_it_has_the_bundle(source, tmp_path, monkeypatch):
     wanted = plan(source)
-    assert _bundle.obstacle(wanted, str(tmp_path)) is None
+    assert _bundle.why_unbuildable(wanted, str(tmp_path)) is None
     monkeypatch.setattr(importlib.util, "find_spec", lambda _name: None)
-    assert "ensurepip" in _bundle.obstacle(wanted, str(tmp_path))
+    assert "ensurepip" in _bundle.why_unbuildable(wanted, str(tmp_path))
     (tmp_path / f"embedded-{wanted.release}.tar.gz").touch()
-    assert _bundle.obstacle(wanted, str(tmp_path)) is None
+    assert _bundle.why_unbuildable(wanted, str(tmp_path)) is None
 
 
 def test_packages_without_wheels_are_built_with_pinned_tools(source, tmp_path, monkeypatch):

@@ -14,7 +14,7 @@ import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _cluster_secrets, _paths, _rendering
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _judgement, _secrets_file
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _evaluation, _inputs, _secrets_file
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
 TEXT = healthy.hosts_file(4, voters=3)
@@ -52,12 +52,12 @@ class Cluster:
 
         def judge(made):
             self.given = made
-            return _judgement.judge(
+            return _evaluation.evaluate(
                 TEXT.encode(),
                 "hosts.yaml",
                 settings,
                 scope,
-                _judgement.Inputs({name: self.observed[name] for name in scope}, previews=previews),
+                _evaluation.EvaluationInputs({name: self.observed[name] for name in scope}, previews=previews),
                 lambda *_unused: ({**variables, "made_secrets": made}, []),
                 dict,
             )
@@ -66,7 +66,7 @@ class Cluster:
             settings, str(self.folder / "inventory" / "distributed_hosts.yaml"), SimpleNamespace(_vault=self.vault)
         )
         setup = {"settings": settings, "scope": scope, "expected": list(self.observed)}
-        judgement = _secrets_file.judge_with_secrets(file, setup, self.observed, judge, first, acts)
+        judgement = _secrets_file.evaluate_with_secrets(file, setup, self.observed, judge, first, acts)
         token = variables.get("orchestrator_cluster_token") or self.given.get("cluster_token", "")
         for name in judgement["configure"] if acts else ():
             if reached is None or name in reached:

@@ -8,12 +8,17 @@ from __future__ import annotations
 import copy
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation import own_command
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation import original_command
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options, _paths, _rendering, _wanted
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import (
+    _desired_state,
+    _paths,
+    _rendering,
+    _role_options,
+)
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files import test_wanted as wanted
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files import test_desired_state as wanted
 
 TEXT = healthy.hosts_file(6, voters=3)
 NODE = "lambda-3"
@@ -39,7 +44,7 @@ def observed(whole, request):
             seen["running"]["generation"] = EARLIER
             # It has an older orchestrator, and a file that is not written any more.
             seen["orchestrator"]["release"] = "1" * 16
-            seen["files"][_paths.GUARD] = {**seen["files"][_paths.GUARD], "exists": False, "sha256": None}
+            seen["files"][_paths.LOCK_GUARD] = {**seen["files"][_paths.LOCK_GUARD], "exists": False, "sha256": None}
         words = ["--node-id", name, "--port", "8770", "--ringrift-path", seen["orchestrator"]["path"]]
         seen["running"].update(argv=["/usr/bin/python3", "scripts/p2p_orchestrator.py", *words], user="root")
         seen["written"] = {
@@ -55,7 +60,7 @@ def judge(observed, text=TEXT, **variables):
 
     def given(name, cluster, seen, planned):
         found, faults = healthy.given(name, cluster, seen, planned)
-        more, wrong = _settings.checked(_options.options("orchestrator"), variables)
+        more, wrong = _settings.validate(_role_options.options("orchestrator"), variables)
         return {**found, **(more if name == NODE else {})}, [*faults, *wrong]
 
     return healthy.judge(text, sorted(observed), observed, given=given)
@@ -95,8 +100,8 @@ def test_a_changed_setting_rewrites_all_files(observed, variables):
         return
     assert (judgement["configure"], restarts(judgement)) == ([NODE], [NODE])
     work = judgement["nodes"][NODE]
-    assert work["generation"].startswith(_wanted.KIND)
-    assert {_paths.NODE_CONF, _paths.START, _paths.UNIT, _paths.GUARD} <= {item["path"] for item in work["files"]}
+    assert work["generation"].startswith(_desired_state.IDENTITY_PREFIX)
+    assert {_paths.NODE_CONF, _paths.START, _paths.UNIT, _paths.LOCK_GUARD} <= {item["path"] for item in work["files"]}
     if set(variables) & {"orchestrator_path", "orchestrator_port", "orchestrator_user"}:
         return  # the node would answer elsewhere
     # The next run has nothing to do.
@@ -134,7 +139,7 @@ def test_a_file_that_was_changed_by_hand_is_written_again(observed):
 def test_a_file_with_a_mode_that_is_too_open_is_written_again(observed):
     observed[NODE]["observation"]["files"][_paths.NODE_CONF]["mode"] = "0644"
     judgement = judge(observed)
-    if _paths.GUARD not in observed[NODE]["observation"]["written"]["files"]:
+    if _paths.LOCK_GUARD not in observed[NODE]["observation"]["written"]["files"]:
         # The first release wrote this mode.
         assert not judgement["act"]
         return
@@ -150,16 +155,16 @@ def test_a_node_that_is_down_gets_all_new_files(observed):
     assert restarts(judgement) == [NODE]
     if seen["written"]["generation"] == EARLIER:
         work = judgement["nodes"][NODE]
-        assert work["generation"].startswith(_wanted.KIND) and work["installs"]
+        assert work["generation"].startswith(_desired_state.IDENTITY_PREFIX) and work["installs"]
 
 
 def test_a_firewall_is_set_up_if_the_operator_asks_for_it(observed):
     for item in observed.values():
         item["observation"]["firewall"] = False
     judgement = judge(observed, orchestrator_firewall=True)
-    assert firewall.RULES in {item["path"] for item in judgement["nodes"][NODE]["files"]} and restarts(judgement) == [
-        NODE
-    ]
+    assert firewall.RULES_FILE in {item["path"] for item in judgement["nodes"][NODE]["files"]} and restarts(
+        judgement
+    ) == [NODE]
 
 
 def test_the_identity_prefix_changes_with_the_values_that_it_covers(whole):
@@ -188,7 +193,7 @@ def container(arguments, generation="4-1", paths=SUPERVISORD_FILES, written=None
         init="supervisord",
         running=running,
         start_mechanisms=[],
-        files={path: {"exists": True, "sha256": "0", "mode": "0600"} for path in (*paths, own_command.PATH)},
+        files={path: {"exists": True, "sha256": "0", "mode": "0600"} for path in (*paths, original_command.PATH)},
         written={
             "generation": generation,
             "files": dict.fromkeys(paths, "0"),
@@ -208,7 +213,7 @@ def test_a_container_of_an_earlier_release_keeps_its_supervisord_until_it_needs_
     assert unchanged["generation"] == "4-1" and unchanged["wanted"]["remove"] == []
     assert _paths.SUPERVISORCTL not in wanted.files(unchanged)
     changed = container(WHOLE_COMMAND, extra_args=["--storage-type", "disk"])
-    assert changed["generation"].startswith(_wanted.KIND_IN_CONTAINER)
+    assert changed["generation"].startswith(_desired_state.CONTAINER_IDENTITY_PREFIX)
     assert {*changed["wanted"]["remove"]} == {_paths.SUPERVISORD, "/etc/ringrift/supervisord"}
     assert "moved from supervisord to the keeper" in wanted.content(changed, _paths.SUPERVISORCTL)
 
@@ -255,7 +260,9 @@ def moved_container(saved, port=None, corrected=False, environment=None):
 def test_a_saved_command_with_harmless_managed_options_is_corrected_without_a_restart():
     before, result = moved_container([])
     assert result["generation"] == before and result["node"].requested_changes() == ["corrections"]
-    assert {own_command.PATH, _paths.SUPERVISORCTL} <= {*wanted.files(result)} & {*result["wanted"]["target"]["files"]}
+    assert {original_command.PATH, _paths.SUPERVISORCTL} <= {*wanted.files(result)} & {
+        *result["wanted"]["target"]["files"]
+    }
     assert _paths.START not in wanted.files(result)
     assert moved_container([], corrected=True)[1]["node"].requested_changes() == []
 
@@ -270,4 +277,4 @@ def test_a_saved_argument_that_is_no_longer_desired_causes_one_restart():
 def test_the_hosts_file_overrides_a_saved_port():
     before, result = moved_container(["--advertise-port", "40001"], port=40002)
     assert result["generation"] != before and "--advertise-port=40002" in wanted.content(result, _paths.START)
-    assert "--advertise-port" in wanted.files(result)[own_command.PATH]["command_of"]["overridden"]
+    assert "--advertise-port" in wanted.files(result)[original_command.PATH]["command_of"]["overridden"]

@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _firewall, _node_kinds, _node_settings
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files.test_wanted import (
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files.test_desired_state import (
     HOSTS_FILE,
     host,
     node,
@@ -34,8 +34,10 @@ def made(hosts=None, given=(), asked=True, **seen):
     found = partial.observation(observation(**{"firewall": False, **seen}))
     variables = {"orchestrator_election_password": "correct horse", "orchestrator_cluster_token": "battery staple"}
     settings = _node_settings.node_settings(variables, {"provider": "other", **host()}, found)
-    settings["allowed"] = _firewall.allowed(partial.cluster({"hosts": hosts or HOSTS}), given) if asked else None
-    return _node_kinds.kind_of(settings, found)("here", settings, partial.node_plan(node()), found, HOSTS_FILE)
+    settings["allowed"] = (
+        _firewall.allowed_sources(partial.cluster({"hosts": hosts or HOSTS}), given) if asked else None
+    )
+    return _node_kinds.class_for(settings, found)("here", settings, partial.node_plan(node()), found, HOSTS_FILE)
 
 
 def confirmed(nodes, connected):
@@ -48,7 +50,7 @@ def written(one):
 
 
 def test_the_firewall_only_allows_members():
-    assert _firewall.allowed({"hosts": HOSTS}).sources == {
+    assert _firewall.allowed_sources({"hosts": HOSTS}).sources == {
         4: ["100.64.0.5/32", "203.0.113.5/32"],
         6: ["2001:db8::6/128"],
     }
@@ -56,7 +58,7 @@ def test_the_firewall_only_allows_members():
 
 def test_overlapping_networks_are_merged():
     given = ["203.0.113.0/24", "203.0.113.64/26", "2001:db8::/32"]
-    assert _firewall.allowed({"hosts": HOSTS}, given).sources == {
+    assert _firewall.allowed_sources({"hosts": HOSTS}, given).sources == {
         4: ["100.64.0.5/32", "203.0.113.0/24"],
         6: ["2001:db8::/32"],
     }
@@ -64,26 +66,26 @@ def test_overlapping_networks_are_merged():
 
 def test_there_is_no_firewall_if_a_members_address_is_unknown():
     hidden = made({**HOSTS, **HIDDEN})
-    assert "would block behind" in hidden.missing_firewall().reason and firewall.RULES not in written(hidden)
+    assert "would block behind" in hidden.missing_firewall().reason and firewall.RULES_FILE not in written(hidden)
     known = made({**HOSTS, **HIDDEN}, ["198.51.100.0/24"])
-    assert known.missing_firewall() is None and "198.51.100.0/24" in written(known)[firewall.MEMBERS]
+    assert known.missing_firewall() is None and "198.51.100.0/24" in written(known)[firewall.MEMBERS_FILE]
 
 
 def test_an_invalid_firewall_source_is_refused():
     with pytest.raises(ValueError, match="orchestrator_firewall_sources: 'anna'"):
-        _firewall.allowed({"hosts": HOSTS}, ["anna"])
+        _firewall.allowed_sources({"hosts": HOSTS}, ["anna"])
 
 
 def test_a_new_firewall_needs_a_restart_and_a_new_member_does_not():
     without, before = made(asked=False).generation, made().generation
     after = made({**HOSTS, "new": {"belongs": True, "public_address": "203.0.113.77"}}).generation
     assert without["generation"] != before["generation"] == after["generation"]
-    assert before["target"]["files"][firewall.MEMBERS] != after["target"]["files"][firewall.MEMBERS]
+    assert before["target"]["files"][firewall.MEMBERS_FILE] != after["target"]["files"][firewall.MEMBERS_FILE]
 
 
 def test_the_firewall_is_removed_with_its_setting():
-    there = {path: {"exists": True, "sha256": "1"} for path in (firewall.RULES, firewall.MEMBERS)}
-    assert made(asked=False, files=there).generation["remove"] == [firewall.RULES, firewall.MEMBERS]
+    there = {path: {"exists": True, "sha256": "1"} for path in (firewall.RULES_FILE, firewall.MEMBERS_FILE)}
+    assert made(asked=False, files=there).generation["remove"] == [firewall.RULES_FILE, firewall.MEMBERS_FILE]
     assert made(files=there).generation["remove"] == []
 
 
@@ -119,18 +121,18 @@ def test_a_new_firewall_only_stays_if_all_nodes_are_connected():
 @pytest.mark.parametrize(("active", "stay"), [(False, False), (True, True)])
 def test_rules_of_an_earlier_release_are_replaced_if_nft_rejects_them(active, stay):
     generation = made().generation
-    digests = {**generation["target"]["files"], firewall.RULES: "those of an earlier release"}
+    digests = {**generation["target"]["files"], firewall.RULES_FILE: "those of an earlier release"}
     seen = {
         "running": {"pid": 7, "generation": generation["generation"]},
         "written": {"generation": generation["generation"], "files": digests, "unit": {}, "environment": {}},
         "files": {path: {"exists": True, "sha256": sha256, "mode": "0600"} for path, sha256 in digests.items()},
     }
-    assert made(firewall=active, **seen).files_stay is stay
+    assert made(firewall=active, **seen).files_are_current is stay
 
 
 def test_the_port_comes_first_in_each_rule():
     """From 1.1.2 on, nft rejects the other order with "conflicting transport layer protocols specified"."""
-    rules = [line.split() for line in written(made())[firewall.RULES].splitlines() if "@armed" in line]
+    rules = [line.split() for line in written(made())[firewall.RULES_FILE].splitlines() if "@armed" in line]
     assert len(rules) == 2 and all(line.index("dport") < line.index("@armed") for line in rules)
 
 
@@ -155,12 +157,12 @@ listening = [socket.create_server(("203.0.113.5", port)) for port in (8770, 8771
 before = opens("203.0.113.9", 8770)
 run("nft", "-f", sys.argv[1])
 told = [opens("203.0.113.5", 8770), opens("203.0.113.9", 8770), opens("203.0.113.9", 8771), opens("203.0.113.9", 22)]
-told.append(firewall.in_force())
+told.append(firewall.is_applied())
 firewall.hold(1)
 time.sleep(1.5)
-told += [firewall.in_force(), opens("203.0.113.9", 8770)]
+told += [firewall.is_applied(), opens("203.0.113.9", 8770)]
 firewall.hold()
-told += [firewall.in_force(), opens("203.0.113.9", 8770)]
+told += [firewall.is_applied(), opens("203.0.113.9", 8770)]
 run("nft", "-f", sys.argv[2])
 run("nft", "-f", sys.argv[2])
 told.append(opens("203.0.113.9", 8770))
@@ -201,10 +203,14 @@ def test_the_kernel_only_allows_members_and_new_members(tmp_path):
     joined = {**HOSTS, "new": {"belongs": True, "public_address": "203.0.113.9"}}
     places = {name: tmp_path / name for name in ("rules", "members", "more")}
     # The rules always allow loopback, which is the network in this test, so this is removed.
-    rules = written(made())[firewall.RULES].replace(firewall.MEMBERS, str(places["members"])).replace('"lo", ', "")
+    rules = (
+        written(made())[firewall.RULES_FILE]
+        .replace(firewall.MEMBERS_FILE, str(places["members"]))
+        .replace('"lo", ', "")
+    )
     places["rules"].write_text(rules, encoding="utf-8")
-    places["members"].write_text(written(made())[firewall.MEMBERS], encoding="utf-8")
-    places["more"].write_text(written(made(joined))[firewall.MEMBERS], encoding="utf-8")
+    places["members"].write_text(written(made())[firewall.MEMBERS_FILE], encoding="utf-8")
+    places["more"].write_text(written(made(joined))[firewall.MEMBERS_FILE], encoding="utf-8")
     addresses = " && ".join(f"ip address add {address} dev lo" for address in ("203.0.113.5/32", "203.0.113.9/32"))
     done = subprocess.run(
         ["unshare", "--net", "sh", "-c", f'ip link set lo up && {addresses} && exec "$@"', "sh"]
@@ -224,9 +230,9 @@ def test_loaded_rules_accept_new_members_and_errors_of_nft_are_reported(tmp_path
     """nft before 0.9.9 rejects a network together with one of its addresses."""
     places = {name: tmp_path / name for name in ("rules", "members", "wider", "wrong")}
     texts = {
-        "rules": written(made())[firewall.RULES].replace(firewall.MEMBERS, str(places["members"])),
-        "members": written(made())[firewall.MEMBERS],
-        "wider": written(made(given=["203.0.113.0/24"]))[firewall.MEMBERS],
+        "rules": written(made())[firewall.RULES_FILE].replace(firewall.MEMBERS_FILE, str(places["members"])),
+        "members": written(made())[firewall.MEMBERS_FILE],
+        "wider": written(made(given=["203.0.113.0/24"]))[firewall.MEMBERS_FILE],
         "wrong": f"add rule {firewall.TABLE} input udp dport 1 tcp dport 1\n",
     }
     for name, text in texts.items():

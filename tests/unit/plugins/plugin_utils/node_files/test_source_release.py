@@ -16,9 +16,9 @@ import tarfile
 from pathlib import Path
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.rights import current
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.privileges import current_actor
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import install as installing
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.rules import ReleaseError
+from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _source_release, _source_tree
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files._source_release import SourceError
 
@@ -68,7 +68,7 @@ def install(root, packed, check=False, **changes):
         "shared": SHARED,
         "interpreter": sys.executable,
     }
-    return installing.install(dict(wanted, **changes), current(), check)
+    return installing.install(dict(wanted, **changes), current_actor(), check)
 
 
 def test_the_same_content_is_the_same_release_wherever_it_comes_from(checkout, tmp_path):

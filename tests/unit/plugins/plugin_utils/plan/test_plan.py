@@ -60,7 +60,7 @@ def test_every_node_tries_seeds_relays_and_nodes_that_may_be_behind_nat():
     # The hosts file does not say whether lambda-gh200-9 is behind NAT.
     assert {"203.0.113.15:8770", "100.64.0.15:8770"} <= set(candidates)
     assert not {"203.0.113.10:8770", "100.64.0.10:8770"} & set(candidates)
-    assert len(_plan.plan(plan_clusters.generated(3, 500), {}, {})["candidates"]) <= _plan.CANDIDATES_LIMIT
+    assert len(_plan.plan(plan_clusters.generated(3, 500), {}, {})["candidates"]) <= _plan.MAX_CANDIDATES
 
 
 def test_nodes_advertise_an_address_that_others_can_dial():
@@ -212,7 +212,7 @@ def test_all_invalid_settings_are_reported_together():
                 "relay_capacity": 0,
             },
         )
-    assert len(caught.value.faults) == 7
+    assert len(caught.value.errors) == 7
     for place in ("pinned_seeds[0].address", "pinned_seeds[3].address", "seeds_count", "relay_capacity"):
         assert place in str(caught.value)
 

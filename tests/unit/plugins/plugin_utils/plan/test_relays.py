@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _relays as _relay_findings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan, _reach, _relays
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan, _reachability, _relays
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import plan_clusters
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -81,7 +81,7 @@ def test_nat_needs_two_witnesses_and_a_connected_node():
     candidates = _plan.plan(cluster, {}, {})["candidates"]
 
     def observed(**world):
-        reach = _reach.Reach(cluster["hosts"], plan_clusters.observe(cluster, candidates, **world))
+        reach = _reachability.Reachability(cluster["hosts"], plan_clusters.observe(cluster, candidates, **world))
         return reach.nat["lambda-gh200-9"]["observed"]
 
     assert observed(blocked=LAMBDA) is True
@@ -120,7 +120,7 @@ def test_a_nodes_own_firewall_is_not_reported_as_nat():
     observations["lambda-gh200-9"]["closed_by"] = ["ip filter INPUT"]
     planned = _plan.plan(cluster, observations, {})
     assert "lambda-gh200-9" not in planned["edits"]
-    (finding,) = [item for item in _relay_findings.nat(planned, cluster) if item["code"] == "PORT_CLOSED"]
+    (finding,) = [item for item in _relay_findings.check_nat(planned, cluster) if item["code"] == "PORT_CLOSED"]
     assert finding["node"] == "lambda-gh200-9" and "rule ip filter INPUT tcp dport 8770 accept" in finding["first"]
 
 
@@ -401,8 +401,8 @@ def test_no_client_gets_a_relay_that_does_not_respond(seed, size):
         address
         for name, item in observations.items()
         for address in item["candidates"]
-        if address != _reach.public_address(cluster["hosts"][name])
+        if address != _reachability.public_address(cluster["hosts"][name])
     }
     for name, pair in relays["assignments"].items():
         for relay in set(pair) - set(cluster["hosts"][name]["relays"]):
-            assert _reach.public_address(cluster["hosts"][relay]) not in tried.intersection(dead)
+            assert _reachability.public_address(cluster["hosts"][relay]) not in tried.intersection(dead)

@@ -7,7 +7,7 @@ from __future__ import annotations
 import random
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan, _reach
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan, _reachability
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import plan_clusters
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -192,11 +192,15 @@ def _check_rules(cluster, kind, seeds, dead=()):
         return address and address not in dead
 
     fit = [host for host in cluster["hosts"].values() if _may_be_seed(host)]
-    public = [host for host in fit if usable(host, _reach.public_address)]
+    public = [host for host in fit if usable(host, _reachability.public_address)]
     dialable = (
         public
         if kind == "outside"
-        else [host for host in fit if usable(host, _reach.public_address) or usable(host, _reach.overlay_address)]
+        else [
+            host
+            for host in fit
+            if usable(host, _reachability.public_address) or usable(host, _reachability.tailscale_address)
+        ]
     )
     public_chosen = [address for address in seeds["addresses"] if not address.startswith("100.")]
     chosen_providers = {cluster["hosts"][seeds["owners"][address]]["provider"] for address in public_chosen}
@@ -210,7 +214,7 @@ def _check_rules(cluster, kind, seeds, dead=()):
         if host["voter"] and host not in owners:
             assert not [other for other in owners if other["provider"] == host["provider"] and not other["voter"]]
     members = [host for host in cluster["hosts"].values() if host["belongs"]]
-    of_class = [host for host in members if _reach.node_class(host) == kind]
+    of_class = [host for host in members if _reachability.node_class(host) == kind]
     enough = len({host["name"] for host in owners}) >= min(2, len(members) - 1)
     assert bool(seeds["refused"]) == (bool(of_class) and not enough)
 
@@ -223,7 +227,10 @@ def test_seeds_follow_all_rules_for_any_hosts_file(seed, size):
     for kind, seeds in planned["seeds"].items():
         _check_rules(cluster, kind, seeds)
     for name, node in planned["nodes"].items():
-        own = {_reach.public_address(cluster["hosts"][name]), _reach.overlay_address(cluster["hosts"][name])}
+        own = {
+            _reachability.public_address(cluster["hosts"][name]),
+            _reachability.tailscale_address(cluster["hosts"][name]),
+        }
         assert not own & set(node["peers"])
         assert len(node["peers"]) == len(set(node["peers"])) <= 6
         assert [peer for peer in node["peers"] if peer in node["relay_peers"]] == node["relay_peers"]

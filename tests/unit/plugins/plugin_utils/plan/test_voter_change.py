@@ -13,7 +13,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import view 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _hosts_edit
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _voter_change
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _ending
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _finalize
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, partial
 
 BEFORE = healthy.hosts_file(9)
@@ -83,7 +83,7 @@ def test_a_change_of_voters_is_refused_if_the_limit_leaves_out_voters(observed):
     judgement = judge(inside, outside=outside)
     assert not judgement["act"] and judgement["configure"] == [] and not judgement["lease"]
     assert "both lists would stay active" in judgement["before"]["problems"][0]
-    assert _ending.problems(judgement, {}) == judgement["before"]["problems"][:1]
+    assert _finalize.run_problems(judgement, {}) == judgement["before"]["problems"][:1]
     # Workers can be repaired.
     workers = {name: observed[name] for name in ("nebius-6", "lambda-7")}
     outside = {name: observed[name]["observation"]["view"] for name in VOTERS}
@@ -103,7 +103,7 @@ def test_a_change_of_voters_is_refused_if_the_limit_leaves_out_voters(observed):
     ],
 )
 def test_a_change_of_voters_is_refused_without_quorum_in_both_lists(former, wanted, reachable, message):
-    change = _voter_change.Change(list(former), list(wanted))
+    change = _voter_change.VoterChange(list(former), list(wanted))
     everybody = list("abcdefgh")
     found = _voter_change.refusals(change, everybody, everybody, list(reachable))
     assert any(message in line for line in found) if message else not found
@@ -113,9 +113,9 @@ def test_new_voters_never_have_quorum_on_their_own():
     draw = random.Random(3)
     for _unused in range(3000):
         former, wanted = (draw.sample("abcdefghi", draw.randint(3, 7)) for _unused in range(2))
-        change = _voter_change.Change(former, wanted)
+        change = _voter_change.VoterChange(former, wanted)
         if not _voter_change.refusals(change, "abcdefghi", "abcdefghi", "abcdefghi"):
-            assert len(set(wanted) - set(former)) < views.majority(wanted)
+            assert len(set(wanted) - set(former)) < views.quorum_size(wanted)
 
 
 def test_a_replacement_for_a_lost_voter_is_proposed(observed):
@@ -169,7 +169,7 @@ def test_quorum_is_counted_by_the_active_voter_list(observed):
     replaced = f"{', '.join(VOTERS[:3])}, vultr-5, hetzner-8"
     report = reported(judge(without(observed, LOST), text=LISTED.replace(", ".join(VOTERS), replaced)))
     assert report["after"]["quorum"] == {"voters": 5, "alive": 3, "majority": 3, "ok": True, "status": "ok"}
-    assert report["after"]["tolerance"] == 0 and " quorum=3/5 tolerance=0 " in _report.machine_line(report)
+    assert report["after"]["tolerance"] == 0 and " quorum=3/5 tolerance=0 " in _report.summary_line(report)
 
 
 @pytest.mark.parametrize(
@@ -206,7 +206,7 @@ def test_p2p_gone_removes_voters_from_the_list(observed, text):
     # The three voters can restart one by one, because the software only needs two.
     names = judgement["before"]["state"]["quorum"]["alive_ids"]
     lists = [judgement["voters"], judgement["former_voters"]]
-    assert guard.enough(VOTERS[0], names, lists, 2) and not guard.enough(VOTERS[0], names, lists)
+    assert guard.has_enough_voters(VOTERS[0], names, lists, 2) and not guard.has_enough_voters(VOTERS[0], names, lists)
 
 
 def test_p2p_gone_works_for_a_voter_without_an_entry(observed):

@@ -124,19 +124,19 @@ def test_unknown_names_are_not_restarted():
 
 def test_the_current_leader_restarts_last():
     planned = [["w1", "w2"], ["a"], ["b"], ["c"]]
-    assert _wave_order.first_left(planned, [], "a") == ["w1", "w2"]
-    assert _wave_order.first_left(planned, ["w1", "w2"], "a") == ["b"]
-    assert _wave_order.first_left(planned, ["w1", "w2", "b"], "a") == ["c"]
-    assert _wave_order.first_left(planned, ["w1", "w2", "b"], "c") == ["a"]
-    assert _wave_order.first_left(planned, ["w1", "w2", "b", "c"], "a") == ["a"]
-    assert _wave_order.first_left(planned, ["w1", "w2", "a", "b", "c"], "a") == []
+    assert _wave_order.next_wave(planned, [], "a") == ["w1", "w2"]
+    assert _wave_order.next_wave(planned, ["w1", "w2"], "a") == ["b"]
+    assert _wave_order.next_wave(planned, ["w1", "w2", "b"], "a") == ["c"]
+    assert _wave_order.next_wave(planned, ["w1", "w2", "b"], "c") == ["a"]
+    assert _wave_order.next_wave(planned, ["w1", "w2", "b", "c"], "a") == ["a"]
+    assert _wave_order.next_wave(planned, ["w1", "w2", "a", "b", "c"], "a") == []
 
 
 def test_waves_keep_their_order_without_a_leader():
     planned = [["w"], ["a"], ["b"]]
     done = []
-    while _wave_order.first_left(planned, done, None):
-        done += _wave_order.first_left(planned, done, None)
+    while _wave_order.next_wave(planned, done, None):
+        done += _wave_order.next_wave(planned, done, None)
     assert done == ["w", "a", "b"]
 
 
@@ -149,12 +149,12 @@ def test_each_wave_restarts_once_even_if_the_leader_changes(sizes, seed):
     done, came = [], []
     for _wave in planned:
         leader = chance.choice([*names, None, "elsewhere"])
-        wave = _wave_order.first_left(planned, done, leader)
+        wave = _wave_order.next_wave(planned, done, leader)
         assert wave != [leader] or len(came) == len(planned) - 1
         came.append(wave)
         done += wave
     assert sorted(came) == sorted(planned)
-    assert _wave_order.first_left(planned, done, None) == []
+    assert _wave_order.next_wave(planned, done, None) == []
 
 
 @settings(derandomize=True, max_examples=60, deadline=None)

@@ -90,4 +90,4 @@ def test_the_only_seed_does_not_keep_others_out_of_its_batch():
 
 
 def test_a_wave_is_done_as_soon_as_one_of_its_nodes_is():
-    assert _wave_order.first_left([["u", "v"], ["a"]], ["u"], None) == ["a"]
+    assert _wave_order.next_wave([["u", "v"], ["a"]], ["u"], None) == ["a"]

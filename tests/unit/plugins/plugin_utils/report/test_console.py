@@ -36,7 +36,7 @@ def rolled(progress, nodes, began, ended, result=None):
 
 
 def test_restarts_show_the_current_node_and_each_that_is_back():
-    progress = _console.Progress(RESTART, 0.0, waves=[_console.Wave(1)] * 22)
+    progress = _console.Progress(RESTART, 0.0, waves=[_console.WaveProgress(1)] * 22)
     for number in range(6):
         rolled(progress, [f"n{number}"], number * 12.0, (number + 1) * 12.0)
     assert progress.line(72.0) == "restarting, 6 of 22 done, about 3 min left: restart the orchestrator, 12 s"
@@ -59,7 +59,7 @@ def test_check_mode_does_not_claim_to_verify():
 
 
 def test_all_nodes_of_a_wave_are_counted():
-    progress = _console.Progress(RESTART, 0.0, waves=[_console.Wave(3), _console.Wave(3)])
+    progress = _console.Progress(RESTART, 0.0, waves=[_console.WaveProgress(3), _console.WaveProgress(3)])
     progress.begin("Restart", 0.0, restarting=True)
     for node in ("a", "b", "c"):
         progress.start(node, 0.0)
@@ -74,14 +74,14 @@ def test_all_nodes_of_a_wave_are_counted():
 
 
 def test_the_remaining_time_includes_the_guard():
-    waves = [_console.Wave(2), _console.Wave(1, 180.0), _console.Wave(1, 180.0)]
+    waves = [_console.WaveProgress(2), _console.WaveProgress(1, 180.0), _console.WaveProgress(1, 180.0)]
     progress = _console.Progress(RESTART, 0.0, waves=waves)
     assert rolled(progress, "ab", 0.0, 30.0)[-1].endswith("b back after 14 s, about 7 min left")
     assert rolled(progress, "c", 30.0, 240.0) == ["restarting 3 of 4: c back after 14 s, about 4 min left"]
 
 
 def test_skipped_and_unreachable_nodes_are_counted_as_restarts():
-    progress = _console.Progress(RESTART, 0.0, waves=[_console.Wave(1)] * 5)
+    progress = _console.Progress(RESTART, 0.0, waves=[_console.WaveProgress(1)] * 5)
     left = {"left": True, "left_reason": "2 training jobs still run; the orchestrator was not touched."}
     assert rolled(progress, "a", 0.0, 1.0, left)[0].startswith(
         "restarting 1 of 5: a skipped: 2 training jobs still run, about"
@@ -127,17 +127,17 @@ def test_a_stage_without_changes_prints_nothing():
 
 @pytest.mark.parametrize("width", [20, 60, 120])
 def test_lines_fit_the_terminal(width):
-    assert len(_console.fit("x" * 100, width)) == min(width, 100)
-    assert _console.fit("x" * 100, None) == "x" * 100
+    assert len(_console.truncate("x" * 100, width)) == min(width, 100)
+    assert _console.truncate("x" * 100, None) == "x" * 100
 
 
 def test_the_planned_repairs_are_shown():
     nodes = "hetzner-node-12, hetzner-node-6, lambda-node-7, nebius-node-8, runpod-node-3 and 4 more"
-    assert _console.judgement_lines(cases.sick())[-2:] == [f"to do    configure {nodes}", f"         start {nodes}"]
+    assert _console.diagnosis_lines(cases.sick())[-2:] == [f"to do    configure {nodes}", f"         start {nodes}"]
 
 
 def finding_lines(findings, width=None, **options):
-    return _finding_lines.lines(_report.picture(cases.diagnosis(22, findings=findings)), width, **options)
+    return _finding_lines.lines(_report.snapshot_of(cases.diagnosis(22, findings=findings)), width, **options)
 
 
 def test_new_and_muted_findings_are_marked():
@@ -256,7 +256,7 @@ def test_a_healthy_run_prints_at_most_twelve_lines():
 
 
 def test_equal_diffs_are_merged():
-    assert _console.merged([("a", "x"), ("b", "y"), ("c", "x"), ("a", "x")]) == [(["a", "c"], "x"), (["b"], "y")]
+    assert _console.group_by_text([("a", "x"), ("b", "y"), ("c", "x"), ("a", "x")]) == [(["a", "c"], "x"), (["b"], "y")]
 
 
 def test_a_recovery_that_its_check_refuses_is_not_the_next_step():

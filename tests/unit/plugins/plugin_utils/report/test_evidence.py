@@ -43,18 +43,18 @@ def members(archive):
         answer(text("MANIFEST.txt")),
         answer(text("a.sh")),
         answer(text(), text()),
-        answer(*[text(f"log-{number}.txt") for number in range(_evidence.TEXTS + 1)]),
-        answer(text(content="x" * (_evidence.LIMIT + 1))),
-        answer(text("a.txt", "\x1b" * (_evidence.LIMIT // 3))),
+        answer(*[text(f"log-{number}.txt") for number in range(_evidence.MAX_FILES + 1)]),
+        answer(text(content="x" * (_evidence.MAX_EVIDENCE_BYTES + 1))),
+        answer(text("a.txt", "\x1b" * (_evidence.MAX_EVIDENCE_BYTES // 3))),
     ],
 )
 def test_invalid_evidence_is_refused(said):
-    with pytest.raises(_evidence.Invalid):
-        _evidence.checked(said)
+    with pytest.raises(_evidence.InvalidEvidence):
+        _evidence.validate(said)
 
 
 def test_the_archive_has_one_folder_and_lists_what_is_missing():
-    found = _evidence.checked(answer(text("log-1.txt", "\x1b[2Jbye\n"), missing={"health.json": "\x1b[31mtimed\nout"}))
+    found = _evidence.validate(answer(text("log-1.txt", "\x1b[2Jbye\n"), missing={"health.json": "\x1b[31mtimed\nout"}))
     archive = _evidence.archive("n1", found, "20260125T030000.000000Z", NOW)
     assert archive == _evidence.archive("n1", found, "20260125T030000.000000Z", NOW)
     kept = members(archive)
@@ -63,13 +63,13 @@ def test_the_archive_has_one_folder_and_lists_what_is_missing():
     manifest = kept["n1/MANIFEST.txt"]
     assert "2026-01-25T03:00:00Z" in manifest and "GET /status" in manifest and "\x1b" not in manifest
     assert "health.json: \\x1b[31mtimed out" in manifest and "20260125T030000" in manifest
-    whole = members(_evidence.archive("n1", _evidence.checked(answer(text())), "", NOW))["n1/MANIFEST.txt"]
+    whole = members(_evidence.archive("n1", _evidence.validate(answer(text())), "", NOW))["n1/MANIFEST.txt"]
     assert "Nothing is missing." in whole and "Run" not in whole
 
 
 def test_the_list_of_missing_parts_is_limited():
-    found = _evidence.checked(answer(missing={str(number): "x" * 1000 for number in range(1000)}))
-    assert len(found["missing"]) == 100 and max(map(len, found["missing"].values())) == _evidence.WORDS
+    found = _evidence.validate(answer(missing={str(number): "x" * 1000 for number in range(1000)}))
+    assert len(found["missing"]) == 100 and max(map(len, found["missing"].values())) == _evidence.MAX_MESSAGE_LENGTH
 
 
 def test_the_report_lists_the_evidence_of_each_node():

@@ -34,7 +34,7 @@ def test_every_form_of_a_report_counts_the_gpus() -> None:
     state = next(number for number, line in enumerate(lines) if line.startswith("state "))
     assert lines[state + 1] == "gpus     8 of 9 ready, 3 without a job"
     assert re.search(r" changed=0 gpus=8/9 report=/r/1 ", lines[-1])
-    assert "gpus     8 of 9 ready, 3 without a job" in _console.judgement_lines(with_gpus(cases.sick()))
+    assert "gpus     8 of 9 ready, 3 without a job" in _console.diagnosis_lines(with_gpus(cases.sick()))
     page = _page.as_html(report)
     assert "<th>GPUs</th>" in page and "<td>8 of 8 ready, 3 without a job</td>" in page
     assert "GPUs: 8 of 9 ready, 3 without a job" in _page.as_markdown(report)

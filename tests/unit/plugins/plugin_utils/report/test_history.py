@@ -61,11 +61,11 @@ def test_a_repaired_finding_is_counted_once_and_is_gone_afterwards():
 
 
 def test_the_history_has_a_maximum_length(monkeypatch):
-    monkeypatch.setattr(_history, "RECORDS", 3)
+    monkeypatch.setattr(_history, "MAX_RECORDS", 3)
     report = None
     for day in range(1, 32):
         report = look(day, {cases.names(22)[day % 22]: "medium"}, report)
-    assert len(report["history"]["runs"]) == _history.RUNS and report["history"]["runs"][-1]["id"] == "20260131"
+    assert len(report["history"]["runs"]) == _history.MAX_RUNS and report["history"]["runs"][-1]["id"] == "20260131"
     assert len(report["history"]["findings"]) == 3
     assert report["history"]["findings"]["CLOCK_SKEW " + cases.names(22)[31 % 22]]["present"]
 
@@ -74,7 +74,7 @@ def test_a_muted_finding_is_shown_and_not_counted():
     report = look(1, {"hetzner-node-0": "medium", "lambda-node-1": "medium"}, mutes=[MUTE])
     assert only(report)["hetzner-node-0"]["muted"] == {"until": "2026-02-01", "reason": MUTE["reason"]}
     assert "muted" not in only(report)["lambda-node-1"]
-    assert len(_report.open_findings(report)) == 1 and "findings=1 " in _report.machine_line(report)
+    assert len(_report.open_findings(report)) == 1 and "findings=1 " in _report.summary_line(report)
 
 
 def test_a_mute_expires_after_its_last_day():
@@ -108,7 +108,7 @@ def test_a_mute_without_a_node_applies_to_all_nodes():
 
 
 def test_all_validation_errors_of_mutes_are_reported_together():
-    told = _mutes.faults([{"code": "NO_SUCH", "until": "soon", "reason": " ", "nodes": "a"}, "CLOCK_SKEW", MUTE])
+    told = _mutes.validate([{"code": "NO_SUCH", "until": "soon", "reason": " ", "nodes": "a"}, "CLOCK_SKEW", MUTE])
     assert [line.partition(":")[0] for line in told] == [
         "p2p_muted_findings[0]",
         "p2p_muted_findings[0].code",
@@ -116,7 +116,7 @@ def test_all_validation_errors_of_mutes_are_reported_together():
         "p2p_muted_findings[0].reason",
         "p2p_muted_findings[1]",
     ]
-    assert _mutes.faults({"code": "x"}) and not _mutes.faults([MUTE])
+    assert _mutes.validate({"code": "x"}) and not _mutes.validate([MUTE])
 
 
 def test_common_date_formats_are_accepted_unless_they_are_ambiguous():
@@ -130,7 +130,7 @@ def test_common_date_formats_are_accepted_unless_they_are_ambiguous():
         "December 31, 2026",
     ):
         assert _mutes.end_date(written) == "2026-12-31", written
-    (fault,) = _mutes.faults([{**MUTE, "until": "01/02/2026"}])
+    (fault,) = _mutes.validate([{**MUTE, "until": "01/02/2026"}])
     assert "01/02/2026" in fault
 
 

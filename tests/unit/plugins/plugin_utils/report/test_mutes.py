@@ -14,7 +14,7 @@ MUTE = {"code": "GPU_UNUSABLE", "until": "2027-03-31", "reason": "ticket 4711"}
 
 def expanded(**changes):
     mutes = [{**MUTE, **changes}]
-    assert _mutes.faults(mutes) == []
+    assert _mutes.validate(mutes) == []
     return _mutes.expand(mutes, GROUPS)
 
 
@@ -50,5 +50,5 @@ def test_a_name_that_selects_nothing_gets_a_warning_and_does_not_mute_everything
     "change", [{"node": []}, {"node": {"a": 1}}, {"node": True}, {"code": []}, {"code": {"a": 1}}, {"code": [["x"]]}]
 )
 def test_other_values_are_rejected_with_their_position(change):
-    (error,) = _mutes.faults([{**MUTE, **change}])
+    (error,) = _mutes.validate([{**MUTE, **change}])
     assert error.startswith(f"p2p_muted_findings[0].{next(iter(change))}: ")

@@ -16,12 +16,12 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _next_step,
     _page,
     _plan_file,
-    _plan_words,
-    _premises,
+    _plan_text,
+    _preconditions,
     _report,
     _report_files,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _ending, _judgement, _questions
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _evaluation, _finalize, _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.report.test_page import EVIL, Page
@@ -52,7 +52,7 @@ class Look:
         outside = {name: self.node(name)["view"] for name in self.observed if name not in scope}
         told = healthy.judge(self.text, scope, observed, settings=self.settings, given=self.given, outside=outside)
         begun = {
-            **_questions.prepare(self.text.encode(), "hosts.yaml", settings, scope),
+            **_probe_plan.plan_probes(self.text.encode(), "hosts.yaml", settings, scope),
             "settings": settings,
             "run": {"id": "20260125T030000.000000Z", "started": "2026-01-25T03:00:00Z"},
         }
@@ -77,7 +77,7 @@ def again(whole):
 
 def moved(before, after):
     """Return the differences between two checks, the first of which was saved to a file."""
-    return _premises.differences(
+    return _preconditions.differences(
         _plan_file.read(json.dumps(before.plan()).encode(), "p")["premises"], after.plan()["premises"]
     )
 
@@ -111,7 +111,7 @@ def test_an_unchanged_cluster_has_the_same_preconditions_a_minute_later(look, ag
     again.node(WORKER)["rivals"] = [rival(location="pid 4712")]
     later(again)
     assert moved(look, again) == []
-    assert _premises.digest(look.plan()["premises"]) == _premises.digest(again.plan()["premises"])
+    assert _preconditions.digest(look.plan()["premises"]) == _preconditions.digest(again.plan()["premises"])
 
 
 def test_another_process_id_changes_no_precondition(look, again):
@@ -243,13 +243,13 @@ def test_a_change_on_a_node_is_reported_with_its_old_and_new_value(look, again, 
 def test_a_limited_run_warns_that_the_hosts_file_spreads(look):
     look.node(WELL)["hosts_file"].update(sha256="1" * 64, own_sha256="1" * 64)
     look.plan()
-    told, begun = look.told, _questions.prepare(TEXT.encode(), "x", healthy.SETTINGS, [WELL])
-    assert _plan_words.gossip_warning(told, look.observed, begun) == []
+    told, begun = look.told, _probe_plan.plan_probes(TEXT.encode(), "x", healthy.SETTINGS, [WELL])
+    assert _plan_text.gossip_warning(told, look.observed, begun) == []
     look.node(WELL)["orchestrator"]["kind"] = "field"
-    (line,) = _plan_words.gossip_warning(told, look.observed, begun)
+    (line,) = _plan_text.gossip_warning(told, look.observed, begun)
     assert f"the hosts file of {WELL} will spread to all nodes" in line
-    whole = _questions.prepare(TEXT.encode(), "x", healthy.SETTINGS, list(look.observed))
-    assert _plan_words.gossip_warning(told, look.observed, whole) == []
+    whole = _probe_plan.plan_probes(TEXT.encode(), "x", healthy.SETTINGS, list(look.observed))
+    assert _plan_text.gossip_warning(told, look.observed, whole) == []
 
 
 def gone(look):
@@ -336,7 +336,7 @@ def test_a_change_outside_of_nodes_is_reported(look, again, kind):
 
 def test_labels_do_not_change_the_stored_keys(look):
     stored = look.plan()["premises"]
-    assert set(_premises._LABELS) <= {*stored["nodes"][WELL], *stored["cluster"], *stored["work"]}
+    assert set(_preconditions._LABELS) <= {*stored["nodes"][WELL], *stored["cluster"], *stored["work"]}
 
 
 def test_all_changes_are_reported_together(look, again):
@@ -359,7 +359,7 @@ def test_settings_of_the_report_are_not_preconditions(look, again):
 def test_different_work_with_equal_preconditions_is_reported():
     was = {"hosts_file": "", "collection": "", "scope": [], "settings": {}, "cluster": {}, "nodes": {}}
     old, new = ({**was, "work": {"waves": [["a"], [name]], "nodes": {"a": name}}} for name in "bc")
-    assert _premises.differences(old, new) == ["waves would not be the same", "a would get different changes"]
+    assert _preconditions.differences(old, new) == ["waves would not be the same", "a would get different changes"]
 
 
 def test_the_plan_of_check_mode_is_the_plan_of_a_run(look):
@@ -367,11 +367,11 @@ def test_the_plan_of_check_mode_is_the_plan_of_a_run(look):
     scope = list(look.observed)
     told = healthy.judge(TEXT, scope, look.observed, check_mode=True)
     begun = {
-        **_questions.prepare(TEXT.encode(), "x", healthy.SETTINGS, scope),
+        **_probe_plan.plan_probes(TEXT.encode(), "x", healthy.SETTINGS, scope),
         "settings": healthy.SETTINGS,
         "run": {"id": "1"},
     }
-    assert _premises.differences(first, _premises.premises(told, look.observed, begun, COLLECTION)) == []
+    assert _preconditions.differences(first, _preconditions.collect(told, look.observed, begun, COLLECTION)) == []
 
 
 def test_no_digest_of_a_secret_is_stored(look):
@@ -387,11 +387,11 @@ def test_no_digest_of_a_secret_is_stored(look):
 
 def test_a_run_does_nothing_if_a_precondition_has_changed(look):
     plan = look.plan()
-    held = _judgement.with_outdated_plan(look.told, plan, ["the hosts file has changed"])
+    held = _evaluation.with_outdated_plan(look.told, plan, ["the hosts file has changed"])
     assert look.told["act"] and look.told["lease"] and not held["act"] and not held["lease"]
     assert held["touched"] == held["waves"] == held["configure"] == held["left_paused"] == []
     assert held["nodes"] == held["edits"] == {} and not any(held["before"]["work"].values())
-    problems = _ending.problems(held, {WORKER: {}})
+    problems = _finalize.run_problems(held, {WORKER: {}})
     assert plan["id"] in problems[0]
     assert problems[1:] == ["the hosts file has changed"]
     report = _report.build(held["before"], None, {}, {**cases.RUN, "plan_moved": True}, problems)
@@ -438,7 +438,7 @@ def test_a_plan_has_the_work_the_reasons_the_order_and_the_risk(look):
     assert [item["code"] for item in plan["nodes"][VOTER]["why"]] == ["RESTART_PENDING"]
     assert [wave["nodes"] for wave in plan["waves"]] == [[VOTER], [WORKER], [LEADER]]
     assert [(wave["alive"], wave["tolerance"]) for wave in plan["waves"]] == [(4, 1), (5, 2), (4, 1)]
-    lines = _plan_words.lines(plan)
+    lines = _plan_text.lines(plan)
     assert lines[0].startswith("plan     3 nodes to change, 3 restarts in 3 waves: about ")
     assert "quorum   can lose 2 of 5 voters; 1 during wave 1; 1 during wave 3" in lines
     assert (
@@ -446,7 +446,7 @@ def test_a_plan_has_the_work_the_reasons_the_order_and_the_risk(look):
         in lines
     )
     assert "wave 1   restart vultr-1" in lines
-    many = _plan_words.lines({**plan, "hosts_file": [f"node-{number}.role: a" for number in range(21)]})
+    many = _plan_text.lines({**plan, "hosts_file": [f"node-{number}.role: a" for number in range(21)]})
     assert "hosts    node-7.role: a" in many and "hosts    node-8.role: a" not in many
     assert "… and 13 more changes to the hosts file, see the report" in many
 
@@ -468,14 +468,14 @@ def test_a_started_voter_counts_from_the_next_wave(look):
     plan = look.plan()
     assert plan["waves"][0]["nodes"] == [VOTER] and plan["waves"][0]["act"] == "start"
     assert [wave["alive"] for wave in plan["waves"]] == [4, 5, 4]
-    assert _plan_words.tolerance_in_words(plan) == "can lose 1 of 5 voters; 2 during wave 2"
+    assert _plan_text.describe_tolerance(plan) == "can lose 1 of 5 voters; 2 during wave 2"
     assert plan["nodes"][VOTER]["does"][-1] == "start the orchestrator in wave 1"
 
 
 def test_a_plan_reports_a_missing_quorum(look):
     for name in ("vultr-1", "nebius-2", "lambda-3"):
         look.node(name)["view"].update(answers=False, error="refused")
-    assert _plan_words.tolerance_in_words(look.plan()).startswith("not confirmed: 2 of 5 voters")
+    assert _plan_text.describe_tolerance(look.plan()).startswith("not confirmed: 2 of 5 voters")
 
 
 def test_the_estimated_time_uses_measured_restarts_if_there_are_any(look):
@@ -483,11 +483,11 @@ def test_the_estimated_time_uses_measured_restarts_if_there_are_any(look):
     assert (reckoned["basis"], reckoned["restarts"]) == ("settings", 0)
     # Three waves, the guard's window for each of two voters, and the final check.
     assert reckoned["seconds"] == 3 * 30 + 2 * 15 + 2 * 15 + 10
-    assert "assuming 30 s per restart" in _plan_words.lines(look.plan())[0]
+    assert "assuming 30 s per restart" in _plan_text.lines(look.plan())[0]
     plan = look.plan(measured={WORKER: [10.0, 20.0, 60.0], VOTER: [30.0]})
     # The leader has no measured restarts, so it takes as long as the others.
     assert [wave["seconds"] for wave in plan["waves"]] == [20.0, 45.0, 40.0]
-    assert "based on 4 measured restarts" in _plan_words.lines(plan)[0]
+    assert "based on 4 measured restarts" in _plan_text.lines(plan)[0]
 
 
 def test_restart_times_are_read_from_earlier_reports(tmp_path):
@@ -504,7 +504,7 @@ def test_restart_times_are_read_from_earlier_reports(tmp_path):
     for name, text in {"20260104T0": "[", "20260104T1": "[1]"}.items():
         (tmp_path / name).mkdir()
         (tmp_path / name / "report.json").write_text(text)
-    assert _report_files.newest(str(tmp_path), "20260105T0") == {"restarts": "none"}
+    assert _report_files.newest_report(str(tmp_path), "20260105T0") == {"restarts": "none"}
     assert _report_files.measured_restarts(str(tmp_path), "20260105T0") == {"a": [14.0, 12.5], "b": [12.5]}
     assert _report_files.measured_restarts(str(tmp_path / "none"), "2") == {}
 
@@ -513,7 +513,7 @@ def test_a_plan_with_nothing_to_do_says_so(whole):
     look = Look(copy.deepcopy(whole))
     look.observed = copy.deepcopy(whole)
     plan = look.plan()
-    assert plan["nodes"] == {} and plan["waves"] == [] and _plan_words.lines(plan) == ["plan     nothing to do"]
+    assert plan["nodes"] == {} and plan["waves"] == [] and _plan_text.lines(plan) == ["plan     nothing to do"]
     assert plan["time"]["seconds"] == 0
     assert "There is nothing to do" in _page.plan_as_html(plan)
 
@@ -522,7 +522,7 @@ def test_skipped_nodes_are_in_the_plan(look):
     look.node(WORKER)["machine"] = "sparc64"
     plan = look.plan()
     assert "sparc64" in plan["left"][WORKER][0] and WORKER not in plan["nodes"]
-    assert any(line.startswith(f"skipped  {WORKER}: ") for line in _plan_words.lines(plan))
+    assert any(line.startswith(f"skipped  {WORKER}: ") for line in _plan_text.lines(plan))
 
 
 def test_every_plan_matches_its_published_schema(look, whole):

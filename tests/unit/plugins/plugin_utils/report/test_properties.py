@@ -9,18 +9,18 @@ import copy
 import json
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import unknown
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation.shapes import Observation, Running
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation, RunningOrchestrator
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue, _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
+    _alerts,
     _console,
     _headline,
-    _message,
     _next_step,
     _page,
     _report,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _judgement
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _evaluation, _inputs
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from hypothesis import given, settings
@@ -62,11 +62,13 @@ def fail_probe(observed, name, probe):
         observation["resources"]["load_per_core"] = 9.0
         observation.update(health=None, health_error="timed out")
         if probe == "processes":
-            observation.update(processes=[], running=unknown(Running), errors={"processes": "no result within 10 s"})
+            observation.update(
+                processes=[], running=empty_record(RunningOrchestrator), errors={"processes": "no result within 10 s"}
+            )
     elif probe == "gpus" and observation["gpus"]:
         observation["gpus"].update(found=[], error="no answer within 10 s")
     elif probe == "disk":
-        observation.update(disk=unknown(Observation)["disk"], errors={"disk": "no result within 10 s"})
+        observation.update(disk=empty_record(Observation)["disk"], errors={"disk": "no result within 10 s"})
 
 
 def check(observed, scope=tuple(NODES), verified=False):
@@ -85,12 +87,12 @@ class Channel:
     """Sends each report to a channel, and returns the message."""
 
     def __init__(self):
-        self.memory, self.now = _message.readable(None), 1e9
+        self.memory, self.now = _alerts.parse_state(None), 1e9
 
     def __call__(self, report):
-        look = _message.look_at(report, _message.known_problems(self.memory), self.memory.get("witnesses"))
-        decision = _message.decide(look, self.memory, self.now)
-        self.memory, self.now = _message.readable(json.loads(json.dumps(decision.if_delivered))), self.now + 1800
+        look = _alerts.check_result(report, _alerts.known_problems(self.memory), self.memory.get("witnesses"))
+        decision = _alerts.decide(look, self.memory, self.now)
+        self.memory, self.now = _alerts.parse_state(json.loads(json.dumps(decision.if_delivered))), self.now + 1800
         return decision.text or ""
 
     @property
@@ -153,7 +155,7 @@ def test_a_report_without_an_evaluation_resolves_nothing_and_claims_nothing():
     observed, channel = healthy.down(cluster(), WORKER), Channel()
     first = check(observed)
     channel(first)
-    failed = _judgement.without_judgement(NODES, VOTERS, observed)
+    failed = _evaluation.failed_run_plan(NODES, VOTERS, observed)
     report = _report.with_history(_report.build(failed["before"], None, {}, cases.RUN, ["an error"]), first)
     assert _headline.lines(report)[0].startswith("An error stopped the run")
     assert all("resolved" not in channel(report) for _check in range(3))

@@ -20,7 +20,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _page,
     _report,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _judgement
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _evaluation
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
@@ -73,7 +73,7 @@ def test_the_reason_for_an_early_stop_comes_first_and_the_goal_is_not_reached():
 
 def test_a_run_whose_evaluation_failed_has_a_report():
     observed = {name: {"unreachable": True} for name in cases.names(5)}
-    failed = _judgement.without_judgement(cases.names(5), cases.names(5), observed)
+    failed = _evaluation.failed_run_plan(cases.names(5), cases.names(5), observed)
     arguments = {name: failed[name] for name in ("cluster", "plan")}
     report = _report.build(failed["before"], None, {}, cases.RUN, ["the hosts file is gone"], **arguments)
     jsonschema.validate(report, SCHEMA)
@@ -293,13 +293,13 @@ def test_a_run_that_was_blocked_by_another_one_recommends_waiting():
 
 
 def test_the_summary_line():
-    assert _report.machine_line(cases.healthy(), "/r/1") == (
+    assert _report.summary_line(cases.healthy(), "/r/1") == (
         "p2p: connected=22/22 quorum=5/5 tolerance=2 leader=hetzner-node-0 findings=0 changed=0 gpus=0/0 report=/r/1"
         " quorum_status=ok unknown_nodes=0 unknown_gpus=0 protected=0/0"
     )
     lost = _report.build(cases.diagnosis(22, alive=2), None, {}, cases.RUN)
-    assert " quorum=2/5 tolerance=0 leader=none " in _report.machine_line(lost)
-    assert " changed=0 " in _report.machine_line(cases.repaired(check_mode=True))
+    assert " quorum=2/5 tolerance=0 leader=none " in _report.summary_line(lost)
+    assert " changed=0 " in _report.summary_line(cases.repaired(check_mode=True))
 
 
 def test_restarts_have_their_outcome():

@@ -31,10 +31,10 @@ def test_runs_with_changes_are_found_with_the_nodes_that_have_lasting_changes(tm
     # It wrote files on a, and only restarted b.
     second = write(tmp_path, 5, "ab", lasting=["a"])
     back = write(tmp_path, 6, "a", rollback=True)
-    found = _report_files.acted_runs(str(tmp_path), NEXT)
+    found = _report_files.runs_with_changes(str(tmp_path), NEXT)
     assert [(run["id"], run["rollback"], run["nodes"], run["hosts_file"]) for run in found] == [
         (back, True, ["a"], None),
         (second, False, ["a"], None),
         (first, False, ["a", "b"], edited),
     ]
-    assert [run["id"] for run in _report_files.acted_runs(str(tmp_path), NEXT, second)] == [back, second]
+    assert [run["id"] for run in _report_files.runs_with_changes(str(tmp_path), NEXT, second)] == [back, second]

@@ -88,7 +88,7 @@ def test_addresses_have_the_same_placeholder_everywhere():
 
 
 def test_what_only_looks_like_an_address_stays():
-    masked = _support_bundle.Addresses().masked
+    masked = _support_bundle.AddressMasker().masked
     for text in ("127.0.0.1:8770 ::1 0.0.0.0", "2026-01-25T03:00:00Z 03:00:00", "v1.2.3.4.5", "999.1.1.1", "a::b::c"):
         assert masked(text) == text
     assert masked("[2001:db8::5]:8770, 10.0.0.1.") == "[address-1]:8770, address-2."
@@ -100,7 +100,7 @@ def test_the_bundle_lists_its_content_and_is_reproducible():
     whole = opened(bundle.archive)
     assert (
         sorted(whole)
-        == sorted(bundle.inside)
+        == sorted(bundle.sizes)
         == [
             "CONTENTS.txt",
             "distributed_hosts.yaml",
@@ -121,18 +121,18 @@ def test_the_bundle_lists_its_content_and_is_reproducible():
 )
 def test_invalid_evidence_is_omitted_and_reported(archive):
     bundle = made(archives={"a.tar.gz": archive})
-    assert [name for name in bundle.inside if name.startswith("evidence")] == []
+    assert [name for name in bundle.sizes if name.startswith("evidence")] == []
     assert bundle.left_out[0].startswith("evidence/a.tar.gz: ")
     assert "left out: evidence/a.tar.gz" in opened(bundle.archive)["CONTENTS.txt"]
     assert any(line.startswith("left out evidence/a.tar.gz") for line in _support_bundle.lines("x", bundle))
 
 
 def test_a_decompression_bomb_is_omitted():
-    bundle = made(archives={"a.tar.gz": _bundle.archive({"a/x.txt": b"x" * (2 * _evidence.LIMIT + 1)})})
-    assert [name for name in bundle.inside if name.startswith("evidence")] == [] and bundle.left_out
+    bundle = made(archives={"a.tar.gz": _bundle.archive({"a/x.txt": b"x" * (2 * _evidence.MAX_EVIDENCE_BYTES + 1)})})
+    assert [name for name in bundle.sizes if name.startswith("evidence")] == [] and bundle.left_out
 
 
 def test_files_beyond_the_size_limit_are_omitted_and_reported(monkeypatch):
-    monkeypatch.setattr(_support_bundle, "LIMIT", 2000)
+    monkeypatch.setattr(_support_bundle, "MAX_BYTES", 2000)
     bundle = made(files={"a.json": b"x" * 900, "b.json": b"y" * 1900})
-    assert "a.json" in bundle.inside and "b.json" not in bundle.inside and "b.json: 1900 bytes" in bundle.left_out[0]
+    assert "a.json" in bundle.sizes and "b.json" not in bundle.sizes and "b.json: 1900 bytes" in bundle.left_out[0]

@@ -44,7 +44,7 @@ class Node:
         acts = _restart_node.NodeRestart(told, self, self.check, {"node_id": "a"})
         acts.run()
         self.outcome = acts.outcome
-        return acts.returned
+        return acts.results
 
     def repair(self, secrets=(), **work):
         """Repair the node, and return the results of its steps."""
@@ -66,4 +66,4 @@ class Node:
         }
         acts = _repair_node.NodeRepair(told, self, self.check, "r1", secrets)
         acts.run()
-        return acts.returned
+        return acts.results

@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import probe
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import reduce_sample
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_own_start
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_nodes_with_original_startup
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -26,7 +26,7 @@ TEXT = healthy.hosts_file(12).replace(
     f"    relay_secondary: {RELAYS[1]}\n",
 )
 LEADER, WORKER = "hetzner-0", "nebius-6"
-CLUSTERS = {"embedded": healthy.cluster(TEXT), "field": test_own_start.untouched(TEXT)}
+CLUSTERS = {"embedded": healthy.cluster(TEXT), "field": test_nodes_with_original_startup.untouched(TEXT)}
 _relays = ",".join(f"{healthy.address(int(name.rpartition('-')[2]))}:8770" for name in RELAYS)
 CLUSTERS["field"][CLIENT]["observation"]["running"]["argv"] += ["--peers", _relays, "--relay-peers", _relays]
 VOTERS = [name for name, item in CLUSTERS["field"].items() if int(name.rpartition("-")[2]) < 5]
@@ -88,7 +88,7 @@ def look(observed, noise, silent_since=None, without_ssh=()):
             found[name] = {"unreachable": True, "msg": "Failed to connect to the host via ssh: Connection timed out"}
             continue
         seen = {**item["observation"], "errors": {}}
-        watching, samples = probe.Watch(name, members, WINDOW, watch, 4000.0), []
+        watching, samples = probe.ObserverWatch(name, members, WINDOW, watch, 4000.0), []
         if name not in gone:
             for answer in answers(name, members, noise, gone):
                 samples.append(reduce_sample(answer))
@@ -96,7 +96,7 @@ def look(observed, noise, silent_since=None, without_ssh=()):
                     watching.add(samples[-1])
                 if watching.finished():
                     break
-            view = probe.view_of(watching, samples)
+            view = probe.build_view(watching, samples)
             kept = {key: seen["view"][key] for key in ("voting", "capabilities", "uptime_seconds", "term")}
             seen["view"] = {**view, **kept}
             if not view["answers"]:
@@ -120,7 +120,7 @@ def candidate(name, late):
 
 
 def judge(kind, observed):
-    return (test_own_start.judge if kind == "field" else plain)(observed, TEXT)
+    return (test_nodes_with_original_startup.judge if kind == "field" else plain)(observed, TEXT)
 
 
 def plain(observed, text):

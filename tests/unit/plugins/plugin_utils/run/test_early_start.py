@@ -19,7 +19,7 @@ WITH_RELAYS = TEXT.replace("  nebius-6:\n", BEHIND_NAT + RELAYS).replace(
 
 
 def early(observed, text=TEXT):
-    return _early_start.only_early(healthy.judge(text, list(observed), observed, early=True))
+    return _early_start.early_work_only(healthy.judge(text, list(observed), observed, early=True))
 
 
 def test_only_the_workers_that_are_down_start_early():
@@ -76,7 +76,7 @@ def test_the_waves_after_an_early_start_use_the_result_of_the_heartbeat_wait():
     first = early(observed)
     wave = _waves.next_wave(first, None, {}, None, 0.0, healthy.SETTINGS)
     later = healthy.down(healthy.cluster(TEXT, leader="nebius-2"), "nebius-6", "vultr-1")
-    whole = _early_start.merged(first, _early_start.without_early(healthy.judge(TEXT, list(later), later), first))
+    whole = _early_start.merge_plans(first, _early_start.remaining_work(healthy.judge(TEXT, list(later), later), first))
     assert whole["waves"] == [["nebius-6"], ["vultr-1"]] and whole["touched"] == ["nebius-6", "vultr-1"]
     results = {"nebius-6": {"p2p_restarted": {"joined_after": 1.0}}}
     wave = _waves.next_wave(whole, wave, results, None, 1.0, healthy.SETTINGS)

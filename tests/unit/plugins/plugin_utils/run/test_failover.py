@@ -12,13 +12,22 @@ import subprocess
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _options, _wanted
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _contacts
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _desired_state, _role_options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _rare_heartbeats
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step, _report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _ending, _inputs, _listening, _questions, _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import (
+    _finalize,
+    _heartbeat_wait,
+    _inputs,
+    _probe_plan,
+    _waves,
+)
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_own_start, test_uncertain_states
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import (
+    test_nodes_with_original_startup,
+    test_uncertain_states,
+)
 
 MAC, NEW, OTHER, WORKER = "mac-studio", "vultr-1", "nebius-2", "nebius-6"
 VOTERS = test_uncertain_states.VOTERS
@@ -35,7 +44,7 @@ class Cluster:
     """The observations of a cluster that the Mac leads. Its methods change them."""
 
     def __init__(self):
-        self.observed = test_own_start.untouched(hosts(MAC))
+        self.observed = test_nodes_with_original_startup.untouched(hosts(MAC))
         self.mac = self.observed.pop(MAC)["observation"]["view"]
         self.mac.update(role="leader", roles_seen=["leader"], leader_id=MAC, leaders_seen=[MAC])
         for seen in self.all():
@@ -75,7 +84,7 @@ class Cluster:
         return self.follow(name)
 
     def judge(self, preferred=MAC, leader="", more="", **inputs):
-        observed = _contacts.with_contacts(self.observed, VOTERS)
+        observed = _rare_heartbeats.with_recent_heartbeats(self.observed, VOTERS)
         outside = {MAC: self.mac} if self.all()[0]["others"][MAC] else {}
         settings = {"p2p_leader": leader}
         return test_uncertain_states.judge(
@@ -101,7 +110,7 @@ def written(judgement, name):
 
 
 def waits(judgement, **variables):
-    return _ending.waits_for_cluster(judgement, dict.fromkeys(judgement["touched"], variables))
+    return _finalize.waits_for_cluster(judgement, dict.fromkeys(judgement["touched"], variables))
 
 
 # --- Raft ---
@@ -184,12 +193,12 @@ def test_a_mac_that_only_shows_in_heartbeats_is_not_down(cluster):
 
 @pytest.mark.parametrize(("seconds", "awaited"), [(11.0, [MAC]), (100.0, [])])
 def test_only_a_mac_with_a_recent_heartbeat_is_waited_for_and_no_election_is_awaited(cluster, seconds, awaited):
-    observed = _contacts.with_contacts(cluster.mac_died(seconds).observed, VOTERS)
-    setup = _questions.prepare(hosts(MAC).encode(), "hosts.yaml", healthy.SETTINGS, list(observed))
+    observed = _rare_heartbeats.with_recent_heartbeats(cluster.mac_died(seconds).observed, VOTERS)
+    setup = _probe_plan.plan_probes(hosts(MAC).encode(), "hosts.yaml", healthy.SETTINGS, list(observed))
     setup["settings"] = healthy.SETTINGS
     views = {name: item["observation"]["view"] for name, item in observed.items()}
-    assert _listening.unheard(setup, observed, views, setup["expected"]) == awaited
-    assert not _questions.leader_in_doubt(setup, views)
+    assert _heartbeat_wait.awaited_nodes(setup, observed, views, setup["expected"]) == awaited
+    assert not _probe_plan.leader_in_doubt(setup, views)
 
 
 def test_a_run_repairs_the_rest_and_does_not_wait_for_a_dead_mac(cluster):
@@ -236,7 +245,7 @@ def test_a_new_leader_does_not_change_the_generation_of_other_nodes(cluster, ear
         observations = {name: cluster[name] for name in cluster.observed}
         return _plan.plan(parsed, observations)["nodes"][WORKER]
 
-    cluster[WORKER]["written"]["generation"] = f"{_wanted.KIND}0"
+    cluster[WORKER]["written"]["generation"] = f"{_desired_state.IDENTITY_PREFIX}0"
     with monkeypatch.context() as patch:
         if earlier_release:
             patch.setattr(_plan._Planner, "_coordinators_for", lambda self, _name: self.cluster["coordinators"])
@@ -342,11 +351,11 @@ def test_voters_that_are_queried_over_ssh_count_by_their_recent_heartbeats(clust
     asked = [{"item": name, "observation": {"view": cluster[name]["view"]}} for name in VOTERS]
     cluster[WORKER].update(others=dict.fromkeys(VOTERS))
     inside = test_uncertain_states.down({WORKER: cluster.observed[WORKER]}, WORKER)
-    inside = _contacts.with_contacts(_questions.with_asked_voters(inside, asked), VOTERS)
-    setup = _questions.prepare(HOSTS.encode(), "hosts.yaml", healthy.SETTINGS, [WORKER])
+    inside = _rare_heartbeats.with_recent_heartbeats(_probe_plan.with_outside_voters(inside, asked), VOTERS)
+    setup = _probe_plan.plan_probes(HOSTS.encode(), "hosts.yaml", healthy.SETTINGS, [WORKER])
     text = HOSTS.replace(f"  {WORKER}:\n", f"  {WORKER}:\n    nat_blocked: true\n")
     text = text.replace("    p2p_voter: true\n", "    p2p_voter: true\n    relay_capable: true\n")
-    judgement = test_uncertain_states.judge(inside, text, outside=_questions.views_outside(setup, inside, asked))
+    judgement = test_uncertain_states.judge(inside, text, outside=_probe_plan.views_outside(setup, inside, asked))
     assert judgement["before"]["state"]["quorum"]["alive_ids"] == responding
     relays = judgement["plan"]["relays"]["assignments"][WORKER]
     assert len(relays) == 2 and set(relays) <= set(responding)
@@ -356,4 +365,4 @@ def test_no_registered_result_is_taken_for_a_misspelt_setting():
     """A playbook may begin a second run while the results of the first one are still set."""
     tasks = "".join(path.read_text("utf-8") for path in pathlib.Path(__file__).parents[5].glob("roles/*/tasks/*.yml"))
     registered = set(re.findall(r"register: (\w+)", tasks))
-    assert len(registered) > 20 and _settings.misspelt(registered, _options.options("p2p")) == {}
+    assert len(registered) > 20 and _settings.find_misspelt(registered, _role_options.options("p2p")) == {}

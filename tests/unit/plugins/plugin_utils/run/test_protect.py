@@ -11,7 +11,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _p
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _console, _next_step, _page, _report
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, report_cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_own_start as own
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_nodes_with_original_startup as own
 
 UNPROTECTED = {"keeper": False, "watcher": False, "hang_seconds": None, "last_hang": None}
 WATCHED = {**UNPROTECTED, "watcher": True, "hang_seconds": 180}

@@ -30,7 +30,7 @@ def _observed():
 
 def recover(observed, text=TEXT, unseen=None, **settings):
     settings = {**healthy.SETTINGS, "p2p_survivors": LEFT, **settings}
-    return _recovery.recover(
+    return _recovery.plan_recovery(
         text.encode(), "hosts.yaml", settings, list(observed), observed, GONE if unseen is None else unseen
     )
 

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _ending, _node_work, _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _finalize, _node_work, _waves
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
 
 DAEMON = ["systemctl", "start", "tailscaled"]
@@ -82,15 +82,15 @@ def test_a_node_that_a_killed_run_left_down_is_rolled_back(ran, preview, told):
     # Nothing was changed.
     assert node.calls == ["node_config", "node_config rolled_back?"][: 1 if ran else 2]
     nothing = {"refused": {}, "waves": [], "nodes": {}, "voters": ["a"], "before": {"nodes": {"a": {}}}}
-    assert _waves.rolls_back(returned) == told
+    assert _waves.needs_rollback(returned) == told
     # The command is for a node that this run doesn't restart.
-    lines = _ending.problems(nothing, {"a": returned})
+    lines = _finalize.run_problems(nothing, {"a": returned})
     assert any("ringrift.p2p.rollback -l a`" in line for line in lines) == told
 
 
 def test_a_rolled_back_node_is_restarted_with_what_it_ran_before():
     preview = {"previous": "first", "generation": None, "runs": ["20260125T030000Z"] * 2, "written_at": 1.0}
-    work = _node_work.rolled_back({"service": acts.SERVICE, "ran": False, "state": "started"}, preview)
+    work = _node_work.as_rollback({"service": acts.SERVICE, "ran": False, "state": "started"}, preview)
     node = acts.Node()
     node.restart(**work)
     assert node.calls == ["node_config rolled_back", "orchestrator_service restarted"]

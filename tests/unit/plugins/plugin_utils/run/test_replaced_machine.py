@@ -8,8 +8,8 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_own_start
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_bare_nodes import empty
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_nodes_with_original_startup
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_empty_machines import empty
 
 VOTERS = ["hetzner-0", "vultr-1", "nebius-2", "lambda-3", "hetzner-4"]
 REPLACED, CLIENT = "lambda-3", "nebius-6"
@@ -45,7 +45,9 @@ def test_a_replaced_machine_gets_the_embedded_orchestrator_and_no_other_node_res
 
 
 def test_a_replaced_machine_needs_the_operators_software_and_the_report_has_the_command():
-    judgement = test_own_start.judge(after(test_own_start.untouched(BEFORE), REPLACED), text=AFTER)
+    judgement = test_nodes_with_original_startup.judge(
+        after(test_nodes_with_original_startup.untouched(BEFORE), REPLACED), text=AFTER
+    )
     assert judgement["touched"] == [] and judgement["refused"] == {}
     (found,) = [item for item in judgement["before"]["findings"] if item["node"] == REPLACED]
     assert (found["code"], found["severity"]) == ("NO_ORCHESTRATOR", "high")

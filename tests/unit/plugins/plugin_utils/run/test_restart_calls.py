@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import Status
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OutcomeStatus
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _restart_node
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
@@ -60,7 +60,7 @@ def test_the_files_of_a_fallback_are_kept_for_the_report(back, variable):
 def test_a_rollback_whose_files_cannot_be_restored_restarts_nothing():
     node = acts.Node({"node_config rolled_back": {"failed": True, "msg": "no space"}})
     node.restart(back=BACK)
-    assert node.calls == ["node_config rolled_back"] and node.outcome.status is Status.FAILED
+    assert node.calls == ["node_config rolled_back"] and node.outcome.status is OutcomeStatus.FAILED
 
 
 def test_a_restarted_service_is_enabled_at_boot():

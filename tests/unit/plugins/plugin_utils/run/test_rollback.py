@@ -33,7 +33,7 @@ def ran(number, nodes, rollback=False, hosts_file=None):
 
 
 def undo(previews, acted=(), asked="", limited=False, digest="today"):
-    return _rollback.what_to_undo(
+    return _rollback.plan_rollback(
         previews, sorted(acted, key=lambda run: run["id"], reverse=True), asked, limited, digest, str
     )
 

@@ -14,13 +14,13 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _hosts_edit
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _observation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import (
-    _ending,
+    _finalize,
+    _heartbeat_wait,
     _inputs,
     _leases,
-    _listening,
-    _questions,
+    _probe_plan,
     _waves,
 )
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, partial
@@ -48,7 +48,7 @@ def judge(observed, scope=None, text=TEXT, **more):
 
 def test_a_healthy_cluster_needs_no_work(observed):
     for name, item in observed.items():
-        assert _observation.checked(item["observation"], name) == item["observation"]
+        assert _validation.validate(item["observation"], name) == item["observation"]
     judgement = judge(observed)
     assert judgement["before"]["problems"] == [] and judgement["before"]["state"]["connected"] == 9
     assert (
@@ -134,7 +134,7 @@ def test_the_final_evaluation_does_not_report_corrections_that_are_left_for_the_
         findings = judge(observed, text=text, **more)["before"]["findings"]
         return [item["node"] for item in findings if item["code"] == "CONFIG_DRIFT"]
 
-    assert drift() == ["nebius-6"] and drift(last=True) == []
+    assert drift() == ["nebius-6"] and drift(final=True) == []
 
 
 def test_only_the_node_with_a_changed_file_gets_files(observed):
@@ -266,7 +266,7 @@ def test_a_file_that_others_may_read_is_written_again_without_a_restart(observed
     assert not judge(observed)["act"]
 
 
-def test_private_variables_are_only_named(observed):
+def test_secret_variables_appear_only_by_name(observed):
     hidden = {"RINGRIFT_LICENSE": "planted-license", "WANDB_API_KEY": "planted-key"}
     environment = {**hidden, "RINGRIFT_LOG_LEVEL": "debug"}
     judgement = judge(observed, given=with_setting(orchestrator_environment=environment))
@@ -286,10 +286,10 @@ def test_a_node_with_another_generation_restarts(observed):
 
 def test_a_run_without_restarts_does_not_wait_for_quorum(observed):
     judgement = judge(observed, given=with_setting(orchestrator_restart=False))
-    assert judgement["reachable"] == list(observed) and _ending.waits_for_cluster(judgement, {})
-    assert not _ending.waits_for_cluster({**judgement, "weak": True}, {})
+    assert judgement["reachable"] == list(observed) and _finalize.waits_for_cluster(judgement, {})
+    assert not _finalize.waits_for_cluster({**judgement, "weak": True}, {})
     # A recovery restores quorum soon.
-    assert _ending.waits_for_cluster({**judgement, "weak": True, "recovering": True}, {})
+    assert _finalize.waits_for_cluster({**judgement, "weak": True, "recovering": True}, {})
 
 
 def with_setting(**variables):
@@ -307,7 +307,7 @@ def test_a_wrong_setting_is_reported_once_for_all_nodes(observed):
     with pytest.raises(_inputs.RunError, match=r"hetzner-0, .* and 4 more: orchestrator_port is 0"):
         judge(observed, given=given)
     with pytest.raises(_inputs.RunError, match="hosts.a.ssh_port"):
-        _questions.prepare(
+        _probe_plan.plan_probes(
             b"hosts:\n  a:\n    ssh_host: 203.0.113.1\n    ssh_port: x\n", "x.yaml", healthy.SETTINGS, []
         )
 
@@ -323,7 +323,7 @@ def test_a_refused_node_is_reported_and_the_others_are_repaired(observed):
     judgement = judge(observed, given=given)
     assert judgement["waves"] == [["lambda-7"]] and list(judgement["refused"]) == ["nebius-6"]
     assert any(
-        "nebius-6 is skipped: the embedded" in line for line in _ending.problems(judgement, {"lambda-7": {}})
+        "nebius-6 is skipped: the embedded" in line for line in _finalize.run_problems(judgement, {"lambda-7": {}})
     )
 
 
@@ -390,10 +390,10 @@ def test_the_newest_report_shows_which_nodes_were_seen_recently(finished, findin
         "after": {"nodes": {"a": {"connected": not findings, "findings": findings}}},
         "history": {"findings": gone if findings else {}},
     }
-    assert _inputs.seen_lately(report, now, 86400.0) == (["a"] if lately else [])
-    assert _inputs.seen_lately(None, now, 86400.0) == []
-    assert _inputs.lost_long(report, now, 3600.0) == ({"a": "2026-01-24T20:00:00Z"} if findings else {})
-    assert _inputs.lost_long(report, now, 86400.0) == _inputs.lost_long(None, now, 0.0) == {}
+    assert _inputs.recently_seen(report, now, 86400.0) == (["a"] if lately else [])
+    assert _inputs.recently_seen(None, now, 86400.0) == []
+    assert _inputs.long_unreachable(report, now, 3600.0) == ({"a": "2026-01-24T20:00:00Z"} if findings else {})
+    assert _inputs.long_unreachable(report, now, 86400.0) == _inputs.long_unreachable(None, now, 0.0) == {}
 
 
 def test_a_node_counts_as_unreachable_from_its_latest_outage():
@@ -402,7 +402,7 @@ def test_a_node_counts_as_unreachable_from_its_latest_outage():
     node = {"connected": False, "findings": ["UNREACHABLE"]}
     report = {"run": {}, "after": {"nodes": {"a": node}}, "history": {"findings": {"UNREACHABLE a": record}}}
     now = _inputs.epoch_seconds("2026-01-25T03:00:00Z")
-    assert _inputs.seen_lately(report, now, 86400.0) == ["a"] and _inputs.lost_long(report, now, 86400.0) == {}
+    assert _inputs.recently_seen(report, now, 86400.0) == ["a"] and _inputs.long_unreachable(report, now, 86400.0) == {}
 
 
 def unseen(observed, name):
@@ -411,7 +411,7 @@ def unseen(observed, name):
     return healthy.unheard(observed, name)
 
 
-def test_a_machine_that_is_away_for_long_is_reported_as_gone_with_a_replacement_for_a_voter(observed):
+def test_a_long_unreachable_machine_is_reported_as_gone_with_a_replacement_for_a_voter(observed):
     long_ago = {"vultr-1": "2026-01-20T03:00:00Z", "lambda-7": "2026-01-20T03:00:00Z"}
     found = judge(unseen(observed, "vultr-1"), lost_long=long_ago)["before"]["findings"]
     # A node that responds is not gone.
@@ -430,7 +430,7 @@ def test_without_any_response_no_machine_is_reported_as_gone(observed):
     assert "MACHINE_GONE" not in [item["code"] for item in found]
 
 
-def test_a_machine_in_p2p_gone_is_ended_in_the_hosts_file_and_not_planned(observed):
+def test_a_machine_in_p2p_gone_is_terminated_in_the_hosts_file_and_not_planned(observed):
     gone = {"settings": {"p2p_gone": ["lambda-7"]}}
     judgement = judge(unseen(observed, "lambda-7"), **gone)
     assert (
@@ -439,7 +439,7 @@ def test_a_machine_in_p2p_gone_is_ended_in_the_hosts_file_and_not_planned(observ
     assert not [item for item in judgement["before"]["findings"] if item["node"] == "lambda-7"]
     assert judgement["before"]["state"]["expected"] == 8
     settings = {**healthy.SETTINGS, "p2p_gone": ["lambda-7"]}
-    assert "lambda-7" not in _questions.prepare(TEXT.encode(), "x", settings, [])["expected"]
+    assert "lambda-7" not in _probe_plan.plan_probes(TEXT.encode(), "x", settings, [])["expected"]
     # The second run has nothing to change.
     text = _hosts_edit.edit(TEXT.encode(), judgement["edits"], "x").content.decode()
     del observed["lambda-7"]
@@ -456,16 +456,16 @@ def test_p2p_gone_is_refused_for_living_machines_and_wrong_names(observed, name,
         judge(observed, settings={"p2p_gone": [name]})
 
 
-def test_a_mac_is_only_asked_by_other_nodes_and_never_changed(observed):
+def test_a_mac_is_only_queried_by_other_nodes_and_never_changed(observed):
     text = TEXT + "  local-mac:\n    ssh_host: 198.51.100.9\n    gpu: MPS\n  mac-2:\n    ssh_host: 198.51.100.10\n"
-    setup = _questions.prepare(text.encode(), "x", healthy.SETTINGS, [*observed, "local-mac"])
+    setup = _probe_plan.plan_probes(text.encode(), "x", healthy.SETTINGS, [*observed, "local-mac"])
     assert setup["heard"] == ["local-mac", "mac-2"] == list(setup["others"]) and setup["scope"] == list(observed)
     assert len(setup["askers"]) == 3 and setup["voters_outside"] == [] and "local-mac" in setup["expected"]
     views = [item["observation"]["view"] for item in observed.values()]
     for view in views:
         view["peers"]["mac-2"] = {"moved": True}
     observed["hetzner-0"]["observation"]["others"] = {"local-mac": healthy.view("local-mac", VOTERS, "hetzner-0")}
-    outside = _questions.views_outside(setup, observed)
+    outside = _probe_plan.views_outside(setup, observed)
     assert list(outside) == ["local-mac"]
     judgement = judge(observed, text=text, outside=outside)
     # One Mac responds but sends no heartbeats. The other sends heartbeats but does not respond.
@@ -517,15 +517,15 @@ def test_a_limited_run_does_not_need_a_leader_if_voters_outside_may_prevent_one(
     assert (
         judgement["before"]["problems"] == []
         and not judgement["before"]["healthy"]
-        and not _ending.waits_for_cluster(judgement, {})
+        and not _finalize.waits_for_cluster(judgement, {})
     )
     judgement = judge(observed)
-    assert "cluster: LEADER_DISAGREEMENT" in judgement["before"]["problems"] and _ending.waits_for_cluster(
+    assert "cluster: LEADER_DISAGREEMENT" in judgement["before"]["problems"] and _finalize.waits_for_cluster(
         judgement, {}
     )
 
 
-def test_the_daemon_of_the_overlay_network_is_started_if_it_is_down(observed):
+def test_the_tailscale_daemon_is_started_if_it_is_down(observed):
     text = TEXT.replace("  lambda-7:\n", "  lambda-7:\n    tailscale_ip: 100.64.0.7\n")
     overlay = {"installed": True, "daemon": False, "state": None, "addresses": [], "userspace": None}
     seen = observed["lambda-7"]["observation"]
@@ -558,13 +558,15 @@ def test_a_forced_leader_is_reset_if_there_is_another_leader_or_the_operator_ask
 
 
 def test_voters_outside_the_limit_are_queried_by_nodes_inside_it():
-    setup = _questions.prepare(TEXT.encode(), "x", healthy.SETTINGS, ["hetzner-0", "nebius-6", "lambda-7", "hetzner-8"])
+    setup = _probe_plan.plan_probes(
+        TEXT.encode(), "x", healthy.SETTINGS, ["hetzner-0", "nebius-6", "lambda-7", "hetzner-8"]
+    )
     assert setup["voters_outside"] == VOTERS[1:] == list(setup["others"])
     assert (
         setup["askers"] == ["hetzner-0", "hetzner-0", "nebius-6"][:1] + setup["askers"][1:]
         and len(setup["askers"]) == 3
     )
-    assert _questions.prepare(TEXT.encode(), "x", healthy.SETTINGS, setup["expected"])["askers"] == []
+    assert _probe_plan.plan_probes(TEXT.encode(), "x", healthy.SETTINGS, setup["expected"])["askers"] == []
 
 
 def test_one_response_of_a_voter_outside_the_limit_is_enough():
@@ -575,7 +577,7 @@ def test_one_response_of_a_voter_outside_the_limit_is_enough():
         "c": GONE,
     }
     setup = {"voters_outside": ["v1", "v2", "v3", "v4"], "heard": []}
-    found = _questions.views_outside(setup, observed, [{"item": "v4", "observation": {"view": live}}])
+    found = _probe_plan.views_outside(setup, observed, [{"item": "v4", "observation": {"view": live}}])
     assert found == {"v1": live, "v2": live, "v3": None, "v4": live}
 
 
@@ -608,14 +610,14 @@ def test_endpoints_begin_with_the_public_address():
     ],
 )
 def test_a_run_needs_the_leases_of_a_quorum_and_no_refusal(results, why):
-    found = _leases.refusal(results, judgement_with_work(configure=["a"]))
+    found = _leases.refusal_reason(results, judgement_with_work(configure=["a"]))
     assert found is why is None or why in found
 
 
 def test_another_run_is_reported_whichever_lease_it_holds():
     refused = {"decision": "refuse", "reason": "held by run r2 of bob on desk", "failed": True}
-    assert _leases.other_run([{"held": True}, refused]) == "run r2 of bob on desk"
-    assert _leases.other_run([{"held": True}, GONE]) == ""
+    assert _leases.describe_other_run([{"held": True}, refused]) == "run r2 of bob on desk"
+    assert _leases.describe_other_run([{"held": True}, GONE]) == ""
 
 
 def judgement_with_work(**more):
@@ -628,18 +630,20 @@ def test_during_a_change_of_voters_a_run_needs_leases_of_a_quorum_of_both_lists(
     """Otherwise two runs with different lists could act at the same time."""
     judgement = judgement_with_work(waves=[["a"]], voters=["a", "b", "d"], former_voters=["a", "b", "c"])
     held = [{"item": name, "held": True} for name in "abcd"]
-    assert _leases.refusal(held, judgement) is None
-    assert _leases.refusal([held[0], held[2], held[3]], judgement) is None
+    assert _leases.refusal_reason(held, judgement) is None
+    assert _leases.refusal_reason([held[0], held[2], held[3]], judgement) is None
     lost = [held[0], {"item": "b", **GONE}, {"item": "c", **GONE}, held[3]]
-    assert "2 of 3 voters, and of 2 of the 3 former voters, are needed, but only 2 could" in _leases.refusal(lost, judgement)
+    assert "2 of 3 voters, and of 2 of the 3 former voters, are needed, but only 2 could" in _leases.refusal_reason(
+        lost, judgement
+    )
 
 
 def test_workers_can_be_repaired_with_fewer_leases_while_the_voters_have_quorum():
     results = [{"item": "a", "held": True}, {"item": "b", **GONE}, {"item": "c", **GONE}]
     judgement = judgement_with_work(configure=["w"], waves=[["w"]])
-    assert _leases.refusal(results, judgement) is None
+    assert _leases.refusal_reason(results, judgement) is None
     judgement["before"]["state"]["quorum"]["ok"] = False
-    assert "1 could be acquired" in _leases.refusal(results, judgement)
+    assert "1 could be acquired" in _leases.refusal_reason(results, judgement)
 
 
 @pytest.mark.parametrize(
@@ -718,11 +722,11 @@ def test_a_node_that_is_skipped_for_its_jobs_is_a_finding_and_not_a_failure(obse
     left = {"left": True, "left_reason": "1 training job still runs; the orchestrator was not touched."}
     variables = {"w": {"p2p_restarted": left}}
     assert _waves.skipped_for_jobs(judgement_for(), variables) == {"w": "1 training job still runs"}
-    assert _ending.problems(judgement_for(), variables) == []
+    assert _finalize.run_problems(judgement_for(), variables) == []
     # For a rollback, this is a failure.
     back = {"w": {"back": {"generation": "g"}, "keeps_files": True}}
     assert _waves.skipped_for_jobs(judgement_for(nodes=back), variables) == {}
-    assert len(_ending.problems(judgement_for(nodes=back), variables)) == 1
+    assert len(_finalize.run_problems(judgement_for(nodes=back), variables)) == 1
     observed["nebius-6"]["observation"]["running"]["generation"] = "another"
     judgement = judge(observed, busy={"nebius-6": "1 training job still runs"})["before"]
     assert "BUSY" in judgement["nodes"]["nebius-6"]["findings"] and judgement["problems"] == []
@@ -760,9 +764,9 @@ def test_a_run_stops_if_a_voter_or_a_connected_node_does_not_come_back(who, out,
     variables = {"x": {"p2p_wave": second, "p2p_restarted": {"changed": True}}, who: own}
     excused = who in out and not stops
     assert _waves.not_started(judgement, variables) == ({who: "its disk is broken"} if excused else {})
-    message = [line for line in _ending.problems(judgement, variables) if "its disk is broken" in line]
+    message = [line for line in _finalize.run_problems(judgement, variables) if "its disk is broken" in line]
     assert len(message) == (0 if excused else 1)
-    assert _ending.waits_for_cluster(judgement, variables) != stops
+    assert _finalize.waits_for_cluster(judgement, variables) != stops
 
 
 def test_check_mode_predicts_refusals_of_the_guard():
@@ -812,14 +816,14 @@ def test_new_files_are_rolled_back_if_the_node_was_not_started_with_them():
         "b": {**written, "p2p_restarted": {"failed": True, "failed_at": "guard"}},
         "a": {},
     }
-    assert _ending.files_to_roll_back(judgement_for(), variables) == ["b"]
+    assert _finalize.files_to_roll_back(judgement_for(), variables) == ["b"]
     variables["w"]["p2p_restarted"] = {"changed": False, "left": True}
-    assert _ending.files_to_roll_back(judgement_for(), variables) == ["w", "b"]
+    assert _finalize.files_to_roll_back(judgement_for(), variables) == ["w", "b"]
     # A node that is skipped for its jobs uses them at its next start.
     keeps = {name: {"back": None, "keeps_files": True} for name in "wb"}
-    assert _ending.files_to_roll_back(judgement_for(nodes=keeps), variables) == ["b"]
+    assert _finalize.files_to_roll_back(judgement_for(nodes=keeps), variables) == ["b"]
     # `orchestrator_restart: false`: the operator restarts the node later.
-    assert _ending.files_to_roll_back(judgement_for(waves=[]), variables) == []
+    assert _finalize.files_to_roll_back(judgement_for(waves=[]), variables) == []
 
 
 def test_a_rollback_only_expects_the_earlier_state(observed):
@@ -863,7 +867,7 @@ def test_docs_findings_md_is_up_to_date():
 
 
 def test_every_finding_has_a_first_command_and_its_consequence():
-    assert [code for code, entry in _findings.CATALOGUE.items() if not (entry.first and entry.stays)] == []
+    assert [code for code, entry in _findings.CATALOGUE.items() if not (entry.first and entry.if_unresolved)] == []
 
 
 @pytest.mark.parametrize("register", ["p2p_withdrawn", "p2p_rivals_put_back"])
@@ -871,7 +875,9 @@ def test_a_failed_cleanup_at_the_end_is_a_problem(observed, register):
     judgement = judge(observed)
 
     def problems(result):
-        return [line for line in _ending.problems(judgement, {"lambda-7": {register: result}}) if "lambda-7" in line]
+        return [
+            line for line in _finalize.run_problems(judgement, {"lambda-7": {register: result}}) if "lambda-7" in line
+        ]
 
     (problem,) = problems({"failed": True, "msg": "the disk is full"})
     assert "the disk is full" in problem
@@ -883,7 +889,7 @@ def test_a_rollback_reports_nodes_whose_history_cannot_be_read(observed):
     judgement = judge(observed, previews=previews)
     assert "nebius-6" not in judgement["touched"]
     message = "nebius-6 is skipped: its rollback could not be previewed: history.json can't be read"
-    assert _ending.problems(judgement, {"lambda-7": {}}) == [message]
+    assert _finalize.run_problems(judgement, {"lambda-7": {}}) == [message]
 
 
 def codes(judgement):
@@ -1000,19 +1006,19 @@ def test_a_node_that_was_not_stopped_yet_is_not_reported_as_restarted():
     assert last["nodes"] == ["b"]
     own = {"p2p_wave": last, "p2p_stopped": {"msg": "another run holds the lease"}}
     variables = {"b": dict(own), "w": {**own, **came}}
-    assert _ending.problems(judgement_for(), variables) == ["the run was stopped: another run holds the lease"]
+    assert _finalize.run_problems(judgement_for(), variables) == ["the run was stopped: another run holds the lease"]
     assert [item["node"] for item in _waves.restarts(variables)] == ["w"]
     # A node that was lost during its restart is reported.
     variables["b"]["p2p_restarted"] = {"unreachable": True, "changed": False}
-    assert any("b: it became unreachable" in line for line in _ending.problems(judgement_for(), variables))
+    assert any("b: it became unreachable" in line for line in _finalize.run_problems(judgement_for(), variables))
 
 
 def test_a_run_without_the_lease_restores_nothing():
     # A rollback of a node without managed files needs no lease, and restores disabled watchdogs.
     judgement = judgement_for(lease=False, touched=["w"], left_paused=[])
     own = {"p2p_rollback_foreseen": {"previous": None}}
-    assert _ending.rivals_to_restore(judgement, {"w": own}, False) == {"w": "restored"}
-    assert _ending.rivals_to_restore(judgement, {"w": {**own, "p2p_stopped": {"msg": "paused"}}}, False) == {}
+    assert _finalize.watchdogs_to_restore(judgement, {"w": own}, False) == {"w": "restored"}
+    assert _finalize.watchdogs_to_restore(judgement, {"w": {**own, "p2p_stopped": {"msg": "paused"}}}, False) == {}
 
 
 @pytest.mark.parametrize(
@@ -1028,27 +1034,34 @@ def test_a_run_without_the_lease_restores_nothing():
 )
 def test_the_cluster_is_observed_again_if_the_last_observation_lacks_connected_nodes(state, waited, again):
     whole = {"connected_ids": ["a", "b", "c"], "quorum": {"ok": True}, "leader_agreed": True}
-    assert _ending.needs_another_look({**whole, **state}, waited) is again
+    assert _finalize.needs_another_check({**whole, **state}, waited) is again
 
 
 def test_a_run_waits_for_voters_and_for_what_it_has_restarted():
     judgement = {"waves": [["b"], ["c"]], "voters": ["a", "elsewhere"]}
     nodes = ["a", "b", "d"]
-    assert _ending.awaited(judgement, {}, nodes, False) == ["a", "b"]
+    assert _finalize.nodes_to_await(judgement, {}, nodes, False) == ["a", "b"]
     joined = {"b": {"p2p_restarted": {"joined_after": 4.0}}}
-    assert _ending.awaited(judgement, joined, nodes, False) == ["a"], "it may be minutes until its next heartbeat"
+    assert _finalize.nodes_to_await(judgement, joined, nodes, False) == ["a"], (
+        "it may be minutes until its next heartbeat"
+    )
     # One connected node is enough after a rollback, whichever it is.
-    assert _ending.awaited(judgement, {}, nodes, True) == nodes
-    assert _ending.awaited(judgement, {}, ["d"], False) == [], "if it has died meanwhile, no wait brings it back"
+    assert _finalize.nodes_to_await(judgement, {}, nodes, True) == nodes
+    assert _finalize.nodes_to_await(judgement, {}, ["d"], False) == [], (
+        "if it has died meanwhile, no wait brings it back"
+    )
 
 
-def cluster_watch(observed, last=False, outside=()):
+def cluster_watch(observed, final=False, outside=()):
     """Return the plan for the heartbeat wait after a first check."""
     observed = {name: item for name, item in observed.items() if name not in outside}
-    setup = {**_questions.prepare(TEXT.encode(), "x", healthy.SETTINGS, list(observed)), "settings": healthy.SETTINGS}
+    setup = {
+        **_probe_plan.plan_probes(TEXT.encode(), "x", healthy.SETTINGS, list(observed)),
+        "settings": healthy.SETTINGS,
+    }
     views = {name: (item.get("observation") or {}).get("view") for name, item in observed.items()}
-    unheard = _listening.unheard(setup, observed, views, setup["expected"], last)
-    return _listening.cluster_watch(TEXT.encode(), "x", setup, observed, views, unheard, last) if unheard else None
+    unheard = _heartbeat_wait.awaited_nodes(setup, observed, views, setup["expected"], final)
+    return _heartbeat_wait.plan_wait(TEXT.encode(), "x", setup, observed, views, unheard, final) if unheard else None
 
 
 def test_a_run_only_waits_for_heartbeats_that_can_still_arrive(observed):
@@ -1065,7 +1078,7 @@ def test_a_run_only_waits_for_heartbeats_that_can_still_arrive(observed):
     # A node that has just started gets time to join, but must have joined by the end of the run.
     observed["lambda-7"]["observation"]["processes"][0]["started_at"] = healthy.NOW - 20
     assert cluster_watch(observed) is None
-    at_end = cluster_watch(observed, last=True)
+    at_end = cluster_watch(observed, final=True)
     assert {**at_end, "patience": found["patience"]} == found
     assert at_end["patience"] < found["patience"], "nothing is restarted any more"
     observed["lambda-7"]["observation"]["processes"][0]["started_at"] = healthy.NOW - 900
@@ -1109,7 +1122,7 @@ def test_later_heartbeats_are_merged_into_the_first_check(observed):
     later[late].update(window=30.0, peers={"lambda-7": {"moved": True, "silent": False}})
     later[deaf].update(answers=False, failures=3)
     result = {"observation": {"node_id": asked, "view": later[asked], "others": later, "unexpected": {"new": "x:1"}}}
-    found = {name: item["observation"] for name, item in _questions.with_watch(observed, result).items()}
+    found = {name: item["observation"] for name, item in _probe_plan.with_heartbeat_wait(observed, result).items()}
     seen = found[late]["view"]
     assert seen["peers"]["lambda-7"]["moved"] and seen["peers"]["nebius-6"]["moved"] and seen["window"] == 30.0
     # A node that seemed to lead at any time is not forgotten.
@@ -1117,7 +1130,7 @@ def test_later_heartbeats_are_merged_into_the_first_check(observed):
     # It responded locally, so only the route to it is blocked.
     assert found[deaf]["view"] == observed[deaf]["observation"]["view"]
     assert found[asked]["unexpected"] == {"new": "x:1"}
-    assert _questions.with_watch(observed, {"unreachable": True}) == observed
+    assert _probe_plan.with_heartbeat_wait(observed, {"unreachable": True}) == observed
 
 
 @pytest.mark.parametrize("unreachable", [False, True])

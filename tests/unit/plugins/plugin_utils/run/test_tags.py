@@ -61,12 +61,12 @@ def test_tags_choose_the_nodes_and_the_corrections(observed, tags, skipped, rest
 def test_a_run_fails_only_for_the_nodes_that_it_chose_even_if_their_finding_is_gone(observed):
     selected = judge(observed, ["locks"])["selected"]
     still_down = healthy.down(healthy.cluster(HEALTHY), LOCKED, DOWN)
-    problems = judge(still_down, ["locks"], last=True, selected=selected)["before"]["problems"]
+    problems = judge(still_down, ["locks"], final=True, selected=selected)["before"]["problems"]
     assert [problem.split()[0] for problem in problems] == [LOCKED]
 
 
 def test_relay_keys_are_only_corrected_with_their_tag():
     edits = {"a": {"relay_primary": "b", "role": "gpu_training_primary", "tailscale_ip": "100.64.0.1"}}
-    assert _tags.Choice(["relays"]).edits(edits) == {"a": {"relay_primary": "b"}}
-    assert _tags.Choice(["relays"]).nodes(["a", "b"], [], edits) == ["a"]
-    assert _tags.Choice(None).edits(edits) == edits
+    assert _tags.RepairSelection(["relays"]).edits(edits) == {"a": {"relay_primary": "b"}}
+    assert _tags.RepairSelection(["relays"]).nodes(["a", "b"], [], edits) == ["a"]
+    assert _tags.RepairSelection(None).edits(edits) == edits

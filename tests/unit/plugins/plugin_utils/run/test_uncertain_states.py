@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _console, _next_step, _report
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _waves
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_own_start
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_nodes_with_original_startup
 
 TEXT = healthy.hosts_file(12)
 VOTERS = ["hetzner-0", "vultr-1", "nebius-2", "lambda-3", "hetzner-4"]
@@ -22,7 +22,7 @@ STABILIZE, DIAGNOSE = "ansible-playbook ringrift.p2p.stabilize", "ansible-playbo
 
 @pytest.fixture
 def observed():
-    found = test_own_start.untouched(TEXT)
+    found = test_nodes_with_original_startup.untouched(TEXT)
     for item in found.values():
         item["observation"]["view"]["voter_node_ids"] = VOTERS
     return found
@@ -224,7 +224,7 @@ def test_voters_that_no_run_may_restart_need_the_operator(observed):
 def test_an_offline_controller_suspects_its_own_network_first(observed):
     judgement = judge(without_ssh(observed, *observed))
     assert codes(judgement) == [("CONTROLLER_OFFLINE", None)] and judgement["touched"] == []
-    assert "MAJORITY" not in _console.counts(_report.picture(judgement["before"]))
+    assert "MAJORITY" not in _console.counts(_report.snapshot_of(judgement["before"]))
     # A node that refuses the key was reached.
     refused = {**NO_SSH, "msg": "ubuntu@192.0.2.1: Permission denied (publickey)."}
     judgement = judge({**without_ssh(observed, *observed), WORKER: refused})

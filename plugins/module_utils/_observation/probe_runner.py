@@ -1,0 +1,127 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Lists the probes that make up an observation, and runs them in order."""
+
+from __future__ import annotations
+
+import functools
+import os
+import socket
+import time
+import typing as t
+
+from .._node import firewall, procfs, records, secrets
+from .._node.files import Files
+from .._release.installed import INTERPRETER_TIMEOUT, REMOTE_TIMEOUT
+from .._service.service_status import unknown_service
+from . import gpus, host, network, process, protection, software, startup_probes
+from .observed_node import PROBE_TIMEOUT, ObservedNode, Probe
+from .schema import Observation
+
+# PROBES run while the network queries are in progress. LAST_PROBES need their results: for example, the service's log
+# is only read if the orchestrator does not respond. `processes` must run after `service`.
+PROBES = (
+    Probe("addresses", host.addresses),
+    Probe("pause", host.pause),
+    Probe("tools", host.tools),
+    Probe("firewall", lambda _node: firewall.is_active()),
+    Probe("closed_by", lambda _node: firewall.default_drop_chains()),
+    Probe("overlay", host.tailscale_status),
+    Probe("files", software.file_states),
+    Probe("written", software.written_files),
+    Probe("rivals", startup_probes.detected_watchdogs),
+    Probe("running", process.running),
+    Probe("mapped_port", host.mapped_port),
+    Probe("resources", host.resources),
+    Probe("disk", host.disk),
+    Probe("locks", startup_probes.locks),
+    Probe("start_mechanisms", startup_probes.mechanisms),
+    Probe("next_start", lambda node: node.next_start),
+    Probe("coordinator_environment", startup_probes.coordinator_environment),
+    Probe("orchestrator", software.orchestrator, INTERPRETER_TIMEOUT + PROBE_TIMEOUT),
+    Probe("offered", software.remote_revision, REMOTE_TIMEOUT + PROBE_TIMEOUT),
+    Probe("seeds", software.seeds),
+    Probe("hosts_file", software.hosts_file),
+    Probe("token", process.token),
+    Probe("protection", protection.protection),
+)
+LAST_PROBES = (
+    Probe("jobs", network.jobs),
+    Probe("service", startup_probes.service),
+    Probe("processes", process.reported_processes),
+    Probe("identity", process.identity),
+)
+# This maps a part to the probe name under which it is requested.
+_REQUESTED_AS = {
+    "closed_by": "firewall",
+    "jobs": "view",
+    "next_start": "start_mechanisms",
+    "running": "processes",
+    "protection": "service",
+    "offered": "orchestrator",
+    "written": "files",
+}
+# `gpus`, `view` and `candidates` run in the background. `imports` is part of `orchestrator`, but has its own name
+# because it needs the service's log.
+_OTHER_PROBE_NAMES = {"gpus", "view", "candidates", "imports"}
+# If one of these probes fails, it is unknown how the orchestrator runs or which files the node has.
+STARTUP_PROBES = ("daemons", "processes", "starts", "service", "running", "files", "written")
+PROBE_NAMES = tuple(
+    sorted({_REQUESTED_AS.get(probe.name, probe.name) for probe in PROBES + LAST_PROBES} | _OTHER_PROBE_NAMES)
+)
+
+
+def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Observation:
+    """Observe this node. `parameters` are those of the module `node_info`. A problem on the node never raises."""
+    node = ObservedNode(parameters, files)
+    node.requested_probes = set(parameters.get("probes") or PROBE_NAMES)
+    if "imports" in node.requested_probes:
+        node.requested_probes.update(("orchestrator", "service"))
+    node.observation = _initial_observation(node)
+    gpus.start_probe(node)
+    node.run_with_timeout("daemons", lambda: process.read_daemons(node), None)
+    node.run_with_timeout("processes", lambda: process.read_processes(node), None)
+    # The address of the orchestrator depends on its command line.
+    network.start_probes(node)
+    node.run_with_timeout(
+        "starts", lambda: startup_probes.read_startup(node), None, startup_probes.SYSTEMD_TIMEOUT + PROBE_TIMEOUT
+    )
+    _run_probes(PROBES, node)
+    node.run_with_timeout("answers", lambda: network.collect_results(node), None, 3600.0 + PROBE_TIMEOUT)
+    _run_probes(LAST_PROBES, node)
+    if "imports" in node.requested_probes:
+        node.observation["orchestrator"]["imports"].update(software.imports(node))
+    node.observation["init"] = _init_system(node)
+    node.observation["errors"] = dict(node.errors)
+    observation: Observation = secrets.scrub(node.observation, node.secrets - {node.node_id})
+    return observation
+
+
+def _run_probes(selection: t.Iterable[Probe], node: ObservedNode) -> None:
+    parts = node.observation
+    for name, run, timeout in selection:
+        if _REQUESTED_AS.get(name, name) in node.requested_probes:
+            parts[name] = node.run_with_timeout(name, functools.partial(run, node), parts[name], timeout)
+
+
+def _initial_observation(node: ObservedNode) -> dict[str, t.Any]:
+    """Return the observation before the first probe, with basic facts about the host and all other parts empty."""
+    return {
+        **records.empty_record(Observation),
+        "node_id": node.node_id,
+        "time": time.time(),
+        "hostname": socket.gethostname(),
+        "boot_id": procfs.boot_id(node.procfs),
+        "pid_namespace": procfs.pid_namespace(node.procfs),
+        "machine": os.uname().machine,
+        "python": software.python(node),
+        "jobs": {"training": None, "selfplay": None},
+        "service": unknown_service("none", node.service),
+    }
+
+
+def _init_system(node: ObservedNode) -> str:
+    if node.systemd:
+        return "systemd"
+    return "supervisord" if node.supervisords else "none"

@@ -1,0 +1,394 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The schema of an observation, which is what `node_info` reports about one node.
+
+The controller validates every observation against these types, so a new fact needs a line here. Times are epoch
+seconds, durations are seconds, and addresses are `host:port`. None means that the value could not be determined.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._cluster.pause import Pause
+from .._cluster.view import View
+from .._locks.evaluation import LockReport
+from .._node.files import FileState
+from .._release.installed import Engines, Installer, Torch
+from .._release.seeds import SeedList
+from .._service.processes import PublicProcess
+from .._service.service_status import Service
+from .._starts.mechanisms import CoordinatorSetting, SelfUpdate
+from .._starts.node_name import Identity
+
+
+class PythonInterpreter(t.TypedDict):
+    """The Python interpreter that runs the modules."""
+
+    version: str
+    # If possible, this is a path that survives an upgrade of the distribution.
+    executable: str | None
+    # The managed files on the node refer to the interpreter by this path.
+    in_use: str | None
+
+
+class Tools(t.TypedDict):
+    """Which programs are installed."""
+
+    lsof: bool
+    git: bool
+    tailscale: bool
+
+
+class TailscaleStatus(t.TypedDict):
+    """The state of Tailscale."""
+
+    installed: bool
+    daemon: bool
+    state: str | None
+    addresses: list[str]
+    userspace: bool | None
+    expired: bool
+    # This is when the node's key expires, or None if it never does.
+    expires: float | None
+    # These are whether it is connected to its coordination server, and the problems that it reports.
+    online: bool | None
+    health: list[str]
+
+
+class MappedPort(t.TypedDict):
+    """The public port that the provider maps to the orchestrator's port."""
+
+    port: int | None
+    source: str | None
+
+
+class Resources(t.TypedDict):
+    """The resources that the orchestrator can run out of."""
+
+    memory_kills: list[str]
+    descriptors: int | None
+    descriptors_limit: int | None
+    zombies: int
+    # Above `_cluster.probe.OVERLOADED_LOAD_PER_CORE`, the node responds late and processes heartbeats late.
+    load_per_core: float | None
+    # These are the log lines of the last day in which the orchestrator's orphan cleaner reports a killed job.
+    killed_jobs: list[str]
+
+
+class Disk(t.TypedDict):
+    """The usage of the fullest file system that holds the orchestrator's code or data."""
+
+    path: str | None
+    free_bytes: int | None
+    total_bytes: int | None
+    used_percent: float | None
+    free_percent: float | None
+    # This is None if the file system has no fixed number of inodes.
+    used_inodes_percent: float | None
+
+
+class Gpu(t.TypedDict):
+    """A GPU, as NVIDIA's driver describes it."""
+
+    index: int
+    name: str
+    used_mib: int | None
+    # This is the recovery action that it needs, such as `Reset` or `Reboot`, or None if it works.
+    needs: str | None
+    # This is the error that the driver prints in place of a value, such as `GPU is lost`.
+    error: str | None
+    # The remaining values are None if the driver or the GPU does not report them.
+    driver: str | None
+    compute_capability: str | None
+    compute_mode: str | None
+    fabric_state: str | None
+    fabric_status: str | None
+    # This is None if MIG is disabled.
+    mig_instances: int | None
+
+
+class Gpus(t.TypedDict):
+    """The node's NVIDIA GPUs."""
+
+    # This is true if the kernel shows a GPU. Only then is the driver queried.
+    present: bool
+    found: list[Gpu]
+    # This is an error that the driver printed, or the reason why it could not be queried.
+    error: str | None
+    # This many GPUs are reported as lost by the driver, or are attached to it without being listed.
+    lost: int
+    # This is the version of the newest driver library in an installed CUDA forward compatibility package.
+    compat_driver: str | None
+
+
+class PortOwner(t.TypedDict):
+    """A program other than the orchestrator that listens on the orchestrator's port."""
+
+    port: int
+    pid: int
+    command: str
+    unit: str | None
+
+
+class ReportedWatchdog(t.TypedDict):
+    """A watchdog: another program that starts or kills orchestrators on the node."""
+
+    kind: str
+    name: str | None
+    location: str | None
+    line: int | None
+    active: bool
+    # This is true if a run has paused it, including a run that has died since.
+    held: bool
+    # This is true for a unit that the managed unit replaces.
+    replaced: bool
+
+
+class StartMechanism(t.TypedDict):
+    """Something that starts an orchestrator or sets its environment."""
+
+    kind: str
+    location: str | None
+    name: str | None
+    line: int | None
+    command: str | None
+    environment: dict[str, str]
+    active: bool
+    arguments: list[str] | None
+    interpreter: str | None
+    directory: str | None
+    user: str | None
+    group: str | None
+    unit_settings: list[list[str]]
+    # This is true if it only runs when none of the managed files are left.
+    alone: bool
+
+
+class NextStart(t.TypedDict):
+    """The mechanism that would start the orchestrator next."""
+
+    kind: str | None
+    location: str | None
+    name: str | None
+    user: str | None
+    directory: str | None
+    ringrift_path: str | None
+
+
+class Modes(t.TypedDict):
+    """How the orchestrator finds its peers and its leader."""
+
+    consensus: str | None
+    membership: str | None
+    swim: str | None
+    raft: str | None
+
+
+class Imports(t.TypedDict):
+    """Whether the orchestrator's imports worked at its last start."""
+
+    ok: bool | None
+    error: str | None
+    missing: str | None
+    # If the missing module is part of the orchestrator's code, this states whether its file exists. It is None for a
+    # third-party package.
+    own: t.Literal["there", "gone"] | None
+    pythonpath: str | None
+
+
+class Software(t.TypedDict):
+    """The orchestrator's code on the node."""
+
+    path: str | None
+    # The orchestrator runs from this folder, which is `path` or a release in it.
+    folder: str | None
+    present: bool
+    kind: t.Literal["embedded", "field"] | None
+    release: str | None
+    revision: str | None
+    revision_time: float | None
+    # The running process was started from this revision.
+    running_revision: str | None
+    dirty: bool | None
+    changes: list[str]
+    self_updating: list[SelfUpdate]
+    interpreter: str | None
+    modes: Modes
+    imports: Imports
+    engines: Engines
+    torch: Torch
+    installer: Installer
+
+
+class RemoteRevision(t.TypedDict):
+    """The commit that the requested branch or tag points to on the checkout's remote."""
+
+    name: str
+    reference: str | None
+    revision: str | None
+    error: str | None
+
+
+class Seeds(t.TypedDict):
+    """The orchestrator's seeds by source, and those that it actually uses."""
+
+    command_line: list[str]
+    environment: dict[str, str]
+    literals: list[SeedList]
+    effective: list[str]
+
+
+class WrittenFiles(t.TypedDict):
+    """What the newest generation wrote: the digest of each file, and the settings of the managed unit."""
+
+    generation: str | None
+    files: dict[str, str | None]
+    unit: dict[str, str | None]
+    # The collection has added these variables to the node's original startup configuration.
+    environment: dict[str, str | None]
+    # This is true if an earlier release has saved the managed options as part of the node's original command.
+    command_has_our_options: bool | None
+
+
+class RunningOrchestrator(t.TypedDict):
+    """How the running orchestrator was started."""
+
+    pid: int | None
+    generation: str | None
+    started_at: float | None
+    argv: list[str]
+    environment: dict[str, str]
+    user: str | None
+    directory: str | None
+    ringrift_path: str | None
+
+
+class Health(t.TypedDict):
+    """The fields of the orchestrator's `/health` response that the controller uses."""
+
+    node_id: str | None
+    role: str | None
+    leader_id: str | None
+    healthy: bool | None
+    version: str | None
+    # This is true if it signs its messages. The embedded orchestrator of the first release did not.
+    signs: bool
+
+
+class CandidateResult(t.TypedDict):
+    """Whether this node can reach a possible seed or relay."""
+
+    tcp: bool
+    # This is true if every attempt was refused or had no route.
+    refused: bool
+    health: bool
+    node_id: str | None
+    milliseconds: float | None
+    tries: int
+    error: str | None
+
+
+class HostsFile(t.TypedDict):
+    """The hosts file that the orchestrator reads."""
+
+    path: str | None
+    sha256: str | None
+    # This is the digest of the parts that affect this node (see `_node/hosts_digest.py`).
+    own_sha256: str | None
+    preferred_leader: str | None
+    exists: bool
+    modified: float | None
+    looked_at: list[str]
+
+
+class Token(t.TypedDict):
+    """Whether the orchestrator has a cluster token, and a fingerprint to compare it by."""
+
+    configured: bool
+    # These are the first 16 hexadecimal digits of the SHA-256 of "ringrift-p2p:" and the token.
+    fingerprint: str | None
+
+
+class Hang(t.TypedDict):
+    """What the keeper saved before it killed a hung orchestrator."""
+
+    time: float
+    # This is the process state as `ps` prints it, such as T for a stopped process.
+    state: str
+    wait_channel: str
+    silent_seconds: int
+    log: list[str]
+
+
+class Protection(t.TypedDict):
+    """Whether the keeper protects the orchestrator against hangs."""
+
+    # `keeper` is true if a keeper with hang detection runs the orchestrator. `watcher` is true if one monitors an
+    # orchestrator that it did not start.
+    keeper: bool
+    watcher: bool
+    # This is the hang timeout in the start script, or None if there is none.
+    hang_seconds: int | None
+    last_hang: Hang | None
+
+
+class Observation(t.TypedDict):
+    """Everything that `node_info` reports about one node."""
+
+    node_id: str
+    time: float
+    hostname: str
+    boot_id: str | None
+    pid_namespace: str | None
+    machine: str
+    python: PythonInterpreter
+    init: t.Literal["systemd", "supervisord", "none"]
+    identity: Identity
+    addresses: list[str]
+    pause: Pause | None
+    tools: Tools
+    firewall: bool | None
+    # These are the firewall's input chains whose policy is to drop.
+    closed_by: list[str]
+    overlay: TailscaleStatus
+    mapped_port: MappedPort
+    resources: Resources
+    disk: Disk
+    gpus: Gpus | None
+    locks: list[LockReport]
+    processes: list[PublicProcess]
+    rivals: list[ReportedWatchdog]
+    service: Service
+    protection: Protection | None
+    start_mechanisms: list[StartMechanism]
+    next_start: NextStart
+    orchestrator: Software
+    offered: RemoteRevision | None
+    seeds: Seeds
+    # These are the requested files, and the paths that were searched for a hosts file.
+    files: dict[str, FileState]
+    written: WrittenFiles
+    running: RunningOrchestrator
+    view: View | None
+    # These are the views of nodes that could not be observed directly, and were queried from this node.
+    others: dict[str, View | None]
+    health: Health | None
+    health_error: str | None
+    # This is the reason why `/status` could not be read although `/health` could.
+    status_error: str | None
+    port_owner: PortOwner | None
+    # For each kind of job (see `_service/job_processes.py`), this counts those that a restart of the orchestrator might
+    # kill.
+    jobs: dict[str, int | None]
+    forced_leader: bool | None
+    # This maps each live peer that the run did not expect to its address.
+    unexpected: dict[str, str]
+    candidates: dict[str, CandidateResult]
+    coordinator_environment: list[CoordinatorSetting]
+    hosts_file: HostsFile
+    token: Token
+    # This node's clock is this many seconds ahead of the peers that responded.
+    clock_offset: float | None
+    errors: dict[str, str]

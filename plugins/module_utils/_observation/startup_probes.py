@@ -1,0 +1,303 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Probes what starts and stops the orchestrator: start mechanisms, the service, watchdogs, the coordinator variable."""
+
+from __future__ import annotations
+
+import contextlib
+import shlex
+import typing as t
+
+from .._generation.managed_files import DROP_IN
+from .._node import command, procfs, secrets
+from .._release import installed as releases
+from .._service import keeper, on_start
+from .._service import service_status as services
+from .._starts import discovery, exec_start_pre, invocation
+from .._starts.command_actions import parse_start_command
+from .._starts.mechanisms import (
+    COORDINATOR_VARIABLE,
+    CoordinatorEntry,
+    Mechanism,
+    coordinator_settings,
+    primary_mechanism,
+)
+from .._starts.systemd import parse_unit, unit_settings
+from . import process, software
+from .observed_node import ObservedNode
+
+if t.TYPE_CHECKING:
+    from .._starts.supervisord import ConfiguredProgram
+    from .schema import CoordinatorSetting, LockReport, ReportedWatchdog, Service, StartMechanism
+
+# RingRift's orchestrator logs to these files by default.
+_USUAL_LOGS = ("logs/p2p_orchestrator.log", "logs/p2p.log")
+# After this many restarts, the log is read even if the orchestrator responds.
+CRASH_LOOP_RESTARTS = 3
+SYSTEMD_TIMEOUT = services.SHOW_TIMEOUT + 1
+
+
+def read_startup(node: ObservedNode) -> None:
+    """Discover everything that starts an orchestrator, and derive the orchestrator's path from it."""
+    units: dict[str, dict[str, str]] = {}
+    if node.systemd:
+        names = discovery.unit_names(node.files, node.service)
+        units = node.run_with_timeout("service", lambda: services.systemd_units(names), {}, SYSTEMD_TIMEOUT)
+    running_folder = _running_folder(node)
+    configured_path = node.parameters.get("path")
+    startup = discovery.discover(
+        node.files, node.service, node.cron_runs, units if node.systemd else None, node.supervisords
+    )
+    primary = primary_mechanism(startup.mechanisms, node.service)
+    folder = None
+    if primary and primary.start:
+        ringrift_path = invocation.parse_options(primary.start.arguments)["ringrift_path"]
+        folder = releases.folder_of(primary.start.script, primary.start.directory, ringrift_path)
+    node.path = releases.locate(node.files, configured_path, [running_folder, folder])
+    discovery.add_environment_files(node.files, startup, node.path)
+    if primary and primary.kind == "supervisord" and primary.active:
+        # The image's own supervisord program is the service, whatever its name is.
+        node.service = primary.name or node.service
+        for scanned in node.processes:
+            scanned["service"] = scanned["service"] or scanned["program"] == node.service
+    if node.path:
+        # The next start of the managed service takes precedence over a process that something else has started.
+        is_managed_service = primary and primary.name in (node.service, f"{node.service}.service")
+        node.folder = releases.active_folder(
+            node.files, node.path, [folder if is_managed_service else None, running_folder, folder]
+        )
+    node.startup, node.units = startup, units
+    if primary and primary.start:
+        # The managed variables are read last, so they override those of the original startup configuration.
+        has_drop_in = f"/{DROP_IN}" in units.get(primary.name or "", {}).get("DropInPaths", "")
+        added = software.managed_variables(node) if has_drop_in else {}
+        node.start = primary.start._replace(environment={**primary.environment, **added})
+        node.next_start = {
+            "kind": primary.kind,
+            "location": primary.location,
+            "name": primary.name,
+            # Units without `User=` and supervisord programs run as root. Cron jobs always have a user.
+            "user": primary.user or "root",
+            "directory": primary.start.directory,
+            "ringrift_path": ringrift_path,
+        }
+    elif services.runs_or_starts(unit := units.get(f"{node.service}.service", {})):
+        # The unit starts a supervisor, so the orchestrator's command is unknown while none is running. Its user is the
+        # unit's.
+        node.next_start["user"] = unit.get("User") or "root"
+    if startup.errors:
+        node.errors["start_mechanisms"] = "; ".join(startup.errors)
+    for mechanism in startup.mechanisms:
+        node.register_secrets(mechanism.environment, mechanism.start.arguments if mechanism.start else [])
+
+
+def _running_folder(node: ObservedNode) -> str | None:
+    if not node.main:
+        return None
+    directory = node.main.get("cwd")
+    start = parse_start_command(node.main.get("argv") or [])
+    return releases.folder_of(start.script, directory, process.options(node)["ringrift_path"]) if start else directory
+
+
+# --- probes ---------------------------------------------------------------------------------------------------------
+
+
+def mechanisms(node: ObservedNode) -> list[StartMechanism]:
+    """Report everything that starts an orchestrator or sets its environment, and the running process."""
+    entries = [_report_mechanism(mechanism, _unit_settings(node, mechanism)) for mechanism in node.startup.mechanisms]
+    if node.main:
+        location, command = f"pid {node.main['pid']}", shlex.join(node.arguments)
+        start = parse_start_command(node.arguments)
+        start = start and start._replace(directory=node.main.get("cwd"))
+        environment, user = process.reported_environment(node.environment), process.running(node)["user"]
+        entries.append(
+            _report_mechanism(Mechanism("process", location, None, None, command, environment, True, user, start), [])
+        )
+    return entries
+
+
+def _report_mechanism(mechanism: Mechanism, unit_settings: list[list[str]]) -> StartMechanism:
+    start = mechanism.start
+    return {
+        "kind": mechanism.kind,
+        "location": mechanism.location,
+        "name": mechanism.name,
+        "line": mechanism.line,
+        "active": mechanism.active,
+        "interpreter": start.interpreter if start else None,
+        "directory": start.directory if start else None,
+        "user": mechanism.user,
+        "group": mechanism.group,
+        "unit_settings": unit_settings,
+        "alone": mechanism.alone,
+        "command": secrets.mask_data(mechanism.command),
+        "environment": secrets.mask_secret_variables(mechanism.environment),
+        "arguments": secrets.mask_arguments(start.arguments) if start else None,
+    }
+
+
+def _unit_settings(node: ObservedNode, mechanism: Mechanism) -> list[list[str]]:
+    """Return the settings of a unit and its drop-ins. The managed unit inherits them if it replaces that unit."""
+    unit = node.units.get(mechanism.name or "", {}) if mechanism.kind == "unit" else {}
+    directives = []
+    for path in _unit_files(unit):
+        directives += parse_unit(node.files.text(path) or "", path)
+    return unit_settings(directives)
+
+
+def _unit_files(unit: t.Mapping[str, str]) -> list[str]:
+    """Return the files of a unit and its drop-ins, in the order in which systemd reads them."""
+    return [path for path in (unit.get("FragmentPath", ""), *unit.get("DropInPaths", "").split()) if path]
+
+
+def detected_watchdogs(node: ObservedNode) -> list[ReportedWatchdog]:
+    """Report all other programs that restart or kill orchestrators. The training pipeline is never `active`."""
+    from .._starts import watchdog_detection
+
+    watchdogs = [(watchdog, False) for watchdog in watchdog_detection.detect(node.files, node.service, node.procfs)]
+    watchdogs += [
+        (watchdog, True)
+        for watchdog in watchdog_detection.paused_watchdogs(node.files.real(watchdog_detection.RECORDS_FOLDER))
+    ]
+    return [
+        {
+            "kind": watchdog["kind"],
+            "name": secrets.mask_data(watchdog["name"]),
+            "location": secrets.mask_data(watchdog["location"]),
+            "line": watchdog["line"],
+            "active": watchdog["active"],
+            "held": is_paused,
+            "replaced": watchdog["replaced"],
+        }
+        for watchdog, is_paused in watchdogs
+    ]
+
+
+def coordinator_environment(node: ObservedNode) -> list[CoordinatorSetting]:
+    """Report each line that sets the coordinator variable, and whether it applies at the next start."""
+    entries = list(node.startup.coordinator)
+    if node.main and COORDINATOR_VARIABLE in node.environment:
+        location = f"environment of pid {node.main['pid']}"
+        entries.append(CoordinatorEntry(location, None, node.environment[COORDINATOR_VARIABLE], "process", True))
+    return coordinator_settings(entries)
+
+
+def service(node: ObservedNode) -> Service:
+    """Report the state of the service, with its last log lines if it does not respond or keeps restarting."""
+    unresponsive = node.observation["health"] is None
+    if node.systemd:
+        return _systemd_service(node, unresponsive)
+    program = next((candidate for candidate in node.startup.programs if candidate["name"] == node.service), None)
+    running = _supervisord_process(node, program)
+    if program or running:
+        state = services.from_supervisord(node.service, program, running, _starts_with_host(node))
+        log_file = services.log_file_of_program(program, running)
+        configuration = str(program["configuration"]) if program and program["controlled"] else ""
+        daemon = procfs.process(node.supervisords.get(configuration, 0), node.procfs)
+        # Root runs this command, so it must not come from a supervisord that a user controls.
+        if daemon and daemon.uid == 0:
+            state["control"] = services.supervisorctl(daemon.argv or [], configuration)
+        service_process = procfs.process(state["pid"] or 0, node.procfs)
+        if program and service_process and command.is_keeper(service_process):
+            state["keeps_jobs"] = keeper.is_newer(service_process, [program["location"]], node.files.root or "/")
+    elif node.files.is_file(on_start.PROGRAM):
+        state, log_file = _on_start_service(node), on_start.LOG
+    else:
+        state = services.unknown_service("supervisord" if node.supervisords else "none", node.service)
+        log_file = _first_log_with_content(node)
+    if unresponsive:
+        state["log_file"], state["log"] = log_file, _last_log_lines(node, log_file)
+        # This is the reason if supervisord could not even start the program.
+        spawn_error = (running or {}).get("spawnerr")
+        state["log"] += [f"supervisord: {secrets.mask_text(spawn_error)}"] if spawn_error else []
+    return state
+
+
+def _on_start_service(node: ObservedNode) -> Service:
+    """Return the state of the service that the managed on-start script keeps running in a container."""
+    loops, keeper_process = on_start.running(proc_root=node.procfs)
+    state = services.unknown_service("on_start", node.service)
+    state["installed"], state["enabled"] = True, _starts_with_host(node)
+    state["unit_path"], state["active"] = on_start.PROGRAM, bool(loops or keeper_process)
+    if keeper_process:
+        state["pid"], state["keeps_jobs"] = (
+            keeper_process.pid,
+            keeper.is_newer(keeper_process, [on_start.PROGRAM], node.files.root or "/"),
+        )
+    return state
+
+
+def _systemd_service(node: ObservedNode, unresponsive: bool) -> Service:
+    unit = f"{node.service}.service"
+    properties = node.units.get(unit)
+    if not properties:
+        return services.unknown_service("systemd", node.service)
+    state = services.from_systemctl(node.service, properties)
+    operator_texts = [
+        node.files.text(path) or "" for path in _unit_files(properties) if not path.endswith(f"/{DROP_IN}")
+    ]
+    state["start_pre"] = exec_start_pre.harmless_commands(operator_texts, node.service)
+    state["keeps_jobs"] = keeper.can_reload(properties, node.files.root or "/") is True
+    has_notified = properties.get("Type", "").startswith("notify") and state["pid"] is not None and state["active"]
+    if state["watchdog"] and state["notify"] and node.folder and not has_notified:
+        # The unit expects notifications, but the software may not send them.
+        python, path = software.interpreter(node), process.environment(node).get("PYTHONPATH")
+        with contextlib.suppress(OSError):
+            state["notify"] = releases.can_notify(node.files, node.folder, python, path, software.import_paths(node))
+    if state["installed"] and (unresponsive or (state["restarts"] or 0) >= CRASH_LOOP_RESTARTS):
+        path = next((mechanism.log_file for mechanism in node.startup.mechanisms if mechanism.name == unit), None)
+        state["log_file"], state["log"] = path, services.unit_log(unit, path, node.files)
+    return state
+
+
+def _supervisord_process(node: ObservedNode, program: ConfiguredProgram | None) -> services.ProcessInfo | None:
+    configurations = [path for path in node.supervisords if program is None or program["configuration"] == path]
+    for configuration in configurations:
+        for process_info in supervisord_processes(node, configuration):
+            if process_info.get("name") == node.service:
+                return process_info
+    return None
+
+
+def supervisord_processes(node: ObservedNode, configuration: str, timeout: float = 3.0) -> list[services.ProcessInfo]:
+    """Query the supervisord with this configuration about its programs. The result is empty if it has no socket."""
+    socket = node.startup.sockets.get(configuration)
+    if not socket:
+        return []
+    path = node.files.real(socket["file"])
+    return services.supervisord_processes(path, socket["username"], socket["password"], timeout)
+
+
+def _starts_with_host(node: ObservedNode) -> bool:
+    texts = (
+        node.files.text(path, 65536) or "" for path in discovery.ON_START_FILES if path != discovery.MANAGED_ON_START
+    )
+    starts = ("supervisord" in text or "ringrift/on-start" in text for text in texts)
+    return 1 in node.supervisords.values() or any(starts)
+
+
+def _last_log_lines(node: ObservedNode, path: str | None) -> list[str]:
+    return [secrets.mask_text(line) for line in node.files.tail(path, services.LOG_LINES)] if path else []
+
+
+def _first_log_with_content(node: ObservedNode) -> str | None:
+    """Return the first known log file that is not empty."""
+    outputs = [mechanism.log_file for mechanism in node.startup.mechanisms if mechanism.log_file]
+    outputs += [f"{node.path}/{name}" for name in _USUAL_LOGS if node.path]
+    return next((path for path in outputs if node.files.tail(path, services.LOG_LINES)), None)
+
+
+def locks(node: ObservedNode) -> list[LockReport]:
+    """Report the lock files, and whether they are stale."""
+    from .._locks import scanner
+
+    return scanner.evaluate_all(*lock_folders(node), node.parameters.get("lock_paths") or None, node.port)
+
+
+def lock_folders(node: ObservedNode) -> tuple[str | None, str | None]:
+    """Return the orchestrator's coordination folder and log folder, or `(None, None)` if its path is unknown."""
+    path = node.path or node.files.expand(str(node.parameters.get("path") or ""))
+    if not path:
+        return None, None
+    return node.files.real(f"{path}/data/coordination"), node.files.real(f"{path}/logs")

@@ -1,0 +1,67 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The layout of installed orchestrator releases, and the rules for changing it. The functions are pure.
+
+Each release is a folder `<root>/releases/ID`, and the link `<root>/current` points to the current one. A release is
+unpacked into a temporary folder that is then renamed, so a folder with `RELEASE.json` is complete. The *launcher* is
+the script at `<root>/scripts/p2p_orchestrator.py` that starts the current embedded release.
+"""
+
+from __future__ import annotations
+
+import enum
+import posixpath
+import typing as t
+
+SCRIPT = "scripts/p2p_orchestrator.py"
+# This line identifies the collection's launcher.
+LAUNCHER_MARKER = "# ringrift.p2p embedded orchestrator"
+SEEDS_VARIABLE = "BOOTSTRAP_SEEDS"
+MAX_RELEASE_BYTES = 512 * 1024 * 1024
+MAX_ARCHIVE_MEMBERS = 50000
+
+# Without this variable, Debian 12 and others refuse to install packages for the system's Python.
+PIP = "env PIP_BREAK_SYSTEM_PACKAGES=1 {} -m pip"
+
+
+class ReleaseError(Exception):
+    """A release can't be installed. The message says where the problem is and what to do. The current release stays."""
+
+
+class LauncherAction(enum.Enum):
+    """What an installation does with the launcher."""
+
+    WRITE = "write"
+    REPLACE = "replace"
+    KEEP = "keep"
+    # The script is not the collection's launcher, so it must not be overwritten.
+    REFUSE = "refuse"
+
+
+def validate_shared_path(path: str) -> str | None:
+    """Return why releases can't share this path, or None if they can."""
+    first = path.split("/")[0]
+    normal = path == posixpath.normpath(path) and not posixpath.isabs(path)
+    if not normal or first in (".", "..", "releases", "current", "scripts"):
+        return f"releases can't share {path!r}; give a relative path below the orchestrator's folder"
+    return None
+
+
+def launcher_action(current: str | None, desired: str) -> LauncherAction:
+    """Decide what to do with the launcher, whose text is `current`. Edited seeds do not count as a difference."""
+    if current is None:
+        return LauncherAction.WRITE
+    if LAUNCHER_MARKER not in (line.strip() for line in current.splitlines()):
+        return LauncherAction.REFUSE
+    from .seed_edit import same_except_seeds
+
+    return LauncherAction.KEEP if same_except_seeds(current.encode(), desired.encode()) else LauncherAction.REPLACE
+
+
+def releases_to_remove(
+    releases: t.Iterable[tuple[str, float]], keep: int, in_use: t.Container[str | None]
+) -> list[str]:
+    """Select the releases to remove: all but the newest `keep` and those `in_use`. `releases` has names and times."""
+    newest = [name for name, _modified in sorted(releases, key=lambda release: (-release[1], release[0]))]
+    return sorted(name for name in newest[max(1, keep) :] if name not in in_use)

@@ -1,0 +1,92 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Moves jobs out of a unit whose stop would kill them.
+
+Jobs have their own sessions, but stay in the cgroup of the orchestrator's unit. Many units kill their whole cgroup:
+the node's own unit before the first repair, one that a rollback restores, or one with another name.
+"""
+
+from __future__ import annotations
+
+import os
+import typing as t
+
+from .._node import procfs
+from .manager import ServiceError, command_error, output_of, run
+from .service_status import properties
+
+# With these values of KillMode, a stop kills everything in the unit's cgroup.
+CGROUP_KILL_MODES = ("control-group", "mixed")
+# This script runs in a new scope, moves the jobs there and exits. The scope lasts as long as the jobs. systemd uses the
+# unified cgroup hierarchy, a named one, or both.
+_MOVE_SCRIPT = """
+unified=$(sed -n 's/^0:://p' /proc/self/cgroup)
+named=$(sed -n 's/^[0-9]*:name=systemd://p' /proc/self/cgroup)
+for to in "/sys/fs/cgroup$unified" "/sys/fs/cgroup/unified$unified" "/sys/fs/cgroup/systemd$named"; do
+  [ -e "$to/cgroup.procs" ] || continue
+  for pid; do [ ! -e "/proc/$pid" ] || echo "$pid" >"$to/cgroup.procs" || exit 1; done
+done
+"""
+
+
+class Member(t.NamedTuple):
+    """A process, and the unit whose cgroup it is in."""
+
+    pid: int
+    ppid: int
+    unit: str | None
+
+
+def members() -> list[Member]:
+    """Return all processes of this node with their units."""
+    processes = (procfs.process(pid) for pid in procfs.pids())
+    return [
+        Member(process.pid, process.ppid, procfs.unit_of(procfs.parse_cgroup(process.cgroup)))
+        for process in processes
+        if process
+    ]
+
+
+def processes_at_risk(
+    orchestrators: t.Collection[int], main_pid: int, unit: str, processes: t.Iterable[Member]
+) -> list[int]:
+    """Return the processes that a stop of the unit kills, other than its main process and the orchestrators.
+
+    The list is empty if no orchestrator is the unit's main process or its child, as when cron has started them.
+    """
+    inside = [process for process in processes if process.unit == unit]
+    if not any(main_pid in (process.pid, process.ppid) for process in inside if process.pid in orchestrators):
+        return []
+    return [process.pid for process in inside if process.pid not in orchestrators and process.pid != main_pid]
+
+
+def move_out_of_units(orchestrators: t.Collection[int]) -> set[str]:
+    """Move all processes that would be killed with these orchestrators into a scope. Raises ServiceError.
+
+    Return the orchestrators' units, which can now be stopped safely.
+    """
+    processes = members() if os.path.isdir("/run/systemd/system") else []
+    units = {
+        process.unit
+        for process in processes
+        if process.pid in orchestrators and process.unit and process.unit.endswith(".service")
+    }
+    for unit in units:
+        settings = properties(output_of(run, ["systemctl", "show", unit, "--property=MainPID,KillMode"], 30.0))
+        if settings.get("KillMode") not in CGROUP_KILL_MODES:
+            continue
+        move_out_of(unit, processes_at_risk(orchestrators, int(settings.get("MainPID") or 0), unit, processes))
+    return units
+
+
+def move_out_of(unit: str, pids: t.Collection[int]) -> None:
+    """Move processes from a unit into a scope of their own. Raises ServiceError."""
+    if not pids:
+        return
+    argv = ["systemd-run", "--scope", "--quiet", "--description=Jobs of the RingRift orchestrator"]
+    result = run([*argv, "sh", "-c", _MOVE_SCRIPT, "sh", *map(str, pids)], 30.0)
+    if result.status:
+        raise command_error(argv, result)
+    if any(process.pid in pids and process.unit == unit for process in members()):
+        raise ServiceError(f"they are still in {unit}")

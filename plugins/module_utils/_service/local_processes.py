@@ -1,0 +1,124 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds and signals the orchestrators on this node: all that use its port, whoever started them."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from .._node import command, firewall, procfs
+from .._starts import invocation
+from .._starts.command_actions import parse_start_command
+from . import job_processes, job_scopes, keeper, processes
+from .operation import StoppedStray
+
+# Seconds for a stray orchestrator to stop. It has only just started, so it has nothing to lose, and it blocks the port.
+STRAY_TIMEOUT = 20.0
+GENERATION = "RINGRIFT_P2P_GENERATION"
+
+
+class Orchestrator(t.NamedTuple):
+    """A running orchestrator."""
+
+    pid: int
+    start_ticks: int
+    ppid: int
+    # Whether the service manager started it.
+    service: bool
+    # The keeper that runs it, directly or through an adopter.
+    keeper: int | None = None
+
+
+def orchestrators(port: int, service: str) -> list[Orchestrator]:
+    """Return the orchestrators that use `port`, sorted by PID. Those in other PID namespaces belong to other nodes."""
+    sockets = set(procfs.listening_sockets(port))
+    namespace = procfs.pid_namespace()
+    return [
+        Orchestrator(
+            process["pid"],
+            process["start_ticks"],
+            process["ppid"],
+            process["service"],
+            keeper.keeper_pid_of(process["ppid"]),
+        )
+        for process in processes.scan(service=service)
+        if process["kind"] == command.ORCHESTRATOR
+        and processes.identity_problem(process, namespace) is None
+        and (_requested_port(process["argv"]) == port or sockets & set(procfs.open_files(process["pid"])))
+    ]
+
+
+def _requested_port(argv: t.Sequence[str]) -> int:
+    """Return the port that a command line specifies, or the default port."""
+    start = parse_start_command(argv)
+    return (invocation.parse_options(start.arguments)["port"] if start else None) or invocation.DEFAULT_PORT
+
+
+def roots(running: t.Sequence[Orchestrator]) -> list[int]:
+    """Return the PIDs of the orchestrators that are not the child of another one, as a short-lived fork is."""
+    pids = {process.pid for process in running}
+    return [process.pid for process in running if process.ppid not in pids]
+
+
+def strays(running: t.Collection[Orchestrator], main_pid: int | None) -> list[Orchestrator]:
+    """Return the orchestrators that are neither the service's process nor its descendants."""
+    service_pids = {process.pid for process in running if process.service} | {main_pid}
+    for _depth in running:
+        service_pids |= {process.pid for process in running if process.ppid in service_pids}
+    return [process for process in running if process.pid not in service_pids]
+
+
+def stop_stray(stray: Orchestrator) -> StoppedStray | None:
+    """Stop a stray orchestrator, but none of its children. Return None if it had already exited."""
+    parent = procfs.process(stray.ppid) if stray.ppid > 1 else None
+    process = processes.read_process(stray.pid)
+    if process is None or process["start_ticks"] != stray.start_ticks:
+        return None
+    result = processes.terminate(process, STRAY_TIMEOUT)
+    if result["signal"] is None and result["error"] is None:
+        return None
+    started_by = command.program_name(parent.argv, parent.executable) if parent else "a program that has exited"
+    return {"pid": stray.pid, "started_by": started_by, "ended": result["error"] is None, "error": result["error"]}
+
+
+def duplicates(service: str) -> list[Orchestrator]:
+    """Return the orchestrators that run in addition to the primary one, on any port."""
+    choice = processes.choose(processes.scan(service=service), procfs.pid_namespace())
+    return [
+        Orchestrator(process["pid"], process["start_ticks"], process["ppid"], process["service"])
+        for family in choice["end"]
+        for process in family
+    ]
+
+
+def generation_of(pid: int) -> str | None:
+    """Return the generation in the environment of a process."""
+    return procfs.environment(pid).get(GENERATION)
+
+
+start_ticks = procfs.start_ticks
+stop_watchers = keeper.stop_watchers
+move_jobs_out_of_units = job_scopes.move_out_of_units
+running_jobs = job_processes.running
+count_running = job_processes.count_running
+
+
+def has_firewall() -> bool:
+    """Return whether the orchestrator's firewall is active, or False if that is unknown."""
+    with contextlib.suppress(OSError, TimeoutError):
+        return bool(firewall.is_active())
+    return False
+
+
+def start_firewall_trial() -> None:
+    """Start the trial period of a firewall that the start has activated, if there is one."""
+    with contextlib.suppress(OSError, TimeoutError):
+        firewall.activate(firewall.TRIAL_SECONDS)
+
+
+def signal(pid: int, start_ticks: int, number: int) -> None:
+    """Send a signal to a process, unless its PID has been reused."""
+    with contextlib.suppress(OSError):
+        procfs.signal_process(pid, start_ticks, number)

@@ -1,0 +1,164 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The types of the results that tasks register.
+
+Every key is optional, because a task that is skipped, fails or loses its connection returns only some of them.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._cluster.pause import Pause
+from ...module_utils._cluster.view import NodeState
+from ...module_utils._generation import history
+from ...module_utils._generation.store import ChangedFile
+from ...module_utils._observation.schema import Observation
+from ...module_utils._service.operation import Fallback, GuardResult, OrchestratorStatus, RestoredFiles, WatchdogChange
+
+
+class TaskResult(t.TypedDict, total=False):
+    """The keys that any task may return."""
+
+    changed: bool
+    failed: bool
+    skipped: bool
+    unreachable: bool
+    msg: str
+    diff: object
+    # One sentence for each change, and where the changes were made if that is not the task's host.
+    done: list[str]
+    done_on: str
+    # Ansible returns these if a module crashes.
+    rc: int | None
+    module_stdout: str
+    module_stderr: str
+    # Set if the node could not run the module: the last error that it printed, which may be empty.
+    launch_error: str
+    # The results of a loop, and the item to which one of them belongs.
+    results: list[ModuleResult]
+    item: str
+    # The result that a rescue block has saved.
+    result: ModuleResult
+
+
+class ObserveResult(TaskResult, total=False):
+    """The result of `observe` and `node_info`. The observation is validated and complete."""
+
+    observation: Observation
+    observation_invalid: str
+    outside_run: bool
+
+
+class HealthResult(TaskResult, total=False):
+    """The result of `cluster_health`."""
+
+    reached: bool
+    reason: str | None
+    connected_ids: list[str]
+    nodes: dict[str, NodeState]
+
+
+class RestartResult(TaskResult, total=False):
+    """The result of `orchestrator_service`."""
+
+    guard: GuardResult
+    failed_at: str
+    touched: bool
+    recovered: bool
+    left: bool
+    left_reason: str | None
+    waited: float | None
+    stopped_after: float | None
+    started_after: float | None
+    joined_after: float | None
+    leader: str | None
+    before: OrchestratorStatus | None
+    after: OrchestratorStatus | None
+    watchdogs: list[WatchdogChange]
+    restored: RestoredFiles | None
+    fallback: Fallback | None
+
+
+class StoredSituation(history.Situation, total=False):
+    """The state of a node before its files were written. Earlier releases stored only a part of it."""
+
+    leader_agreed: bool
+
+
+class ConfigResult(TaskResult, total=False):
+    """The result of `node_config`."""
+
+    generation: str | None
+    previous: str | None
+    files: list[ChangedFile]
+    situation: StoredSituation | None
+    # The oldest and the newest run that a rollback undoes.
+    runs: list[str]
+    written_at: float
+
+
+class LeaseResult(TaskResult, total=False):
+    """The result of `restart_lease`."""
+
+    run_id: str
+    held: bool
+    decision: str
+    reason: str
+
+
+class PauseResult(TaskResult, total=False):
+    """The result of `run_pause`."""
+
+    pause: Pause | None
+
+
+class ArchiveResult(TaskResult, total=False):
+    """The result of `orchestrator_bundle` and `node_evidence`."""
+
+    path: str | None
+    sha256: str | None
+    bytes: int
+    missing: list[str]
+
+
+class ModuleResult(RestartResult, ConfigResult, LeaseResult, PauseResult, ArchiveResult, total=False):
+    """The result of any module that works on a node."""
+
+    # From `rival_managers`.
+    rivals: list[object]
+
+
+class NodeResults(t.TypedDict, total=False):
+    """The results that the tasks of a run register for one node."""
+
+    p2p_observed: ObserveResult
+    p2p_observed_again: ObserveResult
+    p2p_watched: ObserveResult
+    p2p_pause_answer: PauseResult
+    p2p_evidence_kept: ArchiveResult
+    p2p_rollback_foreseen: ConfigResult
+    p2p_back_to: ConfigResult
+    orchestrator_configured: ConfigResult
+    p2p_rolled_back: ConfigResult
+    p2p_gone_forward: ConfigResult
+    p2p_withdrawn: ConfigResult
+    p2p_restarted: ModuleResult
+    p2p_answering: TaskResult
+    p2p_followed: TaskResult
+    p2p_rivals_paused: ModuleResult
+    p2p_rivals_put_back: TaskResult
+    p2p_failed: TaskResult
+    p2p_not_taken_back: TaskResult
+
+
+def observation_of(result: ObserveResult | None) -> Observation | None:
+    """Return the observation in a result, or None if the node was not observed."""
+    return result.get("observation") if result else None
+
+
+def failure_of(results: NodeResults) -> ModuleResult:
+    """Return the result of the step that failed on a node. It is empty if none failed."""
+    failed = results.get("p2p_failed")
+    return (failed.get("result") if failed else None) or {}

@@ -1,0 +1,123 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check that the cluster's members match the hosts file, and have the same token and revision.
+
+All functions are pure.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._observation.schema import Observation
+from .._base import _text
+from .._findings import _catalogue, _findings
+from .._findings._findings import Finding
+from .._hosts_file._types import Cluster
+from .._observation._facts import Observations, is_upstream, process_age, reported_node_id, responds
+from .._plan import _reachability
+from . import _service_health
+
+MAX_UNLISTED_SHOWN = 12
+
+
+def check_node_id(node: str, observation: Observation) -> list[Finding]:
+    """Return a finding if the orchestrator's node ID differs from the node's name."""
+    name, identity = reported_node_id(observation), observation["identity"]
+    if name and name != node:
+        evidence = [f"it responds as {name} (from {identity['source'] or 'an unknown source'})"]
+    elif not name and identity["effective"] and identity["effective"] != node:
+        evidence = [f"{identity['source']} sets the node ID to {identity['effective']}"]
+    else:
+        return []
+    return [_findings.make("NODE_ID_MISMATCH", node, evidence)]
+
+
+def check_heartbeats(
+    node: str, observation: Observation, connected: bool, proven_disconnected: bool, grace: float
+) -> list[Finding]:
+    """Return a finding if a node responds, but no other node receives its heartbeats."""
+    if not responds(observation) or connected:
+        return []
+    evidence, age = ["no other node received a heartbeat from it during the check"], process_age(observation)
+    if age is not None and age < grace:
+        return [_service_health.starting_finding(node, age, grace, evidence)]
+    return [_findings.make("NOT_CONNECTED" if proven_disconnected else "NOT_HEARD", node, evidence)]
+
+
+def check_unlisted(observations: Observations, cluster: Cluster) -> list[Finding]:
+    """Return a finding for nodes that have joined the cluster, but are not members according to the hosts file."""
+    hosts = cluster["hosts"]
+    # A member that responds under another name gets NODE_ID_MISMATCH instead.
+    member_names = {name for name, host in hosts.items() if host["belongs"]} | set(
+        map(reported_node_id, observations.values())
+    )
+    # {node: its address, and the node that reported it}
+    sightings: dict[str, tuple[str, str]] = {}
+    for observer, observation in sorted(observations.items()):
+        for name, address in observation["unexpected"].items():
+            if name not in member_names and not (sightings.get(name) or ("",))[0]:
+                sightings[name] = (address, observer)
+    if not sightings:
+        return []
+    # Other nodes may still have a record under a member's previous name.
+    member_addresses = {
+        member_address for host in hosts.values() if host["belongs"] for member_address in _reachability.addresses(host)
+    }
+    sightings = {name: sighting for name, sighting in sightings.items() if sighting[0] not in member_addresses}
+    evidence = []
+    for name, (address, observer) in sorted(sightings.items()):
+        reason = "not in the hosts file"
+        if name in hosts:
+            reason = f"excluded by the hosts file, {hosts[name]['excluded_reason']}"
+        evidence.append(f"{name} at {address or 'an unknown address'}, seen by {observer}: {reason}")
+    if len(evidence) > MAX_UNLISTED_SHOWN:
+        evidence[MAX_UNLISTED_SHOWN:] = [f"and {len(evidence) - MAX_UNLISTED_SHOWN} more"]
+    first_address = next((address for _name, (address, _observer) in sorted(sightings.items()) if address), None)
+    return (
+        [_findings.make("NOT_LISTED", None, evidence, first=_findings.health_command(first_address))]
+        if evidence
+        else []
+    )
+
+
+def check_tokens(observations: Observations, token_supplied: bool) -> list[Finding]:
+    """Return a finding unless all nodes have the same token, or none has one. A run needs the token to repair that."""
+    fingerprints = {node: observation["token"]["fingerprint"] or "none" for node, observation in observations.items()}
+    findings = _difference(
+        "TOKEN_MISMATCH", {node: f"token {fingerprint}" for node, fingerprint in fingerprints.items()}
+    )
+    if token_supplied:
+        return findings
+    with_token = [node for node, fingerprint in fingerprints.items() if fingerprint != "none"]
+    if 2 * len(with_token) < len(fingerprints) and all(map(is_upstream, observations.values())):
+        # Rolling out a token to one voter after another would partition them.
+        remedy = "Most nodes have no token. Remove it from the startup files of the others, then restart them."
+        first = _findings.with_node_names(
+            _catalogue.node_command("grep -rl RINGRIFT_CLUSTER_AUTH_TOKEN /etc"), with_token
+        )
+        findings = [{**finding, "remedy": remedy, "first": first} for finding in findings]
+    return [{**_findings.without_repair(finding), "missed": True} for finding in findings]
+
+
+def check_revisions(observations: Observations) -> list[Finding]:
+    """Return a finding if the nodes run different revisions of RingRift's orchestrator."""
+    upstream = {
+        node: observation["orchestrator"] for node, observation in observations.items() if is_upstream(observation)
+    }
+    revision_by_node = {
+        node: str(software["revision"])[:12] for node, software in upstream.items() if software["revision"]
+    }
+    return _difference("REVISION_SKEW", revision_by_node)
+
+
+def _difference(code: str, values: t.Mapping[str, str]) -> list[Finding]:
+    """Return a finding if nodes have different values. The most frequent value is listed first."""
+    nodes_by_value: dict[str, list[str]] = {}
+    for node, value in sorted(values.items()):
+        nodes_by_value.setdefault(value, []).append(node)
+    if len(nodes_by_value) < 2:
+        return []
+    ranked = sorted(nodes_by_value.items(), key=lambda pair: (-len(pair[1]), pair[0]))
+    return [_findings.make(code, None, [f"{value}: {_text.join_names(nodes, 12)}" for value, nodes in ranked])]

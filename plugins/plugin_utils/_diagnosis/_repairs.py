@@ -1,0 +1,254 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Derive the repairs from the findings: which nodes a run works on, and what can wait for a node's next start.
+
+A working node is never changed just to give it the collection's files. All functions are pure.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._cluster.view import ClusterState
+from ...module_utils._observation.schema import Observation
+from .._findings import _catalogue, _findings
+from .._findings._findings import Finding
+from .._node_files import _paths
+from .._observation import _failure_detector
+from .._observation._facts import has_file, is_upstream, process_age, responds
+from .._observation._status import HealthStatus
+from . import _config_drift, _gpus
+from ._types import NodeTarget, RequiredWork
+
+# These findings alone don't justify a restart.
+DRIFT_CODES = ("CONFIG_DRIFT", "RESTART_PENDING")
+# These only matter to a process that has to join the cluster.
+JOIN_CODES = ("SEEDS_OVERLAY_ONLY", "SEEDS_UNREACHABLE", "NAT_WITHOUT_RELAY", "STALE_LOCK")
+# If the files and the process are in the desired state, only a restart can resolve these.
+FORCED_RESTART_CODES = ("SERVICE_HUNG", "NOT_CONNECTED", "LEADER_ASTRAY")
+# With one of these, Tailscale carries no traffic until an operator intervenes.
+OFF_TAILSCALE_CODES = ("OVERLAY_OFFLINE", "OVERLAY_STOPPED", "OVERLAY_KEY_EXPIRED", "OVERLAY_NOT_APPROVED")
+# With --limit, resolving these may need voters that the run excludes.
+VOTER_CODES = ("LEADER_DOWN", "LEADER_DISAGREEMENT", "QUORUM_AT_RISK", "QUORUM_UNKNOWN")
+
+
+# The node and the code of a finding.
+Subject = t.Tuple[t.Optional[str], str]
+
+
+def defer(finding: Finding) -> Finding:
+    """Return a copy of the finding that is left to the node's next start."""
+    remedy = "No action is needed. The node is connected, and gets the planned configuration at its next start."
+    return {**_findings.without_repair(finding), "severity": "low", "remedy": remedy}
+
+
+def deferred_nodes(
+    findings: t.Sequence[Finding],
+    state: ClusterState,
+    observations: t.Mapping[str, Observation],
+    targets: t.Mapping[str, NodeTarget],
+) -> set[str]:
+    """Return the nodes that need no restart now, because they work or have just started."""
+    keep_files = {name for name, target in targets.items() if target["keeps_files"]}
+    need_work = {
+        finding["node"]
+        for finding in findings
+        # Other repairs, such as that of a forced leader, need no restart.
+        if finding["repair"] in (_catalogue.STAGE_CONFIGURE, _catalogue.STAGE_RESTART)
+        and finding["code"] not in DRIFT_CODES
+        and not finding.get("starting")
+        and not (finding["code"] in JOIN_CODES and finding["node"] in keep_files)
+    }
+    # A starting node with other problems does not count, because something may keep killing its new processes.
+    harmless = (*DRIFT_CODES, *_gpus.CODES)
+    faulty = {
+        finding["node"] for finding in findings if finding["severity"] != "low" and finding["code"] not in harmless
+    }
+    joining = {finding["node"] for finding in findings if finding.get("starting")} - faulty
+    settled = {*_failure_detector.working_nodes(state, observations), *joining}
+    deferred = set()
+    for name, observation in observations.items():
+        if name not in settled or name not in targets or name in need_work:
+            continue
+        # An embedded orchestrator that runs with the collection's files is always kept in the desired state.
+        if not is_upstream(observation) and observation["running"]["generation"]:
+            continue
+        target = targets[name]
+        if not (
+            _needs_requested_restart(target, observation)
+            or _config_drift.runs_other_revision(observation, target["revision"])
+        ):
+            deferred.add(name)
+    return deferred
+
+
+def _needs_requested_restart(target: NodeTarget, observation: Observation) -> bool:
+    """Return whether the operator requested a change that only takes effect at the node's next start."""
+    requested = set(target["asked"])
+    if not is_upstream(observation) and target["keeps_files"]:
+        # The embedded orchestrator reads the list of voters while it runs.
+        requested.discard("voters")
+    return bool(requested)
+
+
+def defer_drift(
+    findings: t.Iterable[Finding],
+    deferred: t.Container[str],
+    observations: t.Mapping[str, Observation],
+    targets: t.Mapping[str, NodeTarget],
+) -> list[Finding]:
+    """Return the findings, with those about the files of `deferred` nodes left to their next start.
+
+    Such findings are dropped for nodes without managed files. Files with too wide permissions remain a finding, because
+    they contain secrets. They are rewritten without a restart.
+    """
+    remaining = []
+    for finding in findings:
+        node = finding["node"]
+        if node and node in deferred and finding["code"] in DRIFT_CODES and not targets[node]["asked"]:
+            if not has_file(observations[node], _paths.START):
+                continue
+            if not _config_drift.too_permissive_files(observations[node], targets[node]["modes"]):
+                finding = defer(finding)
+        remaining.append(finding)
+    return remaining
+
+
+def required_work(
+    findings: t.Iterable[Finding],
+    codes: t.Mapping[str, t.Collection[str]],
+    observations: t.Mapping[str, Observation],
+    scope: t.Container[str],
+    targets: t.Mapping[str, NodeTarget],
+    grace: float,
+    deferred: t.Container[str],
+) -> RequiredWork:
+    """Return the nodes to configure and to restart.
+
+    `codes` has the codes of each node's findings. `deferred` nodes may get new files, but no restart.
+    """
+    repairs = {
+        (finding["repair"], finding["node"])
+        for finding in findings
+        if finding["repairable"] and not finding.get("starting")
+    }
+    configure = {node for node in observations if node in scope and (_catalogue.STAGE_CONFIGURE, node) in repairs}
+    restart = {node for node in observations if node in scope and (_catalogue.STAGE_RESTART, node) in repairs}
+    down, forced = set(), set()
+    for node, observation in observations.items():
+        age, responds_locally = process_age(observation), responds(observation)
+        still_joining = responds_locally and age is not None and age < grace
+        if still_joining and not {"RESTART_PENDING", "DUPLICATE_PROCESS"} & set(codes[node]):
+            restart.discard(node)
+        if node in scope and _failure_detector.is_down(observation):
+            down.add(node)
+        target = targets.get(node)
+        generation = observation["running"]["generation"]
+        same_files = target is None or not target["generation"] or generation == target["generation"]
+        other_code = _config_drift.runs_other_revision(observation, target["revision"] if target else None)
+        if node in configure and node not in deferred and (other_code or not same_files):
+            restart.add(node)
+        if node in restart and same_files and (other_code or set(FORCED_RESTART_CODES) & set(codes[node])):
+            forced.add(node)
+    # If a node runs without joining, or its service keeps failing, a full disk needs space and not another start.
+    not_joining = {node for node in observations if "NOT_CONNECTED" in codes[node]}
+    failing = {node for node in down if observations[node]["service"]["restarts"]}
+    # A stale lock may be the only cause, because root can write to reserved disk space that does not count as free.
+    not_joining |= {node for node in failing if "STALE_LOCK" not in codes[node]}
+    stuck = {node for node in not_joining if _failure_detector.has_full_disk(observations[node])}
+    stuck |= {node for node in observations if _restart_is_futile(codes[node])}
+    configure, restart, down, forced = (nodes - stuck for nodes in (configure, restart, down, forced))
+    return {
+        "configure": sorted(configure),
+        "restart": sorted(restart | down),
+        "down": sorted(down),
+        "forced": sorted(forced),
+    }
+
+
+def _restart_is_futile(codes: t.Collection[str]) -> bool:
+    """Return whether an operator has to intervene before the node can join, however it is configured."""
+    if "PORT_TAKEN" in codes:
+        return True
+    # With other seeds or a relay, the node may join over public addresses.
+    cut_off = "NOT_CONNECTED" in codes and not set(JOIN_CODES) & set(codes)
+    return cut_off and bool(set(OFF_TAILSCALE_CODES) & set(codes))
+
+
+def without_futile_repairs(findings: t.Sequence[Finding]) -> list[Finding]:
+    """Return the findings without the promise of a repair for nodes that a restart would not bring back."""
+    codes: dict[str | None, set[str]] = {}
+    for finding in findings:
+        codes.setdefault(finding["node"], set()).add(finding["code"])
+    remedy = "Resolve the node's other findings first. Until then, a restart would not help, so runs skip the node."
+    updated = []
+    for finding in findings:
+        if finding["repair"] in (_catalogue.STAGE_RESTART, _catalogue.STAGE_CONFIGURE) and _restart_is_futile(
+            codes[finding["node"]]
+        ):
+            finding = {**_findings.without_repair(finding), "remedy": remedy, "first": f"{_catalogue.DIAGNOSE} -l NODE"}
+        updated.append(finding)
+    return updated
+
+
+def remaining_problems(
+    findings: t.Sequence[Finding],
+    state: ClusterState,
+    nodes: t.Sequence[str],
+    without_seeds: t.Mapping[str, str],
+    all_voters: bool,
+    statuses: t.Mapping[str, HealthStatus],
+    quorum_status: HealthStatus,
+) -> dict[str, list[Subject]]:
+    """Return why a run has failed to repair these nodes, as `{sentence: the findings that it mentions}`.
+
+    `without_seeds` has the nodes with too few seeds, and the reasons. `all_voters` means that the run may repair all
+    voters. Only then does it also have to achieve an agreed leader and a spare voter.
+    """
+    # Missing seeds come first, because they explain other problems of their nodes.
+    unresolved: dict[str, list[Subject]] = {
+        f"no seeds were written: {without_seeds[name]}": [] for name in nodes if name in without_seeds
+    }
+    by_node: dict[str | None, list[Finding]] = {}
+    for finding in findings:
+        by_node.setdefault(finding["node"], []).append(finding)
+    for name in nodes:
+        connected = state["nodes"][name]["connected"]
+        blocking = [
+            finding
+            for finding in by_node.get(name, ())
+            if (not connected if finding.get("starting") else finding["repairable"] or finding.get("missed"))
+        ]
+        relevant = blocking if blocking or connected else by_node.get(name, [])
+        codes = ", ".join(dict.fromkeys(finding["code"] for finding in relevant))
+        subjects = [(finding["node"], finding["code"]) for finding in relevant]
+        if not connected:
+            problem = "is not connected" if statuses[name] == "failed" else "is in an unknown state"
+            unresolved[f"{name} {problem}" + (f" ({codes})" if codes else "")] = subjects
+        elif codes:
+            unresolved[f"{name} is connected but needs repair ({codes})"] = subjects
+    quorum = state["quorum"]
+    if not quorum["ok"]:
+        problem = "quorum is lost" if quorum_status == "failed" else "quorum is unknown"
+        unresolved[
+            f"{problem}: {quorum['alive']} of {quorum['voters']} voters confirmed, {quorum['majority']} needed"
+        ] = []
+    elif not state["leader_agreed"] and all_voters and statuses.get(state["leader"] or "") == "unknown":
+        unresolved[f"the leader {state['leader']} could not be verified"] = []
+    elif not state["leader_agreed"] and all_voters:
+        unresolved[f"no agreed leader: {', '.join(state['leaders_seen']) or 'no node reports one'}"] = []
+    for finding in by_node.get(None, ()):
+        if (finding["repairable"] or finding.get("missed")) and (all_voters or finding["code"] not in VOTER_CODES):
+            unresolved[f"cluster: {finding['code']}"] = [(None, finding["code"])]
+    return unresolved
+
+
+def with_problems(findings: t.Iterable[Finding], unresolved: t.Mapping[str, t.Iterable[Subject]]) -> list[Finding]:
+    """Return the findings, each with the problem that mentions it. `unresolved` comes from `remaining_problems`."""
+    problem_of = {subject: problem for problem, subjects in unresolved.items() for subject in subjects}
+    marked: list[Finding] = []
+    for finding in findings:
+        problem = problem_of.get((finding["node"], finding["code"]))
+        marked.append({**finding, "problem": problem} if problem else finding)
+    return marked

@@ -1,0 +1,121 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Report the nodes that runs skip: those in maintenance, and those without an orchestrator of their own.
+
+All functions are pure.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._findings import _catalogue, _findings
+from .._findings._findings import Finding
+from .._observation._facts import Observations, reported_node_id, responds
+from . import _protection
+
+QUORUM_CODES = ("QUORUM_AT_RISK", "QUORUM_UNKNOWN")
+# While this file exists on a node, its keeper does not restart a hung orchestrator.
+KEEPER_MAINTENANCE_FILE = "/etc/ringrift/maintenance"
+
+
+def same_machine(observations: Observations) -> dict[str, Finding]:
+    """Return findings for entries that point to another node's machine. `observations` must be in the file's order."""
+    machines: dict[tuple[str, str], list[str]] = {}
+    for name, observation in observations.items():
+        # Containers on one host have the same boot ID.
+        if observation["boot_id"] and observation["pid_namespace"]:
+            machines.setdefault((str(observation["boot_id"]), str(observation["pid_namespace"])), []).append(name)
+    findings = {}
+    for names in machines.values():
+        first_observation = observations[names[0]]
+        likely_owners = (reported_node_id(first_observation), first_observation["identity"]["effective"], names[0])
+        owner = next(name for name in likely_owners if name in names)
+        for name in names:
+            if name != owner:
+                evidence = [f"{name} and {owner} point to the same machine, which is {owner}"]
+                findings[name] = _findings.make("SAME_MACHINE", name, evidence)
+    return findings
+
+
+def started_elsewhere(observations: Observations) -> dict[str, Finding]:
+    """Return findings for nodes whose orchestrator responds but is not among their processes, as in a container."""
+    evidence = ["an orchestrator responds on the node, but is not among the node's processes"]
+    return {
+        name: _findings.make("STARTED_ELSEWHERE", name, evidence)
+        for name, observation in observations.items()
+        if responds(observation)
+        and not observation["port_owner"]
+        and not observation["running"]["pid"]
+        and not {"daemons", "processes"} & set(observation["errors"])
+    }
+
+
+def no_orchestrator(name: str, path: str, is_voter: bool) -> Finding:
+    """Return the finding for a node that has no orchestrator at `path`."""
+    evidence = [f"no orchestrator was found at {path}; `orchestrator_source: git` or `local` installs yours"]
+    evidence += ["it is a voter, so it raises the quorum size without voting"] if is_voter else []
+    return _findings.make("NO_ORCHESTRATOR", name, evidence, severity="high" if is_voter else None)
+
+
+def with_maintenance(
+    findings: t.Sequence[Finding],
+    maintenance: t.Mapping[str, str],
+    missing_voters: t.Collection[str],
+    observations: Observations,
+) -> list[Finding]:
+    """Replace the findings of each node in maintenance with a single MAINTENANCE finding."""
+    voters_in_maintenance = {*missing_voters} & {*maintenance}
+    reported = []
+    for finding in findings:
+        if finding["node"] in maintenance:
+            continue
+        needs_those_voters = (
+            finding["code"] in QUORUM_CODES
+            and voters_in_maintenance
+            and (voters_in_maintenance == missing_voters or not finding["repairable"])
+        )
+        reported.append(
+            _end_maintenance(finding, voters_in_maintenance, missing_voters) if needs_those_voters else finding
+        )
+    for name, reason in maintenance.items():
+        codes = sorted({finding["code"] for finding in findings if finding["node"] == name})
+        evidence = [reason, f"suppressed findings: {', '.join(codes)}"] if codes else [reason]
+        if name in observations and _protection.detects_hangs(observations[name]):
+            reported.append(_maintenance_with_keeper(name, evidence))
+        else:
+            reported.append(_findings.make("MAINTENANCE", name, evidence))
+    return reported
+
+
+def _maintenance_with_keeper(name: str, evidence: t.Sequence[str]) -> Finding:
+    """Return the MAINTENANCE finding for a node whose keeper detects hangs, which `p2p_maintenance` does not stop."""
+    create = f"ansible NODE -b -m file -a 'path={KEEPER_MAINTENANCE_FILE} state=touch'"
+    # The console prints only the evidence of a finding that is not the next step, so that has the command, too.
+    warning = [
+        f"the keeper still restarts a hung orchestrator on the node, unless {KEEPER_MAINTENANCE_FILE} exists there",
+        f"to create that file, run `{_findings.with_node_names(create, [name])}`",
+    ]
+    remedy = (
+        f"To keep the keeper from restarting a hung orchestrator, create {KEEPER_MAINTENANCE_FILE} on the node. When "
+        "maintenance is finished, delete that file, remove the node's `p2p_maintenance` and run again."
+    )
+    return _findings.make("MAINTENANCE", name, [*evidence, *warning], remedy=remedy, first=create)
+
+
+def _end_maintenance(
+    finding: Finding, voters_in_maintenance: t.Collection[str], missing_voters: t.Collection[str]
+) -> Finding:
+    """Adapt a quorum finding that no run can resolve, because missing voters are in maintenance.
+
+    The finding does not fail the run if all missing voters are in maintenance.
+    """
+    remedy = f"Take a voter out of maintenance: {', '.join(sorted(voters_in_maintenance))}. Then run again."
+    manual = _findings.without_repair(finding)
+    return {
+        **manual,
+        "missed": voters_in_maintenance != missing_voters,
+        "first": _catalogue.STABILIZE,
+        "remedy": remedy,
+    }

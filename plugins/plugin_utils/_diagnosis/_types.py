@@ -1,0 +1,141 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The types of a diagnosis, and of its inputs other than the cluster, its plan and the observations."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._cluster.view import ClusterState, StabilityResult, StateSummary
+from .._base._changes import TaskFailure
+from .._findings._findings import Finding
+from .._node_files import _firewall
+from .._node_files import _types as _node_files
+from .._observation._facts import Views
+from .._observation._status import HealthStatus
+
+
+class NodeTarget(_node_files.DesiredFiles):
+    """The desired state of a node."""
+
+    # Settings that the operator requested and the node does not have yet. They justify a restart.
+    asked: list[str]
+    # Whether new files can be written while the old process runs, because every startup method would use them.
+    keeps_files: bool
+
+
+class DiagnosisContext(t.NamedTuple):
+    """The inputs of a diagnosis other than the observations. Reasons are sentences for the operator.
+
+    The field names are also keys of the `settings` argument of the filter `cluster_diagnosis`.
+    """
+
+    # The nodes that this run may change. None means all.
+    scope: t.Collection[str] | None = None
+    targets: t.Mapping[str, NodeTarget] = {}
+    unreachable: t.Mapping[str, TaskFailure] = {}
+    # {node: why its response is not a valid observation}
+    invalid: t.Mapping[str, str] = {}
+    # {node: since when it has been unreachable}, for nodes that have been unreachable for a long time.
+    lost_long: t.Mapping[str, str] = {}
+    # The views of voters outside the scope.
+    views: Views = {}
+    # The result of a second check of who leads, if there was one.
+    leaders: StabilityResult | None = None
+    disable_rivals: bool = False
+    reset_leader: bool = False
+    token_given: bool = False
+    # {node: why its firewall is not active}
+    unfiltered: t.Mapping[str, _firewall.InactiveFirewall | None] = {}
+    # {node: why it is in maintenance}
+    maintenance: t.Mapping[str, str] = {}
+    # {node without an orchestrator: the path where it should be}
+    bare: t.Mapping[str, str] = {}
+    # HOSTS_FILE_OLDER, if the voters have a newer hosts file.
+    older_hosts_file: t.Sequence[Finding] = ()
+    # {node that runs skip: the finding with the reason}
+    left_alone: t.Mapping[str, Finding] = {}
+    # At the end of a run: {node: why it could not be started}, and {node: the jobs for which it was skipped}.
+    not_started: t.Mapping[str, str] = {}
+    busy: t.Mapping[str, str] = {}
+    # Why runs are paused, and why this one does nothing.
+    paused: t.Sequence[str] = ()
+    refused: t.Sequence[str] = ()
+
+
+class RequiredWork(t.TypedDict):
+    """The nodes that a run should work on."""
+
+    configure: list[str]
+    restart: list[str]
+    # The nodes in `restart` that run no orchestrator.
+    down: list[str]
+    # The nodes that must restart although their configuration does not change.
+    forced: list[str]
+
+
+class GpuCount(t.TypedDict):
+    """The GPUs of a node, or of several."""
+
+    total: int
+    ready: t.Annotated[int, "those that can work"]
+    without_job: t.Annotated[int, "those of them that have nothing to do"]
+    unknown: t.NotRequired[t.Annotated[int, "those that could not be checked"]]
+
+
+class _NodeDiagnosis(t.TypedDict):
+    connected: bool
+    status: HealthStatus
+    # The codes of its findings.
+    findings: list[str]
+
+
+class NodeDiagnosis(_NodeDiagnosis, total=False):
+    # Its trainings survive a restart.
+    keeps_jobs: bool
+    # It recovers from a crash and a hang by itself. Missing if that is unknown.
+    protected: bool
+    gpus: GpuCount
+    acts_as_leader: bool
+    # The probes that gave no result. The key is missing if the node was not checked at all.
+    failed_probes: list[str]
+
+
+class _Unevaluated(t.TypedDict, total=False):
+    # False if an error prevented the diagnosis. Otherwise the key is missing.
+    evaluated: bool
+
+
+class _Conclusions(_Unevaluated):
+    findings: list[Finding]
+    quorum_status: HealthStatus
+    work: RequiredWork
+    # The reasons why the run has failed to repair the cluster.
+    problems: list[str]
+    # There are neither problems nor findings of severity high or critical.
+    healthy: bool
+    nodes: dict[str, NodeDiagnosis]
+
+
+class Diagnosis(_Conclusions):
+    """The findings, the state of the cluster, and the work that follows from them."""
+
+    state: ClusterState
+
+
+class DiagnosisSummary(_Conclusions):
+    """A diagnosis without the state of single nodes, which is large. The stages after the evaluation get this."""
+
+    state: StateSummary
+
+
+def no_work() -> RequiredWork:
+    """Return the work of a run that changes no node."""
+    return {"configure": [], "restart": [], "down": [], "forced": []}
+
+
+def summarize(diagnosis: Diagnosis) -> DiagnosisSummary:
+    """Return the diagnosis without the state of single nodes."""
+    state = {key: value for key, value in diagnosis["state"].items() if key != "nodes"}
+    return t.cast(DiagnosisSummary, {**diagnosis, "state": state})

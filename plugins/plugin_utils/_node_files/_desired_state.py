@@ -1,0 +1,595 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Compute the desired state of a node: its files, its service and its releases.
+
+This module is pure, except that it reads the collection's roles.
+"""
+
+from __future__ import annotations
+
+import functools
+import json
+import typing as t
+
+from ...module_utils._generation import original_command
+from ...module_utils._generation.entries import FileEntry
+from ...module_utils._locks.content import CLAIM, ORCHESTRATOR_LOCK
+from ...module_utils._node import firewall, hosts_digest
+from ...module_utils._node import secrets as _secrets
+from ...module_utils._node.command import SERVICE_NAME
+from ...module_utils._observation import process
+from ...module_utils._observation.probe_runner import STARTUP_PROBES
+from ...module_utils._observation.schema import Observation
+from ...module_utils._service import job_processes
+from ...module_utils._starts import managed_options
+from .._base._node_plan import NodePlan
+from .._hosts_file import _host_entry
+from .._observation._facts import file_digest, file_mode, has_file
+from . import (
+    _bundle,
+    _drop_in,
+    _earlier_release,
+    _firewall,
+    _original_command,
+    _original_startup,
+    _paths,
+    _rendering,
+    _saved_command,
+    _source_tree,
+)
+from ._node_settings import DEFAULT_PYTHON, keeps_unit
+from ._source_tree import PackedRelease
+from ._types import (
+    CheckoutArguments,
+    Generation,
+    LockArguments,
+    NodeSettings,
+    ProcessDependencies,
+    ReleaseArguments,
+    ServiceControl,
+    StartOptions,
+)
+
+ON_START_HOOK = f"if [ -x {_paths.ON_START} ]; then\n    {_paths.ON_START} || true\nfi\n"
+# The prefix of each generation's identity, with systemd and in containers. It has to change whenever
+# `DesiredNode.depends_on` covers different values. Nodes with an older prefix are then not restarted for the new
+# identity. Instead, their running process is compared with the settings.
+IDENTITY_PREFIX, CONTAINER_IDENTITY_PREFIX = "4-", "5-"
+# The errors that can occur while a node's release is prepared.
+RELEASE_ERRORS = (_bundle.BundleError, _source_tree.SourceError)
+
+
+class DesiredNode:
+    """The desired state of a node with RingRift's orchestrator. `_node_kinds` lists the other kinds."""
+
+    embedded = False
+    # The file with the managed variables.
+    variables_path = original_command.SETTINGS
+
+    def __init__(
+        self,
+        name: str,
+        settings: NodeSettings,
+        plan: NodePlan,
+        observation: Observation,
+        hosts_content: str,
+        deployment: PackedRelease | None = None,
+        rewrite: bool = False,
+    ) -> None:
+        """Prepare the node.
+
+        `plan` is its part of the cluster plan. `deployment` is the release that `_source_release` has made if `source`
+        is `git` or `local`. With `rewrite`, all files are written, even if those on the node could be kept.
+        """
+        self.name, self.plan, self.observation = name, plan, observation
+        self.hosts_content, self.rewrite = hosts_content, rewrite
+        node_python = observation["python"]
+        if rewrite and settings["python"] == node_python["in_use"]:
+            # New files use the stable path of the interpreter, instead of the one in the old files.
+            settings = t.cast(NodeSettings, {**settings, "python": node_python["executable"]})
+        self.settings = settings
+        self.deployment = deployment
+        self.software = observation["orchestrator"]
+        self.systemd = settings["service_manager"] == "systemd"
+        self.identity_prefix = IDENTITY_PREFIX if self.systemd else CONTAINER_IDENTITY_PREFIX
+        # RingRift's orchestrator runs with the node's original command. With systemd, its unit is kept too.
+        self.keeps_unit = keeps_unit(settings)
+        self.code_update = settings["update_to"]
+        self.update_due = self.code_update is not None and self.code_update["due"]
+        self.update_refusal = self.code_update["refusal"] if self.code_update else None
+        # The operator's secret variables. They are sent and stored like the other secrets.
+        self.secret_environment = {
+            name: value for name, value in settings["environment"].items() if not _secrets.may_show(name, str(value))
+        }
+        self.secret_owner = settings["user"]
+
+        # The link to the active release.
+        self.current = f"{settings['path']}/current"
+        self.current_folder = self.software["folder"] or self.software["path"] or settings["path"]
+        # With `present`, the node may already run a release. It keeps that release.
+        self.runs_release = bool(self.deployment) or (
+            settings["source"] == "present" and self.current_folder == self.current and bool(self.software["release"])
+        )
+
+        self.allowed = settings["allowed"]
+        # Without systemd, the machine is a provider's container, and can't have a firewall.
+        can_filter = self.systemd and _firewall.has_nft(observation)
+        self.has_firewall = bool(self.allowed and not self.allowed.unknown) and can_filter
+        # The keeper adopts jobs, so that they survive a restart. But RingRift's orchestrator kills every process that
+        # looks like a job, and the keeper itself can look like one, for example if Python is /home/trainer/bin/python.
+        self.looks_like_job = job_processes.kind_of([self.python(), _paths.KEEPER, _paths.START]) is not None
+        self.has_keeper = not self.systemd or (self.keeps_unit and not self.looks_like_job)
+        self.original_startup = _original_startup.read_original_startup(observation)
+
+    def python(self) -> str:
+        """Return the interpreter that runs the collection's own programs."""
+        python = self.observation["python"]
+        return str((None if self.rewrite else python["in_use"]) or python["executable"] or DEFAULT_PYTHON)
+
+    # --- how the orchestrator starts ---
+
+    def start(self) -> StartOptions:
+        """Return how the orchestrator is started, without its seeds and relays."""
+        port = self.plan["advertise_port"]
+        return {"arguments": _original_command.arguments(self.settings, self.observation, self.original_startup, port)}
+
+    def _working_directory(self) -> str:
+        """Return the working directory. The original one is kept, because it contains the orchestrator's state."""
+        return self.current if self.runs_release else self.original_startup["directory"] or self.settings["path"]
+
+    def state_dir(self) -> str | None:
+        """Return the folder of the orchestrator's state if a release changes the working directory that has it."""
+        if not self.deployment or _original_command.STATE_DIR_VARIABLE in self.original_startup["environment"]:
+            return None
+        folder = self.original_startup["directory"] or self.settings["path"]
+        if folder == self.current and self.software["release"]:
+            folder = f"{self.settings['path']}/releases/{self.software['release']}"
+        return f"{folder}/p2p_state"
+
+    def written_paths(self) -> list[str]:
+        """Return the paths that the orchestrator writes to. It can't start if another user owns one of them."""
+        configured = {**self.original_startup["environment"], **self.settings["environment"]}.get(
+            _original_command.STATE_DIR_VARIABLE
+        )
+        state = str(configured or self.state_dir() or f"{self._working_directory()}/p2p_state")
+        data, locks, logs = self.data_folders()
+        return [data, locks, logs, f"{locks}/{CLAIM}", f"{locks}/{ORCHESTRATOR_LOCK}", state, f"{state}/*.db"]
+
+    def data_folders(self) -> list[str]:
+        """Return the folders for data, locks and logs."""
+        return [f"{self.settings['path']}/{name}" for name in ("data", "data/coordination", "logs")]
+
+    def environment(self) -> dict[str, str]:
+        """Return the managed variables and the operator's, without seeds and secrets."""
+        folder = self.current if self.runs_release else _original_command.new_folder(self.settings, self.observation)
+        variables = _original_command.environment(
+            self.name, self.settings, self.plan, self.observation, folder=folder, state_dir=self.state_dir()
+        )
+        return {name: value for name, value in variables.items() if name not in self.secret_environment}
+
+    # --- the firewall ---
+
+    def missing_firewall(self) -> _firewall.InactiveFirewall | None:
+        """Return why the requested firewall is not active."""
+        return _firewall.why_inactive(self.settings, self.observation, self.generation["generation"])
+
+    def _has_rejected_firewall_rules(self) -> bool:
+        """Return whether the node has inactive rules from an earlier release, which nft 1.1.2 and later reject."""
+        if not self.has_firewall or self.observation["firewall"]:
+            return False
+        rules = next(entry for entry in self._rendered() if entry["path"] == firewall.RULES_FILE)
+        return file_digest(self.observation, firewall.RULES_FILE) != _rendering.digest_of(rules)
+
+    # --- the service, releases and locks, for the modules that work on the node ---
+
+    def service(self) -> ServiceControl:
+        """Return how the service is controlled."""
+        return {
+            "name": SERVICE_NAME,
+            "manager": "systemd" if self.systemd else "on_start",
+            "supervisor_command": [],
+            "supervisor_start_command": [],
+            "port": int(self.settings["port"]),
+        }
+
+    def releases_to_install(self) -> list[ReleaseArguments]:
+        """Return the arguments of `orchestrator_release` for each release that the node lacks."""
+        settings, deployment = self.settings, self.deployment
+        if self.files_are_current or not deployment or self.software["release"] == deployment["release"]:
+            return []
+        return [
+            {
+                "root": settings["path"],
+                "release": deployment["release"],
+                "bundle": deployment["path"],
+                "sha256": deployment["sha256"],
+                "launcher": False,
+                "owner": settings["user"],
+                "shared": list(settings["shared_paths"]),
+                "interpreter": settings["python"],
+                "requirements": list(settings["requirements_files"]),
+            }
+        ]
+
+    def checkout_update(self) -> CheckoutArguments | None:
+        """Return the arguments of `orchestrator_checkout`, or None if the checkout is not updated."""
+        if not (self.code_update and self.update_due):
+            return None
+        return {
+            "path": self.settings["path"],
+            "revision": self.code_update["revision"],
+            "reference": self.code_update["reference"],
+            "interpreter": self.settings["python"],
+            "pythonpath": self.original_startup["environment"].get("PYTHONPATH"),
+            "requirements": list(self.settings["requirements_files"]),
+        }
+
+    def stale_locks(self) -> LockArguments | None:
+        """Return the arguments of `stale_locks`, or None if no lock is stale."""
+        if not any(lock["verdict"] == "stale" for lock in self.observation["locks"]):
+            return None
+        settings = self.settings
+        arguments: LockArguments = {
+            "coordination_dir": f"{settings['path']}/data/coordination",
+            "logs_dir": f"{settings['path']}/logs",
+            "port": int(settings["port"]),
+            "quarantine_dir": _paths.QUARANTINE,
+        }
+        if settings["stale_lock_paths"]:
+            arguments["paths"] = list(settings["stale_lock_paths"])
+        return arguments
+
+    # --- reasons to skip the node ---
+
+    def refusals(self) -> list[str]:
+        """Return why the node is skipped, one sentence for each reason."""
+        path_error = _host_entry.validate_path(self.settings["path"])
+        reasons = [f"its path {path_error}"] if path_error else []
+        errors = self.observation["errors"]
+        failed_probes = "; ".join(f"{probe}: {errors[probe]}" for probe in STARTUP_PROBES if probe in errors)
+        if failed_probes:
+            reasons.append(
+                f"it is unknown how its orchestrator runs, because a probe failed ({failed_probes}); run again"
+            )
+        if self.update_refusal:
+            reasons.append(f"its code can't be updated: {self.update_refusal}")
+        has_deployment = self.deployment and self.software["release"] == self.deployment["release"]
+        reports_changes = self.settings["local_changes"] == "report" and self.software["dirty"]
+        if self.deployment and reports_changes and not (has_deployment and self.current_folder == self.current):
+            changed = ", ".join(self.software["changes"])
+            reasons.append(
+                f"tracked files below {self.current_folder} are changed on the node ({changed}), and "
+                f"{self.deployment['release']} would run without these changes: commit them to the deployed source, "
+                "or deploy anyway with orchestrator_local_changes=leave, or keep the node's code with "
+                "orchestrator_source=present"
+            )
+        return reasons
+
+    # --- files ---
+
+    def secrets(self) -> list[FileEntry]:
+        """Return the files that hold secrets."""
+        entries: list[FileEntry] = [
+            {"path": path, "secret": secret, "owner": self.settings["user"]}
+            for path, secret in self.shared_secrets().items()
+            if secret
+        ]
+        # The unit of an earlier release does not start without this file.
+        needed = self.keeps_unit and self.observation["written"]["files"].get(_paths.SECRETS)
+        if self.secret_environment or needed:
+            environment = t.cast(t.Dict[str, str], self.secret_environment)
+            entries.append({"path": _paths.SECRETS, "environment": environment, "owner": self.secret_owner})
+        return entries
+
+    def shared_secrets(self) -> dict[str, str | None]:
+        """Return the secrets that all nodes share, keyed by path."""
+        return {_paths.TOKEN: self.settings["cluster_token"]}
+
+    def _rendered(self) -> list[FileEntry]:
+        start, environment, command = self.start(), self.environment(), None
+        if not self.embedded:
+            overridden = sorted({*managed_options.option_names(start["arguments"]), *environment})
+            command = _original_command.command(self.settings, self.observation, self.original_startup, overridden)
+        layout = _rendering.Layout(
+            name=self.name,
+            settings=self.settings,
+            plan=self.plan,
+            start=start,
+            environment=environment,
+            variables_path=self.variables_path,
+            has_secret_variables=bool(self.secret_environment),
+            data_folders=self.data_folders(),
+            python=self.python(),
+            command=command,
+            unit_settings=self.original_startup["unit_settings"],
+            embedded=self.embedded,
+            systemd=self.systemd,
+            keeps_unit=self.keeps_unit,
+            has_keeper=self.has_keeper,
+            has_firewall=self.has_firewall,
+        )
+        return _rendering.files(layout, self.observation)
+
+    def _links(self) -> list[FileEntry]:
+        unit = _drop_in.persistent_unit(self.observation) if self.keeps_unit else None
+        links = [(_paths.ENABLED_LINK, unit or _paths.UNIT)] if self.systemd else []
+        release = self.release(keeps_other_files=False)
+        links += [(self.current, f"releases/{release}")] if release else []
+        return [{"path": path, "link": target} for path, target in links]
+
+    def _seed_edits(self) -> list[FileEntry]:
+        """Return the edits of seed lists in source files.
+
+        A release is never edited, because its digest would change. In a checkout that gets updates, an edit would be
+        lost. In both cases the seeds on the command line and in the environment are enough, because they are dialled
+        first.
+        """
+        peers = self.plan["peers"]
+        if self.runs_release or self.code_update or self.software["self_updating"] or not peers:
+            return []
+        return [{"path": path, "seeds": list(peers)} for path in dict.fromkeys(self.files_with_seeds())]
+
+    def files_with_seeds(self) -> list[str]:
+        """Return the source files with editable seed lists."""
+        literals = self.observation["seeds"]["literals"]
+        return [literal["file"] for literal in literals if not literal["refusal"]]
+
+    def _modes(self) -> dict[str, str]:
+        """Return the most permissive mode for each file that holds secrets."""
+        return {self.variables_path: "0640", **{entry["path"]: "0600" for entry in self.secrets()}}
+
+    def release(self, keeps_other_files: bool) -> str | None:
+        """Return the release to run. `keeps_other_files` is set if no other file is rewritten."""
+        return (self.deployment or self.software)["release"] if self.runs_release else None
+
+    def _identity(self, release: str | None) -> str:
+        """Return the identity of the generation."""
+        return (
+            self.identity_prefix
+            + _rendering.digest(json.dumps(self.depends_on(release), sort_keys=True, default=str))[:14]
+        )
+
+    def depends_on(self, release: str | None) -> ProcessDependencies:
+        """Return the values that the running process depends on."""
+        settings, plan = self.settings, self.plan
+        return {
+            "start": [None, settings["port"], plan["advertise_host"], self.start()],
+            "environment": self.environment(),
+            "manager": [
+                settings["service_manager"],
+                settings["user"],
+                settings["restart_seconds"],
+                settings["stop_seconds"],
+                settings["watchdog_seconds"],
+            ],
+            # Earlier releases had the settings of a replaced unit here.
+            "limits": [settings["sandbox"], self.has_firewall, []],
+            "locks": settings["stale_lock_paths"],
+            "secrets": [[entry["path"], _rendering.digest_of(entry)] for entry in self.secrets()],
+            "release": release,
+            "hosts_file": plan["hosts_digest"],
+            # The hosts file is read at each start, and only its voters matter.
+            "voters": plan["voters"],
+        }
+
+    @functools.cached_property
+    def files_are_current(self) -> bool:
+        """Whether the files on the node can be kept, because they have the desired effect and are unmodified."""
+        return self._has_desired_effect() or any(
+            self._with_plan({**self.plan, **before})._has_desired_effect()
+            for before in (*self.plan["before_overlay"], *self.plan["before_failover"])
+        )
+
+    def _has_desired_effect(self) -> bool:
+        written = self.observation["written"]
+        generation = written["generation"]
+        if not generation or self.rewrite or self.update_due or self._files_changed(written["files"]):
+            return False
+        if self._has_rejected_firewall_rules():
+            return False
+        is_current = generation.startswith(self.identity_prefix)
+        if is_current and not self.embedded and not has_file(self.observation, original_command.PATH):
+            return False
+        release = self.release(keeps_other_files=True)
+        if is_current:
+            return bool(generation == self._identity(release))
+        if self.observation["running"]["generation"] != generation:
+            return False
+        if release and release != self.software["release"]:
+            return False
+        desired = _earlier_release.DesiredProcess(
+            name=self.name,
+            settings=self.settings,
+            plan=self.plan,
+            arguments=self.start()["arguments"],
+            secrets=self.secrets(),
+            embedded=self.embedded,
+            has_firewall=self.has_firewall,
+            has_secret_variables=bool(self.secret_environment),
+        )
+        return not _earlier_release.differences(desired, self.observation)
+
+    def _files_changed(self, written: t.Mapping[str, str | None]) -> bool:
+        """Return whether files differ from what was `written`, or have modes that are too permissive."""
+        # The unit of an earlier release, and the files that it reads, now count as the node's original ones.
+        operator_owned = (
+            (_paths.UNIT, _paths.NODE_CONF, _original_startup.LEGACY_DROP_IN_PATH) if self.keeps_unit else ()
+        )
+        if any(
+            file_digest(self.observation, path) != sha256
+            for path, sha256 in written.items()
+            if path not in operator_owned
+        ):
+            return True
+        # The first release, which had no such lock guard, wrote world-readable variables.
+        return _paths.LOCK_GUARD in written and any(
+            int(file_mode(self.observation, path) or "0", 8) & ~int(mode, 8) for path, mode in self._modes().items()
+        )
+
+    def files_to_correct(self) -> list[str]:
+        """Return the files that an earlier release wrote incorrectly. They are rewritten even if others are kept."""
+        written = self.observation["written"]["files"]
+        removed = not self.systemd and _paths.SUPERVISORCTL in written and written[_paths.SUPERVISORCTL] is None
+        wrong_command = not self.embedded and _saved_command.needs_correction(self.observation)
+        return [original_command.PATH] * wrong_command + [_paths.SUPERVISORCTL] * removed
+
+    def awaits_restart(self) -> bool:
+        """Return whether a run of one of the first releases has written a unit that has never been started.
+
+        Such a run always restarted the node next, so it must have been killed before that. Later releases also write
+        files that can wait for the next start. Their generations have a prefix.
+        """
+        written = self.observation["written"]
+        generation, files = written["generation"], written["files"]
+        next_start = self.observation["next_start"]
+        return bool(
+            generation
+            and "-" not in generation
+            and self.observation["running"]["pid"]
+            and files.get(_paths.UNIT)
+            and next_start["location"] == _paths.UNIT
+            and all(file_digest(self.observation, path) == sha256 for path, sha256 in files.items())
+        )
+
+    def requested_changes(self) -> list[str]:
+        """Return the requested changes that the node lacks. They are a reason to change even a connected node."""
+        changes = ["update"] if self.update_due else []
+        if self.deployment and self.deployment["release"] != self.software["release"]:
+            changes.append("source")
+        generation = self.observation["running"]["generation"]
+        if generation is None:
+            # Nodes with another token would not admit those that get this one.
+            token = process.fingerprint((self.settings["cluster_token"] or "").partition("\n")[0])
+            lacks_token = self.embedded and token not in (None, self.observation["token"]["fingerprint"])
+            changes += ["restart"] * self.awaits_restart()
+            return changes + self.settings["unmet"] + ["cluster_token"] * lacks_token
+        changes += ["corrections"] if self.files_to_correct() else []
+        # The managed files started it, and their identity covers everything that the process depends on.
+        return changes + (["settings"] if generation != self.generation["generation"] else [])
+
+    def files_may_wait(self) -> bool:
+        """Return whether new files can be written while the old process keeps running, for its next start.
+
+        They can't if something other than the service would start it, or if the code changes, because jobs use it too.
+        """
+        running, service = self.observation["running"], self.observation["service"]
+        belongs_to_service = any(
+            candidate["pid"] == running["pid"] and candidate["service"] for candidate in self.observation["processes"]
+        )
+        has_managed_startup = service["manager"] == "systemd" or bool(running["generation"])
+        return belongs_to_service and has_managed_startup and not (self.update_due or self.deployment)
+
+    def is_applied(self) -> bool:
+        """Return whether the node already has everything that affects its process."""
+        target = self.generation["target"]
+        has_release = self.software["release"] == target["release"] and not self.update_due
+        return has_release and all(
+            file_digest(self.observation, path) == sha256
+            for path, sha256 in target["files"].items()
+            if path in _paths.MANAGED and path != firewall.MEMBERS_FILE
+        )
+
+    def rewritten(self, plan: NodePlan) -> DesiredNode:
+        """Return a copy with this plan that writes all files, for a node that is restarted anyway."""
+        return self._with_plan({**plan, "coordinator": self.plan["coordinator"]}, rewrite=True)
+
+    def _with_plan(self, plan: NodePlan, rewrite: bool = False) -> DesiredNode:
+        return type(self)(
+            self.name, self.settings, plan, self.observation, self.hosts_content, self.deployment, rewrite
+        )
+
+    @functools.cached_property
+    def generation(self) -> Generation:
+        """All files of the node. If its files can be kept, only the hosts file and what depends on it.
+
+        The identity doesn't cover the rest of the hosts file, edits of other programs' files, seeds and relays.
+        Connected nodes use new seeds after their next start, and other nodes are restarted anyway. Raises ValueError if
+        a setting can't be written.
+        """
+        settings, files_are_current = self.settings, self.files_are_current
+        rendered, secrets, links = self._rendered(), self.secrets(), self._links()
+        release = self.release(files_are_current)
+        generation = (self.observation["written"]["generation"] if files_are_current else None) or self._identity(
+            release
+        )
+        for entry in rendered:
+            if entry["path"] == self.variables_path:
+                entry["content"] = f"{entry['content']}RINGRIFT_P2P_GENERATION={generation}\n"
+        managed_paths = {entry["path"] for entry in [*rendered, *links, *secrets]}
+        if files_are_current:
+            rendered, secrets, links = [entry for entry in rendered if entry["path"] in self.files_to_correct()], [], []
+        hosts_path = f"{settings['path']}/config/distributed_hosts.yaml"
+        hosts_file: FileEntry = {
+            "path": hosts_path,
+            "content": self.hosts_content,
+            "mode": "0644",
+            "owner": settings["user"],
+        }
+        # The members are not part of the identity, so that no node restarts for a new member.
+        members = [_rendering.firewall_members(self.allowed).copy()] if self.has_firewall else []
+        files = [*rendered, hosts_file, *members]
+        digests = self._digests([*files, *secrets])
+        if original_command.PATH in self.files_to_correct():
+            # Its digest never leaves the node, so any value reports it as different.
+            digests[original_command.PATH] = "corrected"
+        startup_edits, remove = _original_startup.disable_other_startups(
+            self.observation,
+            [] if self.systemd else settings["on_start_hooks"],
+            ON_START_HOOK,
+            {hosts_path, firewall.MEMBERS_FILE, *managed_paths},
+            self.plan["coordinator"],
+            self.keeps_unit,
+        )
+        kept = {*managed_paths, *digests}
+        unneeded = [path for path in _paths.OPTIONAL if path not in kept and has_file(self.observation, path)]
+        return {
+            "generation": generation,
+            # The checkout comes first, because it is most likely to fail.
+            "files": [
+                *self._checkout_entries(),
+                *files,
+                *links,
+                *startup_edits,
+                *self._seed_edits(),
+                *self._node_name_edit(),
+            ],
+            "secrets": [entry["path"] for entry in secrets],
+            "remove": remove + ([] if files_are_current else unneeded),
+            "target": {
+                "files": digests,
+                "modes": {} if files_are_current else self._modes(),
+                "generation": generation,
+                "release": release,
+                "revision": self.code_update["revision"] if self.code_update else None,
+            },
+        }
+
+    def _node_name_edit(self) -> list[FileEntry]:
+        """Return the edit that restores the node's name for RingRift's watchdogs, if an earlier release removed it."""
+        written = self.observation["written"]["files"]
+        if self.files_are_current or self.systemd or self.embedded or _paths.NODE_CONF not in written:
+            return []
+        return [{"path": _paths.NODE_CONF, "at_end": f"NODE_ID={self.name}\n"}]
+
+    def _checkout_entries(self) -> list[FileEntry]:
+        update = self.code_update
+        if not (update and self.update_due):
+            return []
+        return [{"path": self.settings["path"], "revision": update["revision"], "branch": update["branch"]}]
+
+    def _digests(self, files: t.Iterable[FileEntry]) -> dict[str, str]:
+        """Return the desired digest of each file."""
+        digests = {
+            entry["path"]: _rendering.digest_of(entry) for entry in files if not _rendering.has_deferred_content(entry)
+        }
+        hosts_file = self.observation["hosts_file"]
+        path, own_digest = hosts_file["path"], hosts_file["own_sha256"]
+        if path is None or path not in digests or not own_digest:
+            return digests
+        if hosts_file["sha256"] == digests[path] or own_digest == hosts_digest.digest_for(
+            self.name, self.hosts_content
+        ):
+            # Corrections for other nodes are not a reason to write the hosts file.
+            del digests[path]
+        return digests

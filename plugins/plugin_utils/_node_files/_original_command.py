@@ -1,0 +1,143 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide what the start script adds to the original command of RingRift's orchestrator. Pure.
+
+The script runs that command with the managed options appended, and the command reads the managed variables last.
+"""
+
+from __future__ import annotations
+
+import posixpath
+
+from ...module_utils._generation import original_command
+from ...module_utils._generation.entries import FileEntry, OrchestratorCommand
+from ...module_utils._node import secrets
+from ...module_utils._node.command import SERVICE_NAME
+from ...module_utils._observation.schema import Observation
+from ...module_utils._release.installed import SCRIPT
+from ...module_utils._starts.mechanisms import COORDINATOR_VARIABLE
+from .._base._node_plan import NodePlan
+from . import _original_startup, _saved_command
+from ._types import NodeSettings, OriginalStartupSummary
+
+STATE_DIR_VARIABLE = "RINGRIFT_P2P_STATE_DIR"
+# These variables are kept once they are set. Without them, a node would lose its state or become a second leader.
+PERSISTENT_VARIABLES = (
+    "RINGRIFT_CONSENSUS_MODE",
+    "RINGRIFT_RAFT_ENABLED",
+    STATE_DIR_VARIABLE,
+    _saved_command.CORRECTED_VARIABLE,
+)
+_NO_ZOMBIE_CHECK = "--no-zombie-check"
+
+
+def new_folder(settings: NodeSettings, observation: Observation) -> str | None:
+    """Return the folder in which a node without a release should run its command, or None to keep the current one."""
+    path, running = settings["path"], observation["running"]
+    script = next((argument for argument in running["argv"] if argument.endswith(posixpath.basename(SCRIPT))), None)
+    current = observation["orchestrator"]["path"]
+    if script:
+        current = posixpath.dirname(posixpath.dirname(posixpath.join(running["directory"] or "/", script)))
+    set_before = observation["written"]["environment"].get(original_command.FOLDER_VARIABLE)
+    keeps_folder = "path" not in settings["asked"] or (path == current and set_before != current)
+    return None if keeps_folder else path
+
+
+def overridden_voters(settings: NodeSettings, observation: Observation) -> list[str]:
+    """Return a warning if the hosts file overrides the voters in the node's original startup configuration."""
+    if _original_startup.VOTERS_VARIABLE in settings["environment"]:
+        return []
+    mechanisms = [mechanism for mechanism in observation["start_mechanisms"] if mechanism["active"]]
+    environments = [observation["running"]["environment"], *(mechanism["environment"] for mechanism in mechanisms)]
+    voters = [variables.get(_original_startup.VOTERS_VARIABLE) for variables in environments]
+    return [
+        f"{_original_startup.VOTERS_VARIABLE}={value} is not kept: the hosts file says who votes, "
+        "unless orchestrator_environment has it"
+        for value in voters
+        if value
+    ][:1]
+
+
+def environment(
+    node_id: str,
+    settings: NodeSettings,
+    plan: NodePlan,
+    observation: Observation,
+    *,
+    folder: str | None,
+    state_dir: str | None,
+) -> dict[str, str]:
+    """Return the managed variables, without seeds. An empty value overrides the variable of the original command.
+
+    `folder` and `state_dir` are None unless they change.
+    """
+    variables = {
+        "RINGRIFT_NODE_ID": node_id,
+        COORDINATOR_VARIABLE: "true" if plan["coordinator"] else "",
+        # It would override the hosts file.
+        _original_startup.VOTERS_VARIABLE: "",
+        **{
+            name: value
+            for name, value in observation["written"]["environment"].items()
+            if name in PERSISTENT_VARIABLES and value
+        },
+    }
+    optional = {
+        "RINGRIFT_PREFER_PUBLIC_IP": "1" if plan["prefer_public"] else None,
+        "RINGRIFT_CONSENSUS_MODE": settings["consensus"],
+        "RINGRIFT_RAFT_ENABLED": "false" if plan["without_raft"] else None,
+        STATE_DIR_VARIABLE: state_dir,
+        original_command.PYTHON_VARIABLE: settings["python"] if "python" in settings["asked"] else None,
+        _saved_command.CORRECTED_VARIABLE: "1" if _saved_command.needs_restart(observation) else None,
+        "PYTHONPATH": folder,
+        original_command.FOLDER_VARIABLE: folder,
+        original_command.SCRIPT_VARIABLE: SCRIPT if folder else None,
+    }
+    variables.update((name, str(value)) for name, value in optional.items() if value)
+    if settings["cluster_token"]:
+        variables.update(RINGRIFT_CLUSTER_AUTH_TOKEN_FILE=secrets.TOKEN_FILE, RINGRIFT_CLUSTER_AUTH_TOKEN="")
+    variables.update((name, str(value)) for name, value in settings["environment"].items())
+    return variables
+
+
+def arguments(
+    settings: NodeSettings, observation: Observation, original: OriginalStartupSummary, advertise_port: int | None
+) -> list[str]:
+    """Return the arguments to add, apart from names, addresses, seeds and relays. They are the same in every run."""
+    extra_args, running = settings["extra_args"], observation["running"]
+    # If the orchestrator already runs with this check, the node has what the check needs.
+    checks_now = bool(running["pid"]) and _NO_ZOMBIE_CHECK not in (running["argv"])
+    can_check = checks_now or observation["tools"]["lsof"] is not False
+    managed_options = {
+        _NO_ZOMBIE_CHECK,
+        *([_original_startup.ADVERTISE_PORT] if _saved_command.has_saved_port(observation) else []),
+    }
+    options = {*original["options"] - managed_options, *(str(word).partition("=")[0] for word in extra_args)}
+    return [*_original_startup.planned_arguments(options, advertise_port, can_check), *extra_args]
+
+
+def command(
+    settings: NodeSettings, observation: Observation, original: OriginalStartupSummary, overridden: list[str]
+) -> FileEntry:
+    """Return the entry for the file with the original command. The node creates its content.
+
+    `overridden` lists the options and variables that the start script sets.
+    """
+    path = _original_startup.default_ringrift_path(settings["path"], observation, settings["neighbours"])
+    default_command: OrchestratorCommand = {
+        "python": settings["python"],
+        "script": SCRIPT,
+        "arguments": ["--ringrift-path", original["ringrift_path"] or path],
+        "directory": settings["path"],
+    }
+    return {
+        "path": original_command.PATH,
+        "command_of": {
+            "service": SERVICE_NAME,
+            "port": int(settings["port"]),
+            "otherwise": default_command,
+            "overridden": overridden,
+        },
+        "owner": settings["user"],
+    }

@@ -1,0 +1,210 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The types of a node's desired state."""
+
+from __future__ import annotations
+
+import dataclasses
+import typing as t
+
+from ...module_utils._generation.entries import FileEntry
+
+
+# Instances are compared by identity, so that the file that is rendered from one can be cached for all nodes.
+@dataclasses.dataclass(frozen=True, eq=False)
+class AllowedSources:
+    """Who may reach the orchestrators' ports."""
+
+    # The networks for each IP version, 4 and 6.
+    sources: dict[int, list[str]]
+    # Members whose addresses are not known.
+    unknown: list[str]
+
+
+class ProviderPathUsage(t.NamedTuple):
+    """How the nodes of one provider set --ringrift-path."""
+
+    # How many of them set it, and how many set it to the orchestrator's own folder.
+    total: int = 0
+    with_own_folder: int = 0
+
+
+class OriginalStartupSummary(t.TypedDict):
+    """The parts of a node's original startup that affect what is added. The command itself stays on the node."""
+
+    environment: dict[str, str]
+    options: set[str]
+    user: str | None
+    directory: str | None
+    ringrift_path: str | None
+    # Each item is [section, key, value].
+    unit_settings: list[list[str]]
+
+
+class CodeUpdate(t.TypedDict):
+    """The revision to which a node's checkout should be updated."""
+
+    revision: str | None
+    reference: str | None
+    branch: str | None
+    # The checkout has to be updated.
+    due: bool
+    # Why it can't be updated.
+    refusal: str | None
+
+
+class _ReleaseStart(t.TypedDict, total=False):
+    folder: str
+    script: str
+    ringrift_path: str
+
+
+class StartOptions(_ReleaseStart):
+    """How the orchestrator is started, without seeds and relays. Only the embedded one has the optional keys."""
+
+    arguments: list[str]
+
+
+class ProcessDependencies(t.TypedDict):
+    """The values that a running process depends on. Their digest is the identity of a generation."""
+
+    start: list[object]
+    environment: dict[str, str]
+    manager: list[object]
+    limits: list[object]
+    locks: list[str]
+    secrets: list[list[str]]
+    release: str | None
+    hosts_file: str
+    voters: list[str]
+
+
+class RoleOptions(t.TypedDict):
+    """The options of the role `orchestrator`, without their prefix, after defaults have been applied."""
+
+    source: t.Literal["embedded", "present", "git", "local"]
+    repository: str
+    revision: str
+    update: bool
+    repository_key_file: str
+    verify_tag: bool
+    local_path: str
+    shared_paths: list[str]
+    requirements_files: list[str]
+    local_changes: t.Literal["report", "leave"]
+    user: str
+    path: str
+    port: int
+    python: str
+    service_manager: t.Literal["systemd", "supervisord"]
+    on_start_hooks: list[str]
+    extra_args: list[str]
+    environment: dict[str, object]
+    consensus: t.Literal["bully", "hybrid", "raft"] | None
+    reset_leader: bool
+    cluster_token: str
+    election_password: str
+    hosts_content: str | None
+    cache_dir: str
+    keep_generations: int
+    # With None, the node's unit keeps its own value.
+    restart_seconds: int | None
+    stop_seconds: int | None
+    watchdog_seconds: int | None
+    hang_seconds: int
+    sandbox: bool | None
+    firewall: bool
+    firewall_sources: list[str]
+    stale_lock_paths: list[str]
+    restart: bool
+    disable_rivals: bool
+
+
+class NodeSettings(RoleOptions):
+    """The options of a node, and the values that are derived from them."""
+
+    # The options that the operator changed.
+    asked: set[str]
+    # Secrets that a run generated because the operator set none.
+    made_secrets: dict[str, str]
+    # The operator has changed the user of the node's original unit.
+    user_given: bool
+    # The options that the operator sets, and that the running process doesn't have yet.
+    unmet: list[str]
+    # None if no update is requested.
+    update_to: CodeUpdate | None
+    # Who may reach the orchestrator's port, if `firewall` is on.
+    allowed: AllowedSources | None
+    neighbours: ProviderPathUsage
+
+
+class DesiredFiles(t.TypedDict):
+    """The desired state that the diagnosis compares with the node."""
+
+    # The digest of each path.
+    files: dict[str, str]
+    # The most permissive mode that each path may have.
+    modes: dict[str, str]
+    generation: str
+    release: str | None
+    # The revision that its checkout should have. None accepts any revision.
+    revision: str | None
+
+
+class Generation(t.TypedDict):
+    """All files of a node."""
+
+    # Its identity: a digest of everything that the running process depends on.
+    generation: str
+    files: list[FileEntry]
+    # The paths of files that hold secrets. Their content is only rendered in the task for their node.
+    secrets: list[str]
+    remove: list[str]
+    target: DesiredFiles
+
+
+class ServiceControl(t.TypedDict):
+    """How the node's service is controlled, as arguments of the module `orchestrator_service`."""
+
+    name: str
+    manager: str
+    supervisor_command: list[str]
+    supervisor_start_command: list[str]
+    port: int
+
+
+class ReleaseArguments(t.TypedDict, total=False):
+    """Arguments of the module `orchestrator_release`."""
+
+    root: str
+    release: str
+    # The archive, and its digest. Without them, the release has to be built.
+    bundle: str
+    sha256: str
+    launcher: bool
+    owner: str
+    shared: list[str]
+    interpreter: str
+    requirements: list[str]
+
+
+class CheckoutArguments(t.TypedDict):
+    """Arguments of the module `orchestrator_checkout`."""
+
+    path: str
+    revision: str | None
+    reference: str | None
+    interpreter: str
+    pythonpath: str | None
+    requirements: list[str]
+
+
+class LockArguments(t.TypedDict, total=False):
+    """Arguments of the module `stale_locks`."""
+
+    coordination_dir: str
+    logs_dir: str
+    port: int
+    quarantine_dir: str
+    paths: list[str]

@@ -1,0 +1,262 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide whether a check sends a notification (`p2p_notify`), and what it says. Pure.
+
+A problem is identified by its key: its code, followed by its node if it has one.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._base import _text
+from .._findings import _catalogue
+from . import _console, _headline, _history, _next_step, _resolution, _snapshot
+from ._resolution import CHECK_FAILED, NO_NODE_REACHED, QUORUM_LOST
+from ._types import Report
+
+FORMAT = 1
+SEVERE = ("critical", "high")
+# Seconds between messages when nothing changes, so that silence means a broken check. Timers are not quite punctual.
+DAILY_MESSAGE_SECONDS = 86400 - 300
+# These limits keep a message below the 2000 characters that Discord accepts.
+HEADLINE_LENGTH, LINE_LENGTH, SHORT_LINE_LENGTH, COMMAND_LENGTH = 240, 150, 100, 260
+NEW_LINES, RESOLVED_LINES, NAMES = 4, 3, 3
+
+
+class AlertState(t.TypedDict):
+    """The state of alerts that is stored between checks."""
+
+    format: int
+    # When the last message was delivered, in epoch seconds, or 0 if there was none.
+    at: float
+    # Distinguishes one webhook URL from another without revealing it.
+    channel: str
+    # The open alerts.
+    told: list[str]
+    # The problems that the last two checks found, the newest first.
+    looks: list[list[str]]
+    # Checks whose reports led to no message.
+    quiet: list[str]
+    # For each problem of the whole cluster, the nodes that were checked while it was open.
+    witnesses: t.NotRequired[dict[str, list[str]]]
+    # New problems in messages that could not be delivered.
+    undelivered: t.NotRequired[list[str]]
+
+
+class CheckResult(t.NamedTuple):
+    """The result of one check."""
+
+    headline: str
+    # The description of each problem, the most severe first.
+    problems: t.Mapping[str, str]
+    # The command to run next.
+    command: str
+    # The counts of nodes and voters.
+    state: str = ""
+    # Known problems that the check has seen to be gone, and those that are muted or no longer apply.
+    absent: t.Collection[str] = ()
+    dropped: t.Collection[str] = ()
+    # The run has repaired the cluster and verified the result, so one check is enough.
+    certain: bool = False
+    checked_nodes: t.Collection[str] = ()
+
+
+class NotificationDecision(t.NamedTuple):
+    """A message, and the state to store if it is delivered or lost."""
+
+    # None if there is nothing to report.
+    text: str | None
+    if_delivered: AlertState
+    if_lost: AlertState
+
+
+def parse_state(data: object) -> AlertState:
+    """Return the stored state, or an empty one if it is damaged."""
+    empty: AlertState = {"format": FORMAT, "at": 0.0, "channel": "", "told": [], "looks": [], "quiet": []}
+    if not isinstance(data, dict) or data.get("format") != FORMAT:
+        return empty
+    recent_checks, witnesses = data.get("looks"), data.get("witnesses", {})
+    valid = (
+        isinstance(data.get("at"), (int, float))
+        and isinstance(data.get("channel"), str)
+        and isinstance(recent_checks, list)
+        and isinstance(witnesses, dict)
+        and all(
+            map(_is_string_list, [data.get("told"), data.get("quiet"), data.get("undelivered", []), *recent_checks])
+        )
+        and all(map(_is_string_list, witnesses.values()))
+    )
+    return t.cast(AlertState, {key: data[key] for key in AlertState.__annotations__ if key in data}) if valid else empty
+
+
+def _is_string_list(items: object) -> bool:
+    return isinstance(items, list) and all(isinstance(item, str) for item in items)
+
+
+def known_problems(state: AlertState) -> list[str]:
+    """Return the problems for which the next check must determine whether they are resolved."""
+    return list(dict.fromkeys([*state["told"], *state.get("undelivered", ())]))
+
+
+# --- the result of a check ---
+
+
+def failed_check(reason: str) -> CheckResult:
+    """Return the result of a check that could not run."""
+    return CheckResult(
+        "The cluster check could not run, so the cluster is not monitored.", {CHECK_FAILED: reason}, _catalogue.DIAGNOSE
+    )
+
+
+def check_result(
+    report: Report, known_keys: t.Iterable[str], witnesses: t.Mapping[str, t.Collection[str]] | None = None
+) -> CheckResult:
+    """Return the result of the check with this report. `known_keys` and `witnesses` come from the stored state."""
+    after = report["after"]
+    if not after.get("evaluated", True):
+        return failed_check("An error stopped the evaluation. The report has the details.")
+    problems = _problems(report)
+    muted = {_history.key(finding) for finding in after["findings"] if finding.get("muted")}
+    absent, dropped = [], []
+    for key in known_keys:
+        node = key.partition(" ")[2]
+        if key in problems:
+            continue
+        if _resolution.is_resolved(key, report, (witnesses or {}).get(key)):
+            absent.append(key)
+        elif key in muted or (node and not _is_monitored(node, report) and not key.startswith("LEADER_")):
+            dropped.append(key)
+    command = _next_step.next_step(report).command
+    if "ringrift.p2p.stabilize" in command and "--check" not in command:
+        command += " --check --diff"
+    return CheckResult(
+        headline=" ".join(_headline.lines(report)),
+        problems=problems,
+        command=command,
+        state="" if _snapshot.checked_none(after) else _console.counts(after),
+        absent=absent,
+        dropped=dropped,
+        certain=report["verified"],
+        checked_nodes=_resolution.checked_nodes(report),
+    )
+
+
+def _is_monitored(name: str, report: Report) -> bool:
+    node = report["after"]["nodes"].get(name)
+    return node is not None and "MAINTENANCE" not in node["findings"]
+
+
+def _problems(report: Report) -> dict[str, str]:
+    after = report["after"]
+    severe = [finding for finding in after["findings"] if finding["severity"] in SEVERE and not finding.get("muted")]
+    if _snapshot.checked_none(after):
+        # It is far more likely that this machine has a problem than that all nodes have.
+        cause = next((finding["cause"] for finding in severe if "cause" in finding), None)
+        return {NO_NODE_REACHED: cause["remedy"] if cause else "Check this machine's network and SSH key."}
+    problems = {_history.key(finding): finding["summary"] for finding in severe}
+    if "QUORUM_AT_RISK" in problems and _snapshot.quorum_status(after) == "failed":
+        del problems["QUORUM_AT_RISK"]
+        problems = {QUORUM_LOST: "Too few voters are up to elect a leader", **problems}
+    return problems
+
+
+# --- the message ---
+
+
+def decide(check: CheckResult, state: AlertState, now: float) -> NotificationDecision:
+    """Return the message for a check, if it needs one.
+
+    A single check can hit a slow response. So an alert opens when two of the last three checks have found the problem,
+    and resolves when two in a row have seen it gone. A lost quorum is reported at once.
+    """
+    first = not state["at"]
+    unverified = [key for key in state["told"] if key not in (*check.problems, *check.absent, *check.dropped)]
+    recent_checks = [[*check.problems, *unverified], *state["looks"]]
+    undelivered = [key for key in state.get("undelivered", ()) if key not in check.dropped]
+    new = {
+        key: description
+        for key, description in check.problems.items()
+        if key not in state["told"]
+        and (
+            first
+            or check.certain
+            or key in (QUORUM_LOST, *undelivered)
+            or sum(key in keys for keys in recent_checks) > 1
+        )
+    }
+    missed = [key for key in undelivered if key not in new]
+    gone = [key for key in check.absent if key in state["told"]]
+    resolved = [key for key in gone if check.certain or not any(key in keys for keys in recent_checks[:2])]
+    still_open = [key for key in state["told"] if key not in check.dropped]
+    if not (new or resolved or missed or not 0 <= now - state["at"] < DAILY_MESSAGE_SECONDS):
+        unchanged = _updated_state(state, check, recent_checks, still_open, [])
+        return NotificationDecision(None, unchanged, unchanged)
+
+    lines = [_console.truncate(_text.one_line(check.headline), HEADLINE_LENGTH)]
+    lines += _problem_lines("new", new, NEW_LINES, LINE_LENGTH)
+    lines += _problem_lines("resolved", dict.fromkeys(resolved, ""), RESOLVED_LINES, SHORT_LINE_LENGTH)
+    if missed:
+        lines.append(
+            _console.truncate(_text.one_line(f"not delivered earlier: {_text.join_names(missed, NAMES)}"), LINE_LENGTH)
+        )
+    if not (new or resolved or missed):
+        lines += _daily_lines(check, still_open, first)
+    if check.state:
+        lines.append(_console.truncate(f"state: {check.state}", SHORT_LINE_LENGTH + 20))
+    # Names may come from any node, and must not mention everybody in the chat.
+    lines = [line.replace("@", "") for line in lines]
+    if check.problems and check.command:
+        # A command for many nodes can be very long. `diagnose` prints it in full.
+        lines.append(f"next: {check.command if len(check.command) <= COMMAND_LENGTH else _catalogue.DIAGNOSE}")
+    # A missed problem that was not seen to be gone is now an open alert.
+    opened = [*new, *(key for key in missed if key not in check.absent)]
+    open_alerts = [*(key for key in still_open if key not in resolved), *opened]
+    if_delivered: AlertState = {**_updated_state(state, check, recent_checks, open_alerts, []), "at": now}
+    return NotificationDecision(
+        "\n".join(lines), if_delivered, _updated_state(state, check, recent_checks, still_open, [*missed, *new])
+    )
+
+
+def _updated_state(
+    state: AlertState,
+    check: CheckResult,
+    recent_checks: list[list[str]],
+    open_alerts: list[str],
+    undelivered: list[str],
+) -> AlertState:
+    witnesses = {}
+    for key in (*open_alerts, *undelivered):
+        nodes = state.get("witnesses", {}).get(key)
+        if " " not in key and key in check.problems:
+            nodes = sorted({*(nodes or ()), *check.checked_nodes})
+        if nodes:
+            witnesses[key] = nodes
+    return {
+        **state,
+        "looks": recent_checks[:2],
+        "told": open_alerts,
+        "witnesses": witnesses,
+        "undelivered": undelivered,
+    }
+
+
+def _daily_lines(check: CheckResult, open_alerts: t.Sequence[str], first: bool) -> list[str]:
+    descriptions = {key: check.problems.get(key, "not confirmed as resolved") for key in open_alerts}
+    if descriptions:
+        return _problem_lines("still open", descriptions, NEW_LINES, LINE_LENGTH)
+    return ["You will get a message when something changes, and one every day." if first else "Nothing has changed."]
+
+
+def _problem_lines(label: str, problems: t.Mapping[str, str], max_lines: int, length: int) -> list[str]:
+    """Return lines such as `new: SERVICE_DOWN a, b and 3 more: The orchestrator is not running`."""
+    groups: dict[tuple[str, str], list[str]] = {}
+    for key, description in problems.items():
+        code, _space, node = key.partition(" ")
+        groups.setdefault((code, description), []).append(node)
+    lines = []
+    for (code, description), nodes in groups.items():
+        subject = f"{label}: {code} {_text.join_names(nodes, NAMES)}".rstrip()
+        lines.append(_console.truncate(_text.one_line(f"{subject}: {description}" if description else subject), length))
+    return _console.shortened(lines, "problems", max_lines)

@@ -1,0 +1,132 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Send notifications, and store the open alerts on the controller (`told.json`, see `_alerts.AlertState`)."""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import fcntl
+import json
+import mmap
+import os
+import re
+import sys
+import time
+import typing as t
+
+from ...module_utils._node import files
+from . import _alerts, _webhook
+from ._types import Report
+
+STATE_FILE = "told.json"
+CHECK_REPORT_FILES = ["report.html", "report.json", "report.md"]
+_RUN_ID = re.compile(r"\d{8}T\d{6}[\d.]*Z\Z")
+# One byte that is shared with Ansible's forked workers. It is set once this run has decided on its notification.
+_HANDLED = mmap.mmap(-1, 1)
+
+
+class NotificationOutcome(t.NamedTuple):
+    """What happened to a notification."""
+
+    text: str
+    failed: bool = False
+
+
+def notify(directory: str, webhook_url: str, result: Report | _alerts.CheckResult) -> NotificationOutcome:
+    """Send a message if there is something to report.
+
+    `directory` is the folder of all reports. `result` is the report of the run, or the failure if it has none.
+    """
+    mark_handled()
+    run = None if isinstance(result, _alerts.CheckResult) else result["run"]
+    with _locked_state(directory, webhook_url) as state:
+        if isinstance(result, _alerts.CheckResult):
+            check = result
+        else:
+            check = _alerts.check_result(result, _alerts.known_problems(state), state.get("witnesses"))
+        decision = _alerts.decide(check, state, time.time())
+        outcome, updated = (
+            NotificationOutcome("none sent, because no change is confirmed since the last one"),
+            decision.if_delivered,
+        )
+        if decision.text is not None:
+            try:
+                _webhook.send(webhook_url, decision.text)
+                outcome = NotificationOutcome("sent")
+            except OSError as exc:
+                outcome, updated = (
+                    NotificationOutcome(f"not sent; the next check tries again: {exc}", True),
+                    decision.if_lost,
+                )
+        elif run and run["diagnose_only"]:
+            updated["quiet"] = _prune_quiet_reports(directory, [*updated["quiet"], run["id"]])
+        try:
+            files.write(
+                os.path.join(directory, STATE_FILE), (json.dumps(updated, indent=1, sort_keys=True) + "\n").encode()
+            )
+        except OSError as exc:
+            return NotificationOutcome(
+                f"{outcome.text}; cannot store the open alerts in {directory}: {exc.strerror}", True
+            )
+    return outcome
+
+
+def mark_handled() -> None:
+    """Record that this run needs no alert at its exit."""
+    _HANDLED[0] = 1
+
+
+def alert_at_exit(destination: t.Callable[[], tuple[str, str] | None]) -> None:
+    """Send an alert when this process exits, unless the run has reached its own notification by then.
+
+    This covers every error that stops Ansible before the report. `destination` returns the folder of the reports and
+    the webhook URL, or None if notifications are off.
+    """
+    process = os.getpid()
+
+    def alert() -> None:
+        target = None if _HANDLED[0] or os.getpid() != process else destination()
+        if target:
+            reason = "Ansible stopped before the report. Run the command below to see the error."
+            outcome = notify(*target, _alerts.failed_check(reason))
+            sys.stderr.write(f"message  {outcome.text}\n")
+
+    atexit.register(alert)
+
+
+@contextlib.contextmanager
+def _locked_state(directory: str, webhook_url: str) -> t.Iterator[_alerts.AlertState]:
+    """Yield the stored state under a lock. If the folder is unusable, alerts are still sent, from an empty state."""
+    with contextlib.ExitStack() as stack:
+        data = None
+        with contextlib.suppress(OSError):
+            os.makedirs(directory, exist_ok=True)
+            folder = os.open(directory, os.O_RDONLY)
+            stack.callback(os.close, folder)
+            fcntl.flock(folder, fcntl.LOCK_EX)
+        path = os.path.join(directory, STATE_FILE)
+        with contextlib.suppress(OSError, ValueError, RecursionError), open(path, encoding="utf-8") as file:
+            data = json.load(file)
+        state, channel = _alerts.parse_state(data), _webhook.fingerprint(webhook_url)
+        # A new channel has not received any alert yet.
+        yield state if state["channel"] == channel else {**state, "channel": channel, "at": 0.0, "told": []}
+
+
+def _prune_quiet_reports(directory: str, runs: t.Sequence[str]) -> list[str]:
+    """Delete the reports of these runs that are older than a day, and return the other runs.
+
+    There can be dozens of such reports a day.
+    """
+    cutoff = time.strftime("%Y%m%dT%H%M%S", time.gmtime(time.time() - _alerts.DAILY_MESSAGE_SECONDS))
+    for run in runs:
+        if _RUN_ID.match(run) and run < cutoff:
+            with contextlib.suppress(OSError):
+                folder = os.path.join(directory, run)
+                # A folder that also has a plan or a file of the operator is kept.
+                if sorted(os.listdir(folder)) == CHECK_REPORT_FILES:
+                    for name in CHECK_REPORT_FILES:
+                        os.unlink(os.path.join(folder, name))
+                    os.rmdir(folder)
+    return [run for run in runs if run >= cutoff]

@@ -1,0 +1,109 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Describe a plan for the operator. Pure."""
+
+from __future__ import annotations
+
+import itertools
+import typing as t
+
+from .._base import _text
+from .._base._task_results import ObserveResult
+from .._diagnosis import _config_drift
+from .._observation._facts import is_upstream
+from . import _console, _plan_file
+from ._run_types import RunPlan, RunSetup
+from ._types import SavedPlan
+
+
+def describe_tolerance(plan: SavedPlan) -> str:
+    """Return `can lose 2 of 5 voters; 1 during wave 4; 0 during waves 5 to 7`."""
+    voters, waves = plan["voters"], plan["waves"]
+    if voters["alive"] < voters["majority"]:
+        parts = [f"not confirmed: {voters['alive']} of {voters['count']} voters are known to be up"]
+    else:
+        parts = [f"can lose {voters['tolerance']} of {voters['count']} voters"]
+    for tolerance, group in itertools.groupby(enumerate(waves, 1), key=lambda pair: pair[1]["tolerance"]):
+        numbers = [number for number, _wave in group]
+        if tolerance != voters["tolerance"]:
+            span = f"wave {numbers[0]}" if len(numbers) == 1 else f"waves {numbers[0]} to {numbers[-1]}"
+            parts.append(f"{tolerance} during {span}")
+    return "; ".join(parts)
+
+
+def describe_time(plan: SavedPlan) -> str:
+    """Describe how long the run takes, and how that was estimated."""
+    time = plan["time"]
+    if not plan["waves"]:
+        return f"about {_text.format_duration(time['seconds'])}, no restarts"
+    if time["basis"] == "measured":
+        basis = f"based on {_text.pluralize(time['restarts'], 'measured restart')}"
+    else:
+        basis = f"assuming {_plan_file.DEFAULT_RESTART_SECONDS:g} s per restart"
+    jobs = f"; waiting for jobs may take {_text.format_duration(time['jobs'])} more" if time["jobs"] else ""
+    return f"about {_text.format_duration(time['seconds'])}, {basis}{jobs}"
+
+
+def describe_jobs(plan: SavedPlan) -> list[str]:
+    """Describe the jobs that would be affected, one line for each node."""
+    consequence = {
+        "wait": "the run waits for them, and skips the node if they are still running",
+        "leave": "the run skips the node",
+        "restart": "the node is restarted, which may kill them",
+    }[plan["busy"]]
+    return [f"{name} runs {node['jobs']}: {consequence}" for name, node in plan["nodes"].items() if node["jobs"]]
+
+
+def gossip_warning(run_plan: RunPlan, observed: t.Mapping[str, ObserveResult], setup: RunSetup) -> list[str]:
+    """Return a warning for runs with --limit, because RingRift's software spreads a hosts file between nodes."""
+    if set(setup["expected"]) <= {*setup["scope"], *setup["heard"]}:
+        return []
+    names = []
+    for name in run_plan["configure"]:
+        observation = observed[name]["observation"]
+        written = [
+            entry
+            for entry in run_plan["nodes"][name]["files"]
+            if entry["path"].endswith(_config_drift.HOSTS_FILE_SUFFIX)
+        ]
+        if is_upstream(observation) and not all(_plan_file.is_up_to_date(entry, observation) for entry in written):
+            names.append(name)
+    return (
+        [f"gossip   the hosts file of {_text.join_names(names, 4)} will spread to all nodes or be overwritten"]
+        if names
+        else []
+    )
+
+
+def dropped_settings(run_plan: RunPlan) -> list[str]:
+    """List the original startup settings that are not kept. Equal ones of several nodes share one line."""
+    dropped = [(name, text) for name, work in run_plan["nodes"].items() for text in work.get("dropped") or ()]
+    setting_lines = [
+        f"dropped  {_text.join_names(nodes, 4)}: {_text.one_line(text)}"
+        for nodes, text in _console.group_by_text(dropped)
+    ]
+    return _console.shortened(setting_lines, "settings that are not kept")
+
+
+def lines(plan: SavedPlan) -> list[str]:
+    """Summarize the plan in a few lines."""
+    skipped = [f"skipped  {name}: {_text.one_line('; '.join(reasons))}" for name, reasons in plan["left"].items()]
+    if not plan["nodes"] and not plan["hosts_file"]:
+        return ["plan     nothing to do", *skipped]
+    restarts = sum(len(wave["nodes"]) for wave in plan["waves"])
+    counts = f"{_text.pluralize(len(plan['nodes']), 'node')} to change"
+    if restarts:
+        counts += f", {_text.pluralize(restarts, 'restart')} in {_text.pluralize(len(plan['waves']), 'wave')}"
+    summary = [f"plan     {counts}: {describe_time(plan)}"]
+    hosts = [f"hosts    {_text.one_line(edit)}" for edit in plan["hosts_file"]]
+    summary += _console.shortened(hosts, "changes to the hosts file")
+    waves = [
+        f"{f'wave {number}':<8} {wave['act']} {_text.join_names(wave['nodes'], 6)}"
+        for number, wave in enumerate(plan["waves"], 1)
+    ]
+    summary += _console.shortened(waves, "waves")
+    summary.append(f"quorum   {describe_tolerance(plan)}")
+    summary += _console.shortened([f"jobs     {text}" for text in describe_jobs(plan)], "nodes with jobs")
+    summary += _console.shortened(skipped, "skipped nodes")
+    return summary

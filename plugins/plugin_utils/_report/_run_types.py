@@ -1,0 +1,302 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The types of what a run has prepared, decided and done. `_run` creates them, and reports are built from them."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._generation.entries import FileEntry
+from ...module_utils._generation.store import WritableBy
+from .._base._host import HostSummary
+from .._base._node_plan import NodePlan
+from .._base._settings import Settings
+from .._base._task_results import RestartResult
+from .._diagnosis._types import DiagnosisSummary
+from .._hosts_file._hosts_edit import Edits
+from .._hosts_file._spelling import ReportedCorrection
+from .._node_files._types import CheckoutArguments, LockArguments, ReleaseArguments, ServiceControl
+
+
+class ProbePlan(t.TypedDict):
+    """Which nodes a run probes, and for what."""
+
+    # The nodes that the run may change.
+    scope: list[str]
+    # All members of the cluster.
+    expected: list[str]
+    # The nodes that watch the cluster for the whole window.
+    watch: list[str]
+    # The files whose digests are needed.
+    files: list[str]
+    # The addresses that every node tries.
+    candidates: list[str]
+    voters: list[str]
+    # Voters that the run may not change. They still vote, so they are queried too.
+    voters_outside: list[str]
+    # Unmanaged members, which only other nodes can query, such as a Mac behind a router.
+    heard: list[str]
+    # The preferred leader and the one in `p2p_leader`, if they are outside the scope.
+    leaders_outside: list[str]
+    # The addresses of the nodes that the `askers` query over HTTP.
+    others: dict[str, list[str]]
+    askers: list[str]
+    in_maintenance: list[str]
+
+
+class RunIdentity(t.TypedDict):
+    id: str
+    started: str
+    user: str
+    controller: str
+
+
+class RunSetup(ProbePlan):
+    """The result of the stage `begin`."""
+
+    settings: Settings
+    # Nodes that an earlier report saw less than `p2p_lost_after` ago.
+    seen_lately: list[str]
+    # The nodes that have been unreachable for longer than that, and since when.
+    lost_long: dict[str, str]
+    run: RunIdentity
+
+
+class RollbackTarget(t.TypedDict):
+    """What a rollback restores on a node, and what to expect of the node afterwards."""
+
+    generation: str
+    # The generation that it leads to, and the oldest run that it undoes.
+    expected: str | None
+    run: str | None
+    # Files that the running process has never read are rolled back without a restart.
+    state: t.Literal["started", "restarted"]
+    # Whether the node has to join, and whether there has to be an agreed leader.
+    connected: bool
+    leader_agreed: bool
+    # The node's original startup configuration decides whether anything runs.
+    as_before: bool
+    # The original orchestrator still runs and has never read the files, as after `protect`. It is not restarted.
+    files_only: bool
+
+
+class StateBeforeChange(t.TypedDict):
+    """The state of a node before its files were written. A rollback expects nothing better."""
+
+    connected: bool
+    leader_agreed: bool
+    answered: bool
+    generation: str | None
+
+
+class SecretVariables(t.TypedDict):
+    """The names of the operator's secret variables."""
+
+    # The user who reads them.
+    owner: str
+    names: list[str]
+
+
+class BundleArguments(t.TypedDict):
+    """Arguments of the module `orchestrator_bundle`."""
+
+    python_version: str
+    machine: str
+    cache_dir: str
+
+
+class _NodeWork(t.TypedDict):
+    generation: str
+    service: ServiceControl
+    # The files of this generation. They are kept when paused watchdogs are resumed.
+    leave: list[str]
+    # What to do with the node's watchdogs.
+    rivals: t.Literal["disable", "pause", None]
+    # The command that starts the Tailscale daemon.
+    overlay: list[str] | None
+    # New files may wait for the next start.
+    keeps_files: bool
+    spares_jobs: bool
+    state: t.Literal["started", "restarted"]
+    reset_leader: bool
+    # There are other orchestrators besides the service's.
+    duplicates: bool
+    # The node has a turn in the rolling restart.
+    has_turn: bool
+    # A watcher is started for the running orchestrator.
+    protect: bool
+    # The only reason for the restart is that the orchestrator did not respond.
+    only_unresponsive: bool
+    # An orchestrator ran before, so it has to run again after a rollback.
+    ran: bool
+    back: RollbackTarget | None
+
+
+class NodeWork(_NodeWork, total=False):
+    """The work on one node. Secrets appear only by name. The optional keys are present if files are written."""
+
+    files: list[FileEntry]
+    secrets: list[str]
+    hidden: SecretVariables
+    planned: NodePlan
+    user: str
+    # Warnings about the original startup settings that can't be kept.
+    dropped: list[str]
+    remove: list[str]
+    # How many generations are kept.
+    keep: int
+    writable_by: WritableBy
+    situation: StateBeforeChange
+    # What `orchestrator_bundle` needs to build a release for this machine.
+    bundle: BundleArguments
+    installs: list[ReleaseArguments]
+    fetches: CheckoutArguments | None
+    stale_locks: LockArguments | None
+
+
+class ClusterSummary(t.TypedDict):
+    """The members and the voters."""
+
+    hosts: dict[str, HostSummary]
+    voters: list[str]
+
+
+class RelaySummary(t.TypedDict):
+    # The relays of each client.
+    assignments: dict[str, list[str]]
+
+
+class PlanSummary(t.TypedDict):
+    """What reports show of the plan."""
+
+    relays: RelaySummary
+
+
+class ClusterPart(t.TypedDict):
+    before: DiagnosisSummary
+    # The digest of the hosts file.
+    digest: str
+    cluster: ClusterSummary
+    plan: PlanSummary
+    # There is no quorum or no agreed leader.
+    weak: bool
+
+
+class VotersPart(t.TypedDict):
+    voters: list[str]
+    # How many other voters must be alive when a voter stops. None means a quorum.
+    voters_needed: int | None
+    # The voters that hold leases.
+    leased: list[str]
+    # During a change of voters: the active list, the new voters, and the list in the hosts file. Otherwise empty.
+    former_voters: list[str]
+    newly_listed: list[str]
+    listed_voters: list[str]
+    endpoints: dict[str, list[str]]
+    # The node that queries the others.
+    asked: str | None
+    # Voters that the run may not change could be the reason why there is no agreed leader.
+    leader_beyond: bool
+
+
+class WorkPart(t.TypedDict):
+    # The nodes that the run changes.
+    touched: list[str]
+    # The same, or one node if only the hosts file is corrected.
+    at_work: list[str]
+    # The nodes that should be connected at the end.
+    reachable: list[str]
+    # The nodes that get files.
+    configure: list[str]
+    # The nodes that restart together, in order.
+    waves: list[list[str]]
+    # For each node, the jobs that a restart would kill.
+    jobs: dict[str, str]
+    # The run needs leases.
+    lease: bool
+    # The nodes on which an earlier run left watchdogs paused.
+    left_paused: list[str]
+    # The nodes whose evidence is saved first, because their repair destroys it.
+    evidence: list[str]
+
+
+class HostsFilePart(t.TypedDict):
+    """The corrections of the hosts file."""
+
+    # The new value of each key of each host. None removes the key.
+    edits: Edits
+    # Misspelt names, and what they are corrected to.
+    misspelt: list[ReportedCorrection]
+    # The new value of `p2p_voters`, or None to keep it.
+    listed: list[str] | None
+    # The new value of `preferred_leader`, or None to keep it.
+    preferred_leader: str | None
+
+
+class LeaderPart(t.TypedDict):
+    """Who should lead after the run, and whether the run can achieve that."""
+
+    # The preferred leader of RingRift's orchestrator, if it runs or the run can start it.
+    leader: str | None
+    # The same, if it has to be restarted to take over.
+    successor: str | None
+    # Until the last restart, there may be two leaders or none.
+    moves_leader: bool
+    # The cluster only gets one leader if these nodes are restarted.
+    leader_needs: list[str]
+    # Problems with quorum or the leader for which the run has no step. It does not wait for them to go away.
+    unsolved: list[str]
+
+
+class OptionalPart(t.TypedDict, total=False):
+    # Why the run does nothing: a change of voters is refused, or the preconditions of its saved plan have changed.
+    held: list[str]
+    moved: list[str]
+    # The hosts file has a new voter list that is built from survivors.
+    recovering: bool
+    # In a rollback, the backup of the hosts file to restore.
+    hosts_back: str
+    # The nodes that start during the heartbeat wait (`_early_start`), in the run plan before the wait and after it.
+    early: list[str]
+    started_early: list[str]
+    # At the end of a run, the final check lacks something that the run has just seen.
+    look_again: bool
+    # The nodes that tags have selected.
+    selected: list[str]
+    # The desired state of every node, for the deprecated step `wanted` of the role `orchestrator`.
+    wanted: dict[str, dict[str, object]]
+    # The action `judge` adds whether and why it failed, and the plan as lines of text.
+    failed: bool
+    msg: str
+    plan_lines: list[str]
+
+
+class RunPlan(ClusterPart, VotersPart, WorkPart, HostsFilePart, LeaderPart, OptionalPart):
+    """The result of evaluating the whole cluster: the findings, and the work that a run does about them."""
+
+    # There is something to do.
+    act: bool
+    # The voters have quorum, even if SSH doesn't reach enough of them.
+    serving: bool
+    # The generation of each node whose new firewall is confirmed.
+    filtered: dict[str, str]
+    # For each skipped node, the reasons.
+    refused: dict[str, list[str]]
+    # Members that don't run their desired generation.
+    behind: list[str]
+    # A node gets secrets that the run generated.
+    makes_secrets: bool
+    nodes: dict[str, NodeWork]
+    # Whether there has to be an agreed leader after each restart.
+    expects_leader: bool
+
+
+class RestartRecord(t.TypedDict):
+    node: str
+    wave: int
+    # The result of `orchestrator_service`.
+    result: RestartResult
+    # When the node was stopped, or started if it did not run.
+    began: float
+    rolled_back: bool

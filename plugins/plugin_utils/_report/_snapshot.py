@@ -1,0 +1,39 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read the status of nodes and quorum from a report, including those of earlier releases. Pure."""
+
+from __future__ import annotations
+
+from .._observation._status import HealthStatus
+from ._types import ClusterSnapshot, NodeSummary
+
+
+def quorum_status(snapshot: ClusterSnapshot) -> HealthStatus:
+    """Return the status of quorum. Reports of earlier releases have none."""
+    return snapshot["quorum"].get("status") or ("ok" if snapshot["quorum"]["ok"] else "failed")
+
+
+def node_status(node: NodeSummary) -> HealthStatus:
+    """Return the status of a node. Reports of earlier releases have none."""
+    return node.get("status") or ("ok" if node["connected"] else "failed")
+
+
+def disconnected(snapshot: ClusterSnapshot) -> int:
+    """Return how many of the expected nodes are proven to be disconnected."""
+    return snapshot["expected"] - snapshot["connected"] - len(snapshot.get("unknown", ()))
+
+
+def leader_is_unknown(snapshot: ClusterSnapshot) -> bool:
+    """Return whether failed probes, and not a disagreement, are the reason that no leader is confirmed."""
+    unverified = quorum_status(snapshot) == "unknown" or snapshot["leader"] in snapshot.get("unknown", ())
+    return (unverified or not snapshot.get("evaluated", True)) and not snapshot["leader_agreed"]
+
+
+def checked_none(snapshot: ClusterSnapshot) -> bool:
+    """Return whether nothing is known about the cluster, because every attempt to check a node failed."""
+    codes = {finding["code"] for finding in snapshot["findings"]}
+    if "CONTROLLER_OFFLINE" in codes:
+        return True
+    any_checked = any("failed_probes" in node for node in snapshot["nodes"].values())
+    return "UNREACHABLE" in codes and not (any_checked or snapshot["connected"] or disconnected(snapshot))

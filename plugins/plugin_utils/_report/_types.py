@@ -1,0 +1,295 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The content of `report.json` and `plan.json`. `make docs` writes their JSON schemas from these types and texts."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._base._changes import RunInfo
+from .._diagnosis._types import GpuCount
+from .._findings._findings import BasicFinding, Severity
+from .._observation._status import HealthStatus
+
+REPORT_SCHEMA = 2
+PLAN_SCHEMA = 1
+
+Amount = t.Annotated[float, {"minimum": 0}]
+
+
+class Mute(t.TypedDict):
+    until: str
+    reason: str
+
+
+class ReportedFinding(BasicFinding):
+    """A finding with its history."""
+
+    first_seen: str
+    count: t.Annotated[int, "in how many runs it was seen"]
+    new: t.Annotated[bool, "it was absent in the previous check"]
+    muted: t.NotRequired[Mute]
+    mute_ended: t.NotRequired[t.Annotated[str, "why a mute no longer applies"]]
+
+
+class QuorumSummary(t.TypedDict):
+    voters: int
+    alive: int
+    majority: int
+    ok: t.Annotated[bool, "quorum is confirmed; `status` distinguishes a lost quorum from an unknown one"]
+    status: t.NotRequired[HealthStatus]
+
+
+class NodeSummary(t.TypedDict):
+    connected: t.Annotated[bool, "confirmed; `status` distinguishes a disconnected node from an unknown one"]
+    status: t.NotRequired[HealthStatus]
+    findings: t.Annotated[list[str], "codes"]
+    acts_as_leader: t.NotRequired[bool]
+    failed_probes: t.NotRequired[t.Annotated[list[str], "probes without a result; missing: the node was not checked"]]
+    protected: t.NotRequired[t.Annotated[bool, "it recovers from a crash and a hang by itself; missing: unknown"]]
+    keeps_jobs: t.NotRequired[t.Annotated[bool, "training jobs survive a restart by a run"]]
+    gpus: t.NotRequired[t.Annotated[GpuCount, "missing: it has none, or nothing is known"]]
+
+
+class ClusterSnapshot(t.TypedDict):
+    """The state of a cluster at one time."""
+
+    expected: int
+    connected: int
+    unknown: t.NotRequired[t.Annotated[list[str], "the expected nodes whose status is unknown"]]
+    evaluated: t.NotRequired[t.Annotated[bool, "false: an error prevented the evaluation"]]
+    leader: str | None
+    leader_agreed: bool
+    quorum: QuorumSummary
+    tolerance: t.Annotated[int, "how many more voters the cluster can lose"]
+    nodes: dict[str, NodeSummary]
+    findings: list[ReportedFinding]
+
+
+class ReportedRun(RunInfo):
+    rollback: bool
+    diagnose_only: bool
+    plan: t.NotRequired[t.Annotated[str, "path of plan.json"]]
+    plan_moved: t.NotRequired[t.Annotated[bool, "the preconditions of its saved plan had changed"]]
+    protects: t.NotRequired[bool]
+    recovers: t.NotRequired[bool]
+    refused: t.NotRequired[t.Annotated[bool, "the run can work on none of the nodes that need it; `problems` says why"]]
+    other_run: t.NotRequired[t.Annotated[str, "the other run that held the leases and blocked this one"]]
+    # Options for the command that the operator should run next.
+    survivors: t.NotRequired[str]
+    gone: t.NotRequired[str]
+    leader: t.NotRequired[str]
+    given: t.NotRequired[str]
+    hosts_file: t.NotRequired[t.Annotated[dict[str, str] | None, "its backup and its digest, for a rollback"]]
+    lasting: t.NotRequired[t.Annotated[list[str], "the nodes with changes that a rollback would undo"]]
+
+
+class ReportedRestart(t.TypedDict):
+    node: str
+    wave: int
+    act: t.Literal["started", "restarted"]
+    outcome: t.Literal["done", "failed", "rolled back", "left"]
+    reason: str
+    began: t.Annotated[float | None, "epoch seconds"]
+    seconds: float | None
+    joined_after: t.Annotated[float | None, "seconds until another voter saw it again"]
+    leader: str | None
+    alive: t.Annotated[int | None, "voters that were alive without it before the stop"]
+    majority: int | None
+
+
+class SavedEvidence(t.TypedDict):
+    file: t.Annotated[str | None, "relative to the report's folder; null: nothing could be saved"]
+    bytes: int
+    missing: t.Annotated[list[str], "what could not be collected, and why"]
+
+
+class MappedNode(t.TypedDict):
+    provider: str | None
+    voter: bool
+    relay: bool
+    relays: list[str]
+    nat: bool
+    overlay: bool
+
+
+class ClusterMap(t.TypedDict):
+    nodes: dict[str, MappedNode]
+    reach: t.Annotated[
+        dict[str, dict[str, float | None]], "observer: node: response time in milliseconds; null: no response"
+    ]
+
+
+class TrendPoint(t.TypedDict):
+    """One run in the trend."""
+
+    id: str
+    started: str
+    connected: int
+    expected: int
+    findings: int
+    changed: int
+    reached: bool
+
+
+class MutedAt(t.TypedDict):
+    until: str
+    # A mute ends when the finding gets worse than it was then.
+    severity: Severity
+
+
+class FindingRecord(t.TypedDict):
+    """The history of one finding across runs."""
+
+    first_seen: str
+    last_seen: str
+    count: int
+    present: bool
+    since: t.NotRequired[t.Annotated[str, "when it last reappeared"]]
+    muted: t.NotRequired[MutedAt]
+
+
+class FindingHistory(t.TypedDict):
+    runs: list[TrendPoint]
+    findings: dict[str, FindingRecord]
+
+
+class ReportedWork(t.TypedDict):
+    configure: list[str]
+    restart: list[str]
+    down: list[str]
+
+
+class Report(t.TypedDict):
+    """The content of `report.json`."""
+
+    schema: t.Annotated[int, {"const": REPORT_SCHEMA}]
+    run: ReportedRun
+    before: ClusterSnapshot
+    after: ClusterSnapshot
+    verified: t.Annotated[bool, "the cluster was checked again; otherwise `after` equals `before`"]
+    observed: t.Annotated[list[str], "the nodes that the run checked"]
+    work: ReportedWork
+    changes: t.Annotated[dict[str, list[str]], "node or `controller`: what was done, or would be in check mode"]
+    restarts: list[ReportedRestart]
+    evidence: t.Annotated[dict[str, SavedEvidence], "node: what its repair would have destroyed"]
+    cluster: ClusterMap
+    reached: t.Annotated[bool, "the run reached its goal"]
+    stopped: t.Annotated[list[str], "what stopped the run early"]
+    problems: t.Annotated[list[str], "why the goal was not reached"]
+    history: FindingHistory
+
+
+class PlannedReason(t.TypedDict):
+    """A finding that is the reason for the work on a node."""
+
+    code: str
+    severity: Severity
+    summary: str
+
+
+class PlannedNode(t.TypedDict):
+    does: list[str]
+    why: list[PlannedReason]
+    wave: int | None
+    jobs: t.Annotated[str | None, "its jobs, if it would be restarted"]
+
+
+class PlannedWave(t.TypedDict):
+    """Nodes that restart together."""
+
+    nodes: list[str]
+    act: t.Literal["start", "restart"]
+    voters: t.Annotated[list[str], "those of the nodes that are voters"]
+    alive: t.Annotated[int, "voters that are alive while the wave's nodes are down"]
+    tolerance: t.Annotated[int, "how many more voters the cluster can lose during the wave"]
+    seconds: Amount
+
+
+class PlannedTime(t.TypedDict):
+    seconds: Amount
+    basis: t.Literal["measured", "settings"]
+    restarts: t.Annotated[int, "how many restarts were measured"]
+    jobs: t.Annotated[Amount, "seconds that waiting for jobs may take beyond that"]
+
+
+class PlannedQuorum(t.TypedDict):
+    count: int
+    alive: int
+    majority: int
+    tolerance: int
+
+
+# The preconditions of a node or the cluster, by key. Each is a single value or a list of strings.
+PreconditionValues = t.Mapping[str, object]
+
+
+class Preconditions(t.TypedDict):
+    hosts_file: str
+    collection: str
+    scope: list[str]
+    settings: PreconditionValues
+    cluster: PreconditionValues
+    nodes: dict[str, PreconditionValues]
+    work: dict[str, t.Any]
+
+
+class SavedPlan(t.TypedDict):
+    """The content of `plan.json`."""
+
+    schema: t.Annotated[int, {"const": PLAN_SCHEMA}]
+    id: t.Annotated[str, "the run that made it"]
+    made: str
+    digest: t.Annotated[str, "of all other keys, to detect a modified plan"]
+    scope: t.Annotated[list[str], "the nodes that it may change"]
+    nodes: t.Annotated[dict[str, PlannedNode], "what would be done to which node, and the findings that are the reason"]
+    hosts_file: t.Annotated[list[str], "what would be corrected in it"]
+    left: t.Annotated[dict[str, list[str]], "the skipped nodes, and why"]
+    waves: list[PlannedWave]
+    voters: PlannedQuorum
+    time: PlannedTime
+    busy: t.Annotated[t.Literal["wait", "leave", "restart"], "what to do with a node that runs jobs"]
+    premises: t.Annotated[Preconditions, "the preconditions; if any has changed, a run with this plan does nothing"]
+
+
+class HostsFileBackup(t.TypedDict):
+    """The backup of the hosts file from before a run, and the digest of the file after it."""
+
+    backup: str
+    digest: str
+
+
+class EarlierRecord(t.TypedDict, total=False):
+    since: str
+    first_seen: str
+    present: bool
+
+
+class EarlierHistory(t.TypedDict, total=False):
+    findings: dict[str, EarlierRecord]
+
+
+class EarlierSnapshot(t.TypedDict, total=False):
+    nodes: dict[str, NodeSummary]
+    findings: list[ReportedFinding]
+
+
+class EarlierRun(t.TypedDict, total=False):
+    id: str
+    finished: str
+    check_mode: bool
+    rollback: bool
+    diagnose_only: bool
+    hosts_file: HostsFileBackup | None
+    lasting: list[str]
+
+
+class EarlierReport(t.TypedDict, total=False):
+    """The parts of an earlier `report.json` that runs read. Any release may have written it, so all are optional."""
+
+    run: EarlierRun
+    after: EarlierSnapshot
+    changes: dict[str, list[str]]
+    restarts: object
+    history: EarlierHistory

@@ -1,0 +1,46 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Predict whether a run's work can end with quorum and one leader, so that it never waits in vain. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._base import _text
+from .._diagnosis._types import Diagnosis
+
+# The cluster has no single leader until the nodes with these findings are repaired.
+LEADER_CAUSE_CODES = ("RAFT_ELECTS", "LEADER_ASTRAY", "LEADER_FORCED", "COORDINATOR_ENV")
+# Unless a run repairs these, the cluster stays without a single leader.
+LEADER_CODES = ("LEADER_DOWN", "LEADER_UNMANAGED", "LEADER_DISAGREEMENT")
+QUORUM_CODES = ("QUORUM_AT_RISK", "QUORUM_UNKNOWN")
+
+
+def needed_restarts(diagnosis: Diagnosis, leader: str | None) -> list[str]:
+    """Return the nodes that must be repaired before the cluster can have one leader: `leader`, if one is planned."""
+    state = diagnosis["state"]
+    if state["leader_agreed"] and leader in (None, state["leader"]):
+        return []
+    nodes = {
+        finding["node"]
+        for finding in diagnosis["findings"]
+        if finding["code"] in LEADER_CAUSE_CODES and finding["repairable"]
+    }
+    if leader in diagnosis["work"]["restart"]:
+        nodes.add(leader)
+    return sorted(name for name in nodes if name)
+
+
+def unresolved_problems(diagnosis: Diagnosis, needed: t.Sequence[str], restarted: t.Container[str]) -> list[str]:
+    """Return the problems with quorum or the leader for which the run has no step, one sentence each."""
+    codes = LEADER_CODES if diagnosis["state"]["quorum"]["ok"] else (*LEADER_CODES, *QUORUM_CODES)
+    sentences = [
+        f"{finding['summary']} ({finding['code']})"
+        for finding in diagnosis["findings"]
+        if finding["code"] in codes and not finding["repairable"]
+    ]
+    skipped = [name for name in needed if name not in restarted]
+    if skipped and not sentences:
+        sentences.append(f"A single leader requires a restart of {_text.join_names(skipped, 6)}, which this run skips")
+    return list(dict.fromkeys(sentences))

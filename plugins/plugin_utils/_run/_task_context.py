@@ -1,0 +1,411 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Give the action plugins of a run access to Ansible's settings, variables and earlier task results."""
+
+from __future__ import annotations
+
+import abc
+import contextlib
+import functools
+import hashlib
+import pathlib
+import shlex
+import typing as t
+
+from ansible import constants as C
+from ansible import context
+from ansible.errors import AnsibleActionFail, AnsibleError
+from ansible.plugins.action import ActionBase
+from ansible.template import Templar
+from ansible.utils.display import Display
+
+from ...module_utils._cluster.view import StabilityResult
+from ...module_utils._observation.schema import Observation
+from .._base import _macos, _providers, _regular_file, _settings, _text
+from .._base._module_action import Variables
+from .._base._node_plan import NodePlan
+from .._base._settings import OptionSpecs, Settings
+from .._base._task_results import ObserveResult
+from .._base._template_safety import as_data
+from .._hosts_file._types import Cluster
+from .._node_files import _role_options
+from .._report import _alerts, _mutes, _notify, _plan_file, _report_files, _webhook
+from .._report._run_types import RunPlan, RunSetup
+from .._report._types import SavedPlan
+from . import _finalize, _inputs, _pause, _protect, _tags
+from ._types import HeldLeases, RunVariables
+
+display = Display()
+
+_COLLECTION_PREFIX = "ringrift.p2p."
+# These variables select a kind of run other than a repair. Such a run can't be narrowed with tags.
+_WHOLE_CLUSTER_RUNS = ("p2p_rolling_back", "p2p_recovering", "p2p_rotation", "p2p_leader", "p2p_protecting")
+_READ_ONLY_PLAYBOOKS = ("bundle", "diagnose", "plan")
+
+
+class ControllerAction(ActionBase):
+    """The base class of actions that run on the controller, without a connection."""
+
+    _requires_connection = False
+
+    def run(self, tmp: object = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        super().run(tmp, task_vars)
+        return self.compute_result(task_vars or {})
+
+    @abc.abstractmethod
+    def compute_result(self, task_vars: dict[str, t.Any]) -> dict[str, t.Any]:
+        """Return the result of the task."""
+
+
+class RunAction(ControllerAction):
+    """The base class of controller actions that run once for all hosts of the play."""
+
+    BYPASS_HOST_LOOP = True
+
+
+def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
+    """Return the validated `p2p_*` settings. Raises AnsibleActionFail with all validation errors."""
+    options = _role_options.options("p2p")
+    # Secrets must not appear in any task result.
+    public_options = {name: option for name, option in options.items() if not option.get("no_log")}
+    values = {name: action._templar.template(value) for name, value in _raw_options(public_options, task_vars).items()}
+    if isinstance(values.get("p2p_plan"), t.Mapping):
+        # The deprecated stage `diagnose` keeps its result under this name.
+        del values["p2p_plan"]
+    valid, errors = _settings.validate(public_options, values)
+    run_settings = t.cast(Settings, {**_role_options.default_settings(), **valid})
+    mutes = run_settings["p2p_muted_findings"]
+    errors += _mutes.validate(mutes) + _pause.validate(run_settings) + _inputs.validate_plan_settings(run_settings)
+    try:
+        plan_to_follow(run_settings)
+    except _plan_file.PlanFileError as exc:
+        errors.append(str(exc))
+    try:
+        webhook_url(action, task_vars)
+    except ValueError as exc:
+        errors.append(str(exc))
+    variables_by_host = host_variables(task_vars, task_vars["ansible_play_hosts_all"])
+    host_validation = _settings.validate_host_variables(options, _node_options(), variables_by_host, task_vars)
+    errors += host_validation.errors
+    warnings = [*host_validation.warnings, *_settings.ambiguity_warnings(values, valid)]
+    # In the operator's own playbook, a variable such as dry_run may be meant for other tasks.
+    without_effect = _settings.ineffective_variables(task_vars, context.CLIARGS.get("extra_vars") or ())
+    if _runs_changing_playbook_directly() and not task_vars.get("ansible_check_mode"):
+        errors += without_effect
+    else:
+        warnings += without_effect
+    for warning in warnings:
+        display.warning(warning)
+    for argument in _settings.truncated_extra_vars(context.CLIARGS.get("extra_vars") or ())[1]:
+        if argument in options or argument in _node_options():
+            errors.append(f"-e {argument} has no value; write -e {argument}=VALUE")
+        else:
+            # It may be the webhook URL, which is a secret.
+            label = "an address" if "://" in argument else argument
+            display.warning(f"-e {label} is ignored, because it does not assign a value to a variable")
+    for name in _settings.inconsistent_settings(options, variables_by_host):
+        display.warning(
+            f"{name} applies to the whole run, but differs between hosts. The value of "
+            f"{task_vars['inventory_hostname']} is used. Set it for all hosts, or with -e."
+        )
+    repairs = _tags.chosen_repairs(task_vars.get("ansible_run_tags") or (), task_vars.get("ansible_skip_tags") or ())
+    if repairs is not None:
+        run_settings["p2p_tags"] = repairs
+        if any(task_vars.get(name) for name in _WHOLE_CLUSTER_RUNS):
+            errors.append("Tags only select repairs in a plain stabilize run. Remove them, and use -l to select nodes.")
+    if registered(task_vars).get("p2p_protecting"):
+        run_settings = _protect.as_only_goal(run_settings)
+        if run_settings["p2p_leader"]:
+            errors.append("protect cannot change the leader. Run stabilize with p2p_leader.")
+        if run_settings["p2p_gone"]:
+            errors.append("protect cannot change the hosts file. Run stabilize with p2p_gone.")
+    if errors:
+        raise AnsibleActionFail("\n".join(["The settings can't be used:", *(f"  {error}" for error in errors)]))
+    run_settings["p2p_muted_findings"], unmatched = _mutes.expand(
+        mutes, _settings.to_builtin(task_vars.get("groups") or {})
+    )
+    for warning in unmatched:
+        display.warning(warning)
+    return run_settings
+
+
+def _runs_changing_playbook_directly() -> bool:
+    """Return whether the command line names a playbook of this collection that changes the cluster."""
+    playbooks = pathlib.Path(__file__).resolve().parents[3] / "playbooks"
+    for argument in context.CLIARGS.get("args") or ():
+        if argument.startswith(_COLLECTION_PREFIX):
+            name = argument.removeprefix(_COLLECTION_PREFIX).removesuffix(".yml")
+        else:
+            path = pathlib.Path(argument).resolve()
+            name = path.stem if path.parent == playbooks else ""
+        if name and name not in _READ_ONLY_PLAYBOOKS:
+            return True
+    return False
+
+
+@functools.lru_cache(maxsize=1)
+def _node_options() -> OptionSpecs:
+    """Return the options of the roles that configure nodes."""
+    roles = ("orchestrator", *_providers.ROLES)
+    return {name: option for role in roles for name, option in _role_options.options(role).items()}
+
+
+def webhook_url(action: ActionBase, task_vars: Variables) -> str | None:
+    """Return the webhook URL from `p2p_notify`, or None if notifications are off. Raises ValueError."""
+    raw_value = _raw_options(["p2p_notify"], task_vars).get("p2p_notify")
+    return _webhook.resolve_url(_settings.to_builtin(action._templar.template(raw_value)))
+
+
+def notify_failure(action: ActionBase, task_vars: Variables) -> None:
+    """Send a notification that the check could not start, if a webhook is configured.
+
+    Errors are suppressed here, so that the run fails with its original error.
+    """
+    with contextlib.suppress(AnsibleError, OSError, ValueError):
+        url = webhook_url(action, task_vars)
+        if url:
+            report_settings = _role_options.default_settings()
+            report_settings["p2p_reports_directory"] = action._templar.template(task_vars["p2p_reports_directory"])
+            reason = "The settings or the hosts file have an error. Run the command below to see it."
+            _notify.notify(_report_files.directory_of(report_settings), url, _alerts.failed_check(reason))
+
+
+def _raw_options(options: t.Iterable[str], variables: Variables) -> dict[str, t.Any]:
+    """Return the unrendered variables that are named in `options`.
+
+    If Ansible has truncated a value of `-e` at a space, the full value is restored.
+    """
+    values = {name: variables[name] for name in options if name in variables}
+    for name, full_value in _settings.truncated_extra_vars(context.CLIARGS.get("extra_vars") or ())[0].items():
+        # A later -e may have set another value. Secrets are excluded, because roles read them directly.
+        if full_value.startswith(f"{values.get(name)} ") and not _role_options.options("orchestrator").get(
+            name, {}
+        ).get("no_log"):
+            values[name] = full_value
+    return values
+
+
+def plan_to_follow(settings: Settings) -> SavedPlan | None:
+    """Return the saved plan that `p2p_plan` refers to, or None if it is not set. Raises PlanFileError."""
+    path = settings["p2p_plan"]
+    if not path:
+        return None
+    try:
+        return _plan_file.read(_regular_file.read(path), path)
+    except OSError as exc:
+        raise _plan_file.PlanFileError(
+            f"p2p_plan: {path} can't be read ({exc.strerror}); "
+            f"use the plan.json of a report, or {_plan_file.NEW_PLAN_ADVICE}"
+        ) from exc
+
+
+@functools.lru_cache(maxsize=1)
+def collection_digest() -> str:
+    """Return the digest of all files of the collection that affect what a run does."""
+    root, hasher = pathlib.Path(__file__).resolve().parents[3], hashlib.sha256()
+    for path in sorted(path for part in ("playbooks", "plugins", "roles") for path in (root / part).rglob("*")):
+        if path.is_file() and "__pycache__" not in path.parts and not _macos.is_metadata(path.name):
+            file_digest = hashlib.sha256(path.read_bytes()).hexdigest()
+            hasher.update(f"{path.relative_to(root)} {file_digest}\n".encode())
+    return hasher.hexdigest()
+
+
+def build_saved_plan(setup: RunSetup, run_plan: RunPlan, observed: t.Mapping[str, ObserveResult]) -> SavedPlan:
+    """Return the content of `plan.json` for this run."""
+    directory = _report_files.directory_of(setup["settings"])
+    measured = _report_files.measured_restarts(directory, setup["run"]["id"]) if run_plan["waves"] else {}
+    return _plan_file.build(run_plan, observed, setup, collection_digest(), measured)
+
+
+def hosts_file_path(action: ActionBase, task_vars: Variables) -> str:
+    """Return the path of the operator's hosts file. Raises AnsibleActionFail."""
+    path = action._templar.template(task_vars.get("p2p_hosts_file") or "")
+    if not path:
+        raise AnsibleActionFail(
+            "p2p_hosts_file is not set. Use an inventory of the plugin ringrift.p2p.distributed_hosts, such as "
+            "inventory/p2p.yml, or set it to the path of the cluster's distributed_hosts.yaml."
+        )
+    return str(_settings.to_builtin(path))
+
+
+def registered(task_vars: Variables) -> RunVariables:
+    """Return what earlier tasks of the run have registered for the task's host."""
+    return t.cast(RunVariables, task_vars)
+
+
+def setup(task_vars: Variables) -> RunSetup:
+    """Return the result of the stage `begin`. Raises AnsibleActionFail if that stage was skipped."""
+    return t.cast(RunSetup, _registered_in_run(task_vars, "p2p_begun"))
+
+
+def get_run_plan(task_vars: Variables) -> RunPlan:
+    """Return the run plan. Raises AnsibleActionFail if the cluster has not been evaluated."""
+    return t.cast(RunPlan, _registered_in_run(task_vars, "p2p_judged"))
+
+
+def held_leases(task_vars: Variables) -> HeldLeases:
+    """Return the leases of this run. Raises AnsibleActionFail if it has not tried to acquire any."""
+    return t.cast(HeldLeases, _registered_in_run(task_vars, "p2p_lease"))
+
+
+def _registered_in_run(task_vars: Variables, name: str) -> object:
+    if name not in task_vars:
+        raise AnsibleActionFail(
+            "This run has not observed the cluster, so nothing is changed. Run the playbook from its beginning, "
+            "without --start-at-task. Use --limit to select nodes."
+        )
+    return task_vars[name]
+
+
+def is_verifying(task_vars: Variables) -> bool:
+    """Return whether the run has finished its work and is checking the nodes again."""
+    end = registered(task_vars).get("p2p_end")
+    return isinstance(end, dict) and "expected" in end
+
+
+def expected_nodes(task_vars: Variables) -> list[str]:
+    """Return the nodes whose heartbeats the run waits for.
+
+    During verification, this excludes nodes that the run could not start, and nodes outside its limit that were already
+    disconnected.
+    """
+    setup = registered(task_vars)["p2p_begun"]
+    if not is_verifying(task_vars):
+        return list(setup["expected"])
+    connected = set(connected_before(task_vars)).difference(setup["scope"])
+    still_expected = {*registered(task_vars)["p2p_end"]["expected"], *connected}
+    return [name for name in setup["expected"] if name in still_expected]
+
+
+def connected_before(task_vars: Variables) -> list[str]:
+    """Return the nodes that were connected when the run began. The list is empty until verification starts."""
+    return list(get_run_plan(task_vars)["before"]["state"]["connected_ids"]) if is_verifying(task_vars) else []
+
+
+def leader_problem_remains(task_vars: Variables) -> bool:
+    """Return whether the run is verifying, and has done nothing that could bring back a missing leader."""
+    if not is_verifying(task_vars):
+        return False
+    run_plan = get_run_plan(task_vars)
+    if _finalize.leader_unresolved(run_plan, host_variables(task_vars, run_plan["touched"])):
+        return True
+    return run_plan["weak"] and _finalize.nodes_to_restart(run_plan).isdisjoint(
+        [*run_plan["voters"], *run_plan["leader_needs"]]
+    )
+
+
+def heartbeat_wait_result(task_vars: Variables) -> ObserveResult | None:
+    """Return the result of waiting for heartbeats after the check, or None if the run did not wait."""
+    follow_up = registered(task_vars).get("p2p_unheard")
+    heartbeat_wait = follow_up.get("watch") if follow_up else None
+    return (
+        host_variables(task_vars, [heartbeat_wait["asked"]])[heartbeat_wait["asked"]].get("p2p_watched")
+        if heartbeat_wait
+        else None
+    )
+
+
+def early_run_plan(task_vars: Variables) -> RunPlan | None:
+    """Return the run plan that started workers during the heartbeat wait, or None if none were started."""
+    run_plan = registered(task_vars).get("p2p_judged")
+    return run_plan if run_plan and run_plan.get("early") else None
+
+
+def outside_voter_results(task_vars: Variables) -> list[ObserveResult]:
+    """Return the results of querying the voters outside the limit over SSH."""
+    run = registered(task_vars)
+    # If the latest check had no reason to query them, the registered result belongs to an earlier check.
+    follow_up = run.get("p2p_unheard")
+    loop_result = run.get("p2p_voters_asked") if follow_up and follow_up.get("voters") else None
+    return list(loop_result.get("results") or ()) if loop_result else []
+
+
+def leader_check_result(task_vars: Variables) -> StabilityResult | None:
+    """Return the result of `cluster_health` if the latest check left the leader in doubt and that task succeeded."""
+    run = registered(task_vars)
+    follow_up = run.get("p2p_unheard")
+    decision = run.get("p2p_leadership_check") if follow_up and follow_up.get("open") else None
+    result = run.get("p2p_leaders_again") if decision and decision.get("in_doubt") else None
+    if not result or result.get("failed") or not result.get("nodes"):
+        return None
+    return t.cast(StabilityResult, _text.sanitize(result))
+
+
+def inventory_options() -> str:
+    """Return this run's `-i` and `-e @FILE` options, for commands that the operator may copy.
+
+    Other options are omitted, because they may contain secrets.
+    """
+    inventories = context.CLIARGS.get("inventory") or ()
+    options = [] if list(inventories) == list(C.DEFAULT_HOST_LIST) else [("-i", str(value)) for value in inventories]
+    options += [("-e", value) for value in context.CLIARGS.get("extra_vars") or () if str(value).startswith("@")]
+    return shlex.join(word for pair in options for word in pair)
+
+
+def host_variables(task_vars: Variables, hosts: t.Iterable[str]) -> dict[str, RunVariables]:
+    """Return the variables of each host, including its registered results. Templates are not rendered."""
+    hostvars = task_vars["hostvars"]
+    return {name: hostvars.raw_get(name) for name in hosts}
+
+
+def first_check_results(task_vars: Variables) -> dict[str, ObserveResult]:
+    """Return the result of the first check of each node. It is empty for a node that has none."""
+    variables = host_variables(task_vars, registered(task_vars)["p2p_begun"]["scope"])
+    return {name: node_vars.get("p2p_observed") or {} for name, node_vars in variables.items()}
+
+
+def rendered_variable(
+    action: ActionBase, variables: t.Mapping[str, t.Mapping[str, object]], name: str
+) -> dict[str, object]:
+    """Return the rendered value of one variable for each host that has it."""
+    return {
+        host: _settings.to_builtin(Templar(loader=action._loader, variables=host_vars).template(host_vars[name]))
+        for host, host_vars in variables.items()
+        if host_vars.get(name) is not None
+    }
+
+
+class NodeSettingsReader:
+    """Reads the operator's settings for a node, and renders them with that node's variables."""
+
+    def __init__(self, action: ActionBase, task_vars: Variables, generated_secrets: t.Mapping[str, str]) -> None:
+        """Prepare the reader. `generated_secrets` are used for secrets that the operator has not set."""
+        self._task, self._loader, self._generated_secrets = action._task, action._loader, generated_secrets
+        hostvars = task_vars["hostvars"]
+        self._inventory, self._manager = hostvars._inventory, hostvars._variable_manager
+        # The cluster, marked so that it is never templated. It is large, so it is converted only once.
+        self._cluster_as_data: object = None
+        self._skips_restarts = _tags.RepairKind.RESTART.value in (task_vars.get("ansible_skip_tags") or ())
+
+    def __call__(
+        self, name: str, cluster: Cluster, observation: Observation, node_plan: NodePlan
+    ) -> tuple[dict[str, object], list[str]]:
+        """Return the values of the options of the node's roles, and their validation errors."""
+        # Resolve variables as a task on that host would, including those of the play, the block and the role.
+        variables = self._manager.get_vars(
+            play=self._task.play, host=self._inventory.get_host(name), task=self._task, include_hostvars=False
+        )
+        values = _raw_options(_role_options.variables_of(cluster["hosts"][name]["provider"]), variables)
+        render_errors = []
+        templar = Templar(loader=self._loader, variables=variables)
+        templates = {option: value for option, value in values.items() if templar.is_template(value)}
+        if templates:
+            # The content of the hosts file must never be rendered.
+            self._cluster_as_data = as_data(cluster) if self._cluster_as_data is None else self._cluster_as_data
+            context = {
+                "p2p_observation": observation,
+                "p2p_node": as_data(node_plan),
+                "p2p_cluster": self._cluster_as_data,
+            }
+            templar = Templar(loader=self._loader, variables={**variables, **context})
+        for option, value in templates.items():
+            try:
+                values[option] = templar.template(value)
+            except AnsibleError as exc:
+                render_errors.append(f"{option} can't be rendered: {exc}")
+                del values[option]
+        if self._skips_restarts:
+            values["orchestrator_restart"] = False
+        valid, validation_errors = _settings.validate(_node_options(), values)
+        return {**valid, "made_secrets": self._generated_secrets}, render_errors + validation_errors

@@ -1,0 +1,121 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The types that the stages of a run pass to each other; see also `_report._run_types`. Times are epoch seconds."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._base._task_results import HealthResult, LeaseResult, NodeResults, ObserveResult, TaskResult
+from .._report._run_types import RunPlan, RunSetup
+
+
+class HeartbeatWait(t.TypedDict):
+    """How to wait for nodes from which no heartbeat was received during the first check."""
+
+    # The querying node, the addresses of the nodes that it queries, the awaited nodes, and the timeout in seconds.
+    asked: str
+    others: dict[str, list[str]]
+    expected: list[str]
+    patience: float
+
+
+class LeaderCheckOptions(t.TypedDict):
+    """How to query the cluster again for its leader."""
+
+    # The node that queries the others.
+    asked: str
+    endpoints: dict[str, list[str]]
+    seconds: float
+    timeout: float
+
+
+class WaveHistory(t.TypedDict):
+    """The restart waves so far, and the state of the cluster after the last one."""
+
+    # The nodes of the last wave, the nodes of every wave, and when each wave began.
+    nodes: list[str]
+    rolled: list[list[str]]
+    times: list[float]
+    # The nodes that have had their turn.
+    past: list[str]
+    # Why no further wave may follow.
+    stopped: str
+    leader: str | None
+    leader_agreed: bool
+    # The voters that are alive now.
+    alive: list[str]
+    # When the run began to wait for jobs.
+    busy_since: float | None
+
+
+class Wave(WaveHistory):
+    """Nodes that restart together, and the conditions for their restart."""
+
+    lease_due: bool
+    leader_required: bool
+    # For how many more seconds the run may wait for jobs.
+    busy_wait: float
+    # In check mode, the voters that would be alive.
+    foreseen: list[str]
+    # How many seconds each node has to join the cluster.
+    join_timeout: dict[str, float]
+
+
+class FollowUpChecks(t.TypedDict, total=False):
+    """What is still unknown after a check of the nodes, and how to resolve it."""
+
+    open: bool
+    # The voters outside the limit that have to be queried over SSH.
+    voters: list[str]
+    # It is empty if the run does not wait for heartbeats.
+    watch: HeartbeatWait
+    start_early: bool
+
+
+class LeadershipCheck(t.TypedDict, total=False):
+    in_doubt: bool
+
+
+class VoterResults(t.TypedDict, total=False):
+    results: list[ObserveResult]
+
+
+class HeldLeases(t.TypedDict, total=False):
+    """The decision about the leases of a run."""
+
+    held: bool
+    run_id: str
+    since: float
+    other_run: str
+
+
+class EndDecision(t.TypedDict, total=False):
+    """The part of the decision about a run's end that later decisions need."""
+
+    expected: list[str]
+
+
+class RunVariables(NodeResults, total=False):
+    """The variables of a host that the tasks of a run register or set. Each is missing until its task has run."""
+
+    p2p_begun: RunSetup
+    p2p_unheard: FollowUpChecks
+    p2p_voters_asked: VoterResults
+    p2p_leadership_check: LeadershipCheck
+    p2p_leaders_again: HealthResult
+    p2p_judged: RunPlan
+    p2p_pauses: TaskResult
+    p2p_lease_taken: LeaseResult
+    p2p_leases: TaskResult
+    p2p_lease: HeldLeases
+    p2p_wave: Wave
+    p2p_stopped: TaskResult
+    p2p_end: EndDecision
+    p2p_waited: HealthResult
+    # The kind of run.
+    p2p_diagnose_only: bool
+    p2p_rolling_back: bool
+    p2p_recovering: bool
+    p2p_protecting: bool

@@ -1,0 +1,112 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Updates of git checkouts on nodes: which revision they get, and which nodes restart."""
+
+from __future__ import annotations
+
+import pytest
+import yaml
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _checkout_update, _paths, _role_options
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+
+OLD, NEW, NEWER = "a" * 40, "b" * 40, "c" * 40
+COORDINATOR = "vultr-1"
+TEXT = healthy.hosts_file(6, voters=3)
+
+
+def given(**settings):
+    wanted = {"orchestrator_source": "present", **settings}
+    return lambda *_node: _settings.validate(_role_options.options("orchestrator"), wanted)
+
+
+def checkouts(monkeypatch):
+    """Return a healthy cluster that runs RingRift's orchestrator from checkouts of one revision."""
+    plain = healthy.observation
+
+    def observation(*words):
+        found = plain(*words)
+        found["orchestrator"].update(kind="field", revision=OLD, running_revision=OLD)
+        found["tools"] = {**found["tools"], "lsof": True}
+        if found["node_id"] == COORDINATOR:
+            place = {"location": _paths.NODE_CONF, "line": 1, "value": "true", "effective": True}
+            found["coordinator_environment"] = [place]
+        return found
+
+    monkeypatch.setattr(healthy, "observation", observation)
+    monkeypatch.setattr(healthy, "given", given())
+    return healthy.cluster(TEXT)
+
+
+@pytest.fixture
+def observed(monkeypatch):
+    return checkouts(monkeypatch)
+
+
+def judge(observed, updates=None, **settings):
+    return healthy.judge(TEXT, sorted(observed), observed, given=given(**settings), updates=updates)
+
+
+def offered(observed, **revisions):
+    """Set the revision, or the error, that each node's remote returns."""
+    for node, item in observed.items():
+        revision = revisions.get(node.replace("-", "_"), NEWER)
+        judgement = {"name": "main", "reference": "refs/heads/main", "revision": revision, "error": None}
+        if not revision:
+            judgement.update(reference=None, revision=None, error="git ls-remote: Permission denied (publickey).")
+        item["observation"]["offered"] = judgement
+    return _checkout_update.agreed_revisions(observed)
+
+
+def test_all_nodes_get_the_same_revision_until_the_end_of_the_run(observed):
+    assert not judge(observed)["act"]
+    first = next(iter(observed))
+    updates = offered(observed, **{first.replace("-", "_"): NEW})
+    judgement = judge(observed, updates, orchestrator_update=True)
+    assert judgement["configure"] == sorted(observed) and sorted(sum(judgement["waves"], [])) == sorted(observed)
+    for node in judgement["nodes"].values():
+        assert {**node["files"][0], "path": ""} == {"path": "", "revision": NEW, "branch": "main"}
+        # Only the new revision needs a restart.
+        assert (node["fetches"]["revision"], node["state"]) == (NEW, "restarted")
+    assert not set(judgement["waves"][0]) & set(judgement["voters"])
+
+    for item in observed.values():
+        item["observation"]["orchestrator"].update(revision=NEW, running_revision=NEW)
+        item["observation"]["offered"] = None
+    assert not judge(observed, updates, orchestrator_update=True)["act"]
+
+
+def test_a_node_whose_remote_fails_is_reported_and_not_changed(observed):
+    alone = sorted(observed)[-1]
+    judgement = judge(observed, offered(observed, **{alone.replace("-", "_"): None}), orchestrator_update=True)
+    assert alone not in judgement["touched"] and len(judgement["touched"]) == len(observed) - 1
+    assert judgement["refused"] == {alone: ["its code can't be updated: git ls-remote: Permission denied (publickey)."]}
+
+
+def test_a_process_that_is_older_than_its_checkout_restarts(observed):
+    pulled, itself = sorted(observed)[:2]
+    for name in (pulled, itself):
+        observed[name]["observation"]["orchestrator"].update(revision=NEW)
+    updating = [{"location": "/etc/cron.d/pull", "line": 1, "command": "git pull"}]
+    observed[itself]["observation"]["orchestrator"].update(self_updating=updating)
+    judgement = judge(observed)
+    assert judgement["waves"] == [[pulled]] and judgement["configure"] == []
+    assert judgement["nodes"][pulled]["state"] == "restarted"
+    assert judgement["before"]["nodes"][pulled]["findings"] == ["RESTART_PENDING"]
+
+
+@pytest.mark.parametrize("revision", [None, OLD], ids=["no checkout", "remote unreachable"])
+def test_an_update_that_no_node_can_do_is_refused_and_not_ignored(observed, revision):
+    updates = offered(observed, **{name.replace("-", "_"): None for name in observed})
+    for item in observed.values():
+        item["observation"]["orchestrator"].update(revision=revision, running_revision=revision)
+    judgement = judge(observed, updates, orchestrator_update=True)
+    assert sorted(judgement["refused"]) == sorted(observed) and judgement["touched"] == []
+    assert "Permission denied" in judgement["refused"][COORDINATOR][0]
+
+
+@pytest.mark.parametrize(("written", "accepted"), [("1.10", False), ("off", False), ('"1.10"', True), ("v1.10", True)])
+def test_a_revision_that_yaml_has_converted_is_rejected(written, accepted):
+    _found, faults = given(orchestrator_revision=yaml.safe_load(written))()
+    assert (faults == []) if accepted else ("Put it in quotes" in faults[0])

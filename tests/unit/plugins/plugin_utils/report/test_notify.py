@@ -1,0 +1,125 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What weeks of half-hourly checks leave on the controller, and what other runs can still find there."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import time
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _notify, _report, _report_files
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs
+from ansible_collections.ringrift.p2p.tests.unit import chat
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+
+START = 1769310000
+
+
+@pytest.fixture
+def controller(tmp_path, monkeypatch):
+    """Set up a controller on which only checks advance the time."""
+    with chat.running() as server:
+        found = Controller(str(tmp_path / "reports"), server)
+        monkeypatch.setattr(time, "time", lambda: float(found.now))
+        yield found
+
+
+class Controller:
+    def __init__(self, reports, server):
+        self.reports, self.server, self.now = reports, server, START
+
+    def run(self, make=cases.healthy, notify=True, **changes):
+        """Simulate a run half an hour after the previous one, and return its ID and the notification's outcome."""
+        self.now += 1800
+        moment = time.gmtime(self.now)
+        run = time.strftime("%Y%m%dT%H%M%S.000000Z", moment)
+        started = time.strftime("%Y-%m-%dT%H:%M:%SZ", moment)
+        report = make(id=run, started=started, finished=started, **changes)
+        settings = {"p2p_reports_directory": self.reports, "p2p_muted_findings": [], "p2p_fail_on": "none"}
+        written = _report_files.write(report, [], settings)["ansible_stats"]["data"]["p2p_report"]
+        return run, _notify.notify(self.reports, self.server.address, written).text if notify else None
+
+    def look(self, make=cases.healthy, **changes):
+        return self.run(make, diagnose_only=True, **changes)
+
+    def runs(self):
+        return sorted(name for name in os.listdir(self.reports) if name[:1].isdigit())
+
+
+def repaired(**changes):
+    return cases.repaired(**changes)
+
+
+def offline(**changes):
+    """Simulate a check from a laptop without a network."""
+    lost = [_findings.make("CONTROLLER_OFFLINE", None, ["timed out"])]
+    return _report.build(
+        cases.diagnosis(22, cases.names(22), lost, alive=0), None, {}, {**cases.RUN, **changes}, observations={}
+    )
+
+
+def test_a_rollback_finds_its_run_after_weeks_of_checks(controller):
+    repair, _said = controller.run(repaired, notify=False)
+    for _number in range(14 * 48):
+        controller.look()
+    before = "9"
+    assert [run["id"] for run in _report_files.runs_with_changes(controller.reports, before)] == [repair]
+    assert _report_files.measured_restarts(controller.reports, before)
+
+
+def test_reports_without_a_notification_are_kept_for_a_day(controller):
+    person, _said = controller.run(notify=False, diagnose_only=True)
+    first, said = controller.look()
+    assert said == "sent"
+    quiet, said = controller.look()
+    assert said.startswith("none")
+    noted, _said = controller.look()
+    pathlib.Path(controller.reports, noted, "notes.txt").touch()
+    for _number in range(3 * 48):
+        newest, _said = controller.look()
+    left = controller.runs()
+    assert {person, first, noted, newest} <= set(left) and quiet not in left
+    assert len(os.listdir(os.path.join(controller.reports, noted))) == 4
+    assert os.path.isdir(os.path.join(controller.reports, "latest"))
+    # These are the reports of one day, and the few that led to a notification.
+    assert len(left) < 48 + 8
+    assert len(controller.server.texts) == 4
+
+
+def test_a_run_that_changes_something_keeps_its_report(controller):
+    controller.look()
+    acted, said = controller.run()
+    assert said.startswith("none")
+    for _number in range(96):
+        controller.look()
+    assert acted in controller.runs()
+
+
+def test_days_without_a_network_mark_no_node_as_lost(controller):
+    """The laptop that runs the checks was offline."""
+    controller.look()
+    for _number in range(3 * 48):
+        controller.look(offline)
+    report = _report_files.newest_report(controller.reports, "9")
+    assert _inputs.long_unreachable(report, controller.now, 86400.0) == {}
+    assert len(controller.server.texts) == 4 and "SERVICE" not in str(controller.server.texts)
+
+
+def test_a_new_channel_gets_a_first_message(controller):
+    controller.look()
+    controller.look()
+    controller.server.address += "2"
+    assert controller.look()[1] == "sent"
+
+
+@pytest.mark.parametrize("content", [b"", b"{", b"[]", b"\xff\xfe", b"[" * 100000])
+def test_a_damaged_alert_state_is_replaced(controller, content):
+    controller.look()
+    path = os.path.join(controller.reports, _notify.STATE_FILE)
+    with open(path, "wb") as file:
+        file.write(content)
+    assert [controller.look()[1], controller.look()[1][:4]] == ["sent", "none"]

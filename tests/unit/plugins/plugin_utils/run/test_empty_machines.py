@@ -1,0 +1,73 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Machines without an orchestrator: which one they get, if any."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+
+TEXT = healthy.hosts_file(9)
+FRESH = "nebius-6"
+ABOUT_HOST = ("node_id", "time", "hostname", "boot_id", "pid_namespace", "machine", "python", "init", "service")
+
+
+def empty(observed, *names):
+    """Turn these nodes into empty machines."""
+    for name in names:
+        seen = observed[name]["observation"]
+        seen.update({part: nothing for part, nothing in empty_record(Observation).items() if part not in ABOUT_HOST})
+        seen["service"].update(installed=False, enabled=False, active=False, pid=None, unit_path=None, state=None)
+        seen["view"] = {**healthy.view(name, [], ""), "answers": False, "leader_id": None, "leaders_seen": []}
+    return healthy.unheard(observed, *names)
+
+
+@pytest.fixture
+def observed():
+    """Return a cluster that runs RingRift's orchestrator, with one empty machine."""
+    found = empty(healthy.cluster(TEXT), FRESH)
+    for name, item in found.items():
+        item["observation"]["view"]["voting"] = None
+        if name != FRESH:
+            item["observation"]["orchestrator"]["kind"] = "field"
+    return found
+
+
+def judge(observed, scope=None, given=healthy.given, **more):
+    return healthy.judge(TEXT, scope or list(observed), observed, given=given, **more)
+
+
+def test_an_empty_machine_is_skipped_if_others_run_ringrifts_orchestrator(observed):
+    judgement = judge(observed)
+    assert [item["code"] for item in judgement["before"]["findings"] if item["node"] == FRESH] == ["NO_ORCHESTRATOR"]
+    assert (
+        FRESH not in judgement["touched"] and FRESH not in judgement["reachable"] and FRESH not in judgement["refused"]
+    )
+    assert judgement["before"]["state"]["expected"] == 8 and FRESH not in judgement["before"]["state"]["missing"]
+    assert not any(FRESH in sentence for sentence in judgement["before"]["problems"])
+
+
+def test_an_empty_machine_is_skipped_if_the_run_is_limited_to_it(observed):
+    voter = observed["hetzner-0"]["observation"]["view"]
+    judgement = judge({FRESH: observed[FRESH]}, outside={"hetzner-0": voter})
+    assert judgement["touched"] == [] and judgement["before"]["nodes"][FRESH]["findings"] == ["NO_ORCHESTRATOR"]
+    voter["voting"] = True
+    assert judge({FRESH: observed[FRESH]}, outside={"hetzner-0": voter})["touched"] == [FRESH]
+
+
+def test_an_empty_machine_gets_the_software_that_the_operator_chooses(observed):
+    def given(name, *arguments):
+        found, faults = healthy.given(name, *arguments)
+        return {**found, "orchestrator_source": "embedded"}, faults
+
+    assert FRESH in judge(observed, given=given)["touched"]
+
+
+@pytest.mark.parametrize("names", [[FRESH], None], ids=["one of them", "all of them"])
+def test_empty_machines_get_the_embedded_orchestrator_if_there_is_no_other_software(names):
+    found = healthy.cluster(TEXT)
+    judgement = judge(empty(found, *(names or found)))
+    assert judgement["touched"] == sorted(names or found)

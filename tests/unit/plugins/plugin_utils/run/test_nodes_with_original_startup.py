@@ -1,0 +1,242 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which nodes a run changes if they run RingRift's orchestrator with their original startup configuration."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _desired_state, _paths
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+
+TEXT = healthy.hosts_file(9)
+WORKER, VOTER, LEADER = "nebius-6", "vultr-1", "hetzner-0"
+FOLDER = "/root/ringrift/ai-service"
+
+
+def untouched(text):
+    """Return a healthy cluster that no run has changed yet."""
+    found = healthy.cluster(text)
+    for name, item in found.items():
+        seen = item["observation"]
+        seen["files"] = {}
+        seen["orchestrator"].update(kind="field", release=None, path=FOLDER, folder=FOLDER, interpreter="python3")
+        seen["hosts_file"].update(sha256="0" * 64)
+        seen["running"].update(generation=None, user="root", directory=FOLDER, environment={})
+        seen["view"].update(voting=None, capabilities=["selfplay", "training"])
+        seen["tools"]["lsof"] = True
+        if name == LEADER:
+            where = {"location": "unit", "line": 1, "value": "true", "effective": True}
+            seen["coordinator_environment"] = [where]
+            seen["orchestrator"]["revision_time"] = healthy.NOW
+    return found
+
+
+@pytest.fixture
+def observed():
+    return untouched(TEXT)
+
+
+def judge(observed, text=TEXT, outside=None, **options):
+    def given(name, *arguments):
+        found, faults = healthy.given(name, *arguments)
+        secrets = dict.fromkeys(("orchestrator_cluster_token", "orchestrator_election_password"), "")
+        return {**found, **secrets, **{f"orchestrator_{name}": value for name, value in options.items()}}, faults
+
+    return healthy.judge(text, list(observed), observed, given=given, outside=outside or {})
+
+
+def test_connected_nodes_without_findings_are_not_changed(observed):
+    judgement = judge(observed)
+    assert judgement["touched"] == [] and not judgement["act"] and judgement["refused"] == {}
+    assert judgement["before"]["problems"] == [] and judgement["before"]["state"]["connected"] == 9
+    assert not any("CONFIG_DRIFT" in node["findings"] for node in judgement["before"]["nodes"].values())
+
+
+def test_jobs_of_an_orchestrator_that_the_embedded_one_replaces_count_while_it_runs(observed):
+    observed[WORKER]["observation"]["processes"] = []
+    secrets = {"cluster_token": "y" * 20, "election_password": healthy.PASSWORD}
+    nodes = judge(observed, source="embedded", **secrets)["nodes"]
+    assert [name for name, node in nodes.items() if node["spares_jobs"]] == [WORKER]
+
+
+def test_only_the_node_with_a_finding_is_repaired(observed):
+    where = {"location": "/etc/ringrift/node.conf", "line": 3, "value": "true", "effective": True}
+    observed[WORKER]["observation"]["coordinator_environment"] = [where]
+    judgement = judge(observed)
+    assert judgement["configure"] == [WORKER] and judgement["waves"] == [[WORKER]]
+
+
+def test_only_the_node_that_is_not_connected_is_repaired(observed):
+    healthy.unheard(observed, WORKER)
+    judgement = judge(observed)
+    assert judgement["configure"] == [WORKER] and judgement["waves"] == [[WORKER]]
+
+
+@pytest.mark.parametrize(
+    ("generation", "next_start", "restarts"),
+    [
+        ("0123456789abcdef", _paths.UNIT, True),
+        # The operator has returned to their own startup configuration.
+        ("0123456789abcdef", "/etc/cron.d/ringrift", False),
+        # Later releases write files that can wait.
+        (f"{_desired_state.IDENTITY_PREFIX}0123456789abcd", _paths.UNIT, False),
+        ("3-0123456789abcd", _paths.UNIT, False),
+    ],
+)
+def test_a_restart_that_a_killed_run_of_an_earlier_release_left_pending_is_done(
+    observed, generation, next_start, restarts
+):
+    seen = observed[WORKER]["observation"]
+    written = dict.fromkeys((_paths.UNIT, _paths.START, _paths.NODE_CONF), "e" * 64)
+    seen["files"] = {path: {"exists": True, "sha256": digest, "mode": "0600"} for path, digest in written.items()}
+    seen["written"] = {"generation": generation, "files": written, "unit": {}, "environment": {}}
+    seen["next_start"] = {"kind": "unit", "name": "ringrift-p2p.service", "location": next_start}
+    judgement = judge(observed)
+    assert judgement["waves"] == [[WORKER]] * restarts
+    # Somebody has changed the files since.
+    seen["files"][_paths.UNIT]["sha256"] = "f" * 64
+    assert judge(observed)["waves"] == []
+
+
+def test_a_connected_node_is_not_changed_for_seeds_that_do_not_respond(observed):
+    """They may only be slow. If the node is disconnected one day, it gets other seeds."""
+    seen = observed[WORKER]["observation"]
+    dead = {"tcp": False, "health": False, "node_id": None, "milliseconds": None, "tries": 3, "error": "timed out"}
+    seen["seeds"]["effective"] = ["203.0.113.99:8770"]
+    seen["candidates"] = {"203.0.113.99:8770": dead}
+    assert judge(observed)["touched"] == []
+    assert judge(healthy.unheard(observed, WORKER))["touched"] == [WORKER]
+
+
+@pytest.mark.parametrize(
+    ("options", "changes"),
+    [
+        ({"extra_args": ["--training-only"]}, True),
+        ({"extra_args": ["scripts/p2p_orchestrator.py"]}, False),
+        ({"environment": {"RINGRIFT_LOG_LEVEL": "debug"}}, True),
+        ({"consensus": "bully"}, True),
+        ({"user": "ubuntu"}, True),
+        ({"user": "root"}, False),
+        ({"source": "present"}, False),
+        ({"firewall": True}, True),
+        ({"sandbox": False, "service_manager": "systemd"}, False),
+        ({"keep_generations": 9, "cache_dir": "/tmp/x"}, False),
+        ({"cluster_token": "in use"}, False),
+        ({"cluster_token": "new"}, True),
+    ],
+)
+def test_changed_settings_reach_every_node(observed, options, changes):
+    for item in observed.values():
+        item["observation"]["token"] = {"configured": True, "fingerprint": process.fingerprint("in use")}
+    judgement = judge(observed, **options)
+    assert judgement["configure"] == (sorted(observed) if changes else [])
+    assert sorted(name for wave in judgement["waves"] for name in wave) == judgement["configure"]
+
+
+def test_a_new_list_of_voters_restarts_only_voters(observed):
+    """The software reads the list of voters when it starts."""
+    voters = list(observed)[:5]
+    for item in observed.values():
+        item["observation"]["view"]["voter_node_ids"] = voters
+    assert judge(observed, text=healthy.hosts_file(9, voters=4))["configure"] == sorted(voters)
+
+
+def test_connected_relays_stay_in_the_hosts_file_after_a_failed_attempt(observed):
+    relays = "    relay_primary: vultr-1\n    relay_secondary: nebius-2\n"
+    text = TEXT.replace(f"  {WORKER}:\n", f"  {WORKER}:\n    nat_blocked: true\n    force_relay_mode: true\n{relays}")
+    dead = {"tcp": False, "health": False, "node_id": None, "milliseconds": None, "tries": 3, "error": "timed out"}
+    address = next(line.split()[1] for line in TEXT.partition("  vultr-1:\n")[2].splitlines() if "ssh_host" in line)
+    for item in observed.values():
+        item["observation"]["candidates"] = {f"{address}:8770": dead}
+    assert judge(observed, text=text)["edits"] == {}
+    healthy.unheard(observed, "vultr-1")
+    # A relay that is not connected is replaced.
+    assert judge(observed, text=text)["edits"][WORKER]["relay_primary"] != "vultr-1"
+
+
+def test_a_gpu_node_restarts_if_the_hosts_file_gives_it_work_again(observed):
+    observed[WORKER]["observation"]["view"]["capabilities"] = []
+    assert judge(observed)["waves"] == [[WORKER]]
+
+
+def test_a_secret_file_that_others_may_read_is_written_again(observed):
+    first = judge(observed, extra_args=["--training-only"])["nodes"][WORKER]
+    seen = observed[WORKER]["observation"]
+    seen["running"]["generation"] = first["generation"]
+    there = {"exists": True, "sha256": "0" * 64, "owner": "root", "group": "root", "size": 1, "modified": None}
+    seen["files"] = {"/etc/ringrift/start": {**there, "mode": "0755"}}
+    assert WORKER not in judge(observed, extra_args=["--training-only"])["touched"]
+    seen["files"]["/etc/ringrift/p2p.conf"] = {**there, "mode": "0644"}
+    judgement = judge(observed, extra_args=["--training-only"])
+    assert WORKER in judgement["configure"] and not any(WORKER in wave for wave in judgement["waves"])
+
+
+def test_a_node_with_managed_files_only_restarts_if_values_change(observed):
+    first = judge(observed, extra_args=["--training-only"])["nodes"][WORKER]
+    running = observed[WORKER]["observation"]["running"]
+    running["generation"] = first["generation"]
+    assert WORKER not in judge(observed, extra_args=["--training-only"])["touched"]
+    assert judge(observed)["waves"] == [[WORKER]]
+
+
+@pytest.mark.parametrize("token, in_use, changed", [("", True, False), ("y" * 20, True, True), ("", False, True)])
+def test_a_run_without_the_token_does_not_remove_it_from_a_cluster_that_uses_it(observed, token, in_use, changed):
+    for item in observed.values():
+        item["observation"]["token"]["fingerprint"] = process.fingerprint("y" * 20) if in_use else None
+    seen = observed[WORKER]["observation"]
+    seen["running"]["generation"] = "5-0123456789abcd"
+    seen["written"] = {"environment": {"RINGRIFT_CLUSTER_AUTH_TOKEN_FILE": _paths.TOKEN}}
+    judgement = judge(observed, cluster_token=token)
+    assert judgement["configure"] == [WORKER] * changed
+    assert list(judgement["refused"]) == [WORKER] * (not changed)
+
+
+def test_a_limited_run_does_not_remove_the_token_from_a_node_that_is_down(observed):
+    """Nobody within the limit is connected, so it is unknown whether the cluster uses a token."""
+    healthy.unheard(observed, WORKER)
+    seen = observed[WORKER]["observation"]
+    seen.update(processes=[], view=None, health=None)
+    seen["written"] = {"environment": {"RINGRIFT_CLUSTER_AUTH_TOKEN_FILE": _paths.TOKEN}}
+    voters = {name: item["observation"]["view"] for name, item in observed.items() if int(name[-1]) < 5}
+    limited = {WORKER: observed[WORKER]}
+    assert judge(limited, outside=voters, cluster_token="y" * 20)["configure"] == [WORKER]
+    judgement = judge(limited, outside=voters)
+    assert judgement["configure"] == [] and list(judgement["refused"]) == [WORKER]
+
+
+@pytest.mark.parametrize("late", [2, 3, 5])
+def test_voters_that_only_responded_late_restart_one_at_a_time(late):
+    observed = untouched(TEXT)
+    voters = list(observed)[:5]
+    for name in voters[-late:]:
+        observed[name]["observation"]["view"].update(answers=False, failures=3, error="timed out", peers={})
+        observed[name]["observation"].update(health=None, health_error="timed out")
+        for item in observed.values():
+            if name in item["observation"]["view"]["peers"]:
+                item["observation"]["view"]["peers"][name] = {"moved": False, "silent": False, "quiet_for": None}
+    waves = judge(observed, environment={"RINGRIFT_LOG_LEVEL": "debug"})["waves"]
+    assert [len(wave) for wave in waves if set(wave) & set(voters)] == [1] * 5
+
+
+@pytest.mark.parametrize("probe", ["daemons", "processes", "starts", "service", "running", "files", "written"])
+def test_a_node_is_skipped_if_it_is_unknown_how_it_runs(probe):
+    observed = untouched(TEXT)
+    observed[WORKER]["observation"]["errors"] = {probe: "no result within 31 s"}
+    judgement = judge(observed, environment={"RINGRIFT_LOG_LEVEL": "debug"})
+    assert WORKER not in judgement["touched"] and f"{probe}: no result" in judgement["refused"][WORKER][0]
+    assert VOTER in judgement["touched"]
+
+
+def test_a_unit_file_that_systemd_has_not_loaded_is_not_overwritten():
+    observed, unit = untouched(TEXT), "/etc/systemd/system/ringrift-p2p.service"
+    observed[WORKER]["observation"]["service"].update(installed=False, unit_path=None)
+
+    def written():
+        return [item["path"] for item in judge(observed, environment={"A": "b"})["nodes"][WORKER]["files"]]
+
+    observed[WORKER]["observation"]["files"][unit] = {"exists": False, "size": None}
+    assert unit in written()
+    observed[WORKER]["observation"]["files"][unit] = {"exists": True, "size": 300, "sha256": "1"}
+    assert unit not in written()

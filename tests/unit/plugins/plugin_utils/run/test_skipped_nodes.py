@@ -1,0 +1,67 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Nodes that a run skips, and reports once."""
+
+from __future__ import annotations
+
+import copy
+
+import pytest
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_nodes_with_original_startup
+
+TEXT = healthy.hosts_file(9)
+OWN, OTHER = "nebius-6", "alpha-9"
+# An address was reassigned, and the entry of the machine that had it is still there.
+TWICE = TEXT + f"  {OTHER}:\n    ssh_host: {healthy.address(6)}\n    ssh_user: root\n"
+
+
+KINDS = {"embedded": healthy.cluster, "field": test_nodes_with_original_startup.untouched}
+
+
+@pytest.fixture(params=KINDS)
+def observed(request):
+    return KINDS[request.param](TEXT)
+
+
+def judge(observed, text=TEXT):
+    field = observed[OWN]["observation"]["orchestrator"]["kind"] == "field"
+    return (
+        test_nodes_with_original_startup.judge(observed, text)
+        if field
+        else healthy.judge(text, list(observed), observed)
+    )
+
+
+def codes(judgement):
+    return {(item["code"], item["node"]) for item in judgement["before"]["findings"] if item["node"] in (OWN, OTHER)}
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("first", [True, False])
+def test_a_machine_with_two_entries_keeps_its_name_and_keeps_running(kind, first):
+    observed = healthy.unheard(KINDS[kind](TWICE), OTHER)
+    del observed[OTHER]
+    again = copy.deepcopy(observed[OWN])
+    again["observation"]["node_id"] = OTHER
+    again["observation"]["view"].update(observer=OTHER, answers=False, error=f"responds under the name {OWN}")
+    judgement = judge({OTHER: again, **observed} if first else {**observed, OTHER: again}, TWICE)
+    assert judgement["touched"] == [] and ("SAME_MACHINE", OTHER) in codes(judgement)
+    assert judgement["before"]["state"]["connected"] == judgement["before"]["state"]["expected"] == 9
+    assert not any(code == "NODE_ID_MISMATCH" for code, _node in codes(judgement))
+
+
+def test_containers_on_one_host_are_different_nodes(observed):
+    for item in observed.values():
+        item["observation"].update(boot_id="of the host", pid_namespace=item["observation"]["node_id"])
+    assert codes(judge(observed)) == set()
+
+
+def test_an_orchestrator_in_its_own_container_is_skipped(observed):
+    seen = observed[OWN]["observation"]
+    seen["running"].update(pid=None, generation=None, argv=[])
+    seen.update(processes=[], files={})
+    judgement = judge(observed)
+    assert judgement["touched"] == [] and codes(judgement) == {("STARTED_ELSEWHERE", OWN)}
+    assert judgement["before"]["problems"] == [] and judgement["before"]["state"]["connected"] == 9
