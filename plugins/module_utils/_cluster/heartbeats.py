@@ -11,12 +11,16 @@ from __future__ import annotations
 
 import typing as t
 
-if t.TYPE_CHECKING:
-    from .view import Sample
-
 # A heartbeat time may be this many seconds ahead of the clock of the node that reports it. The record may have been
 # copied from a node with a different clock, and a response only gives the time in whole seconds.
 MAX_CLOCK_SKEW = 5.0
+
+
+class HeartbeatRecords(t.TypedDict):
+    """The part of a sample that has a node's clock and the last heartbeat of each peer."""
+
+    clock: float | None
+    peers: dict[str, float | None] | None
 
 
 class HeartbeatTracker:
@@ -28,7 +32,7 @@ class HeartbeatTracker:
         self.last_heartbeats: dict[str, float | None] = {}
         self._first_clock: float | None = None
 
-    def add(self, sample: Sample) -> None:
+    def add(self, sample: HeartbeatRecords) -> None:
         """Add the heartbeat records of a sample."""
         clock = sample["clock"]
         if self._first_clock is None:

@@ -15,9 +15,6 @@ from . import view as views
 from .heartbeats import MAX_CLOCK_SKEW, HeartbeatTracker
 from .view import LEADER_STABLE_SECONDS, Json, Leadership, PeerStatus, Sample, View, leadership_of
 
-if t.TYPE_CHECKING:
-    from .._observation.schema import CandidateResult
-
 # These are the timeout for one attempt on all candidates, and the delays before the failed ones are retried. One failed
 # attempt proves nothing: packets get lost, and an orchestrator may be blocked for a second or two.
 CANDIDATES_TIMEOUT = 2.0
@@ -38,6 +35,19 @@ MAXIMUM_THREADS = 64
 OVERLOADED_LOAD_PER_CORE = 3.0
 # An overloaded machine waits at most this many seconds before it reports a peer as silent, unless the window is longer.
 MAX_SILENCE_TIMEOUT = 300.0
+
+
+class CandidateResult(t.TypedDict):
+    """Whether this node can reach a possible seed or relay."""
+
+    tcp: bool
+    # This is true if every attempt was refused or had no route.
+    refused: bool
+    health: bool
+    node_id: str | None
+    milliseconds: float | None
+    tries: int
+    error: str | None
 
 
 class WatchGroup:

@@ -14,6 +14,7 @@ from .._node import files
 from .._starts.command_actions import MANAGED_HEADER
 from .._starts.environment_files import as_environment, parse_environment_file
 from . import managed_files
+from .current_generation import read_current_generation
 from .history import History
 
 # Earlier releases copied the node's original variables with these prefixes into node.conf.
@@ -34,7 +35,7 @@ class ManagedVariables:
 
     def had_whole_command(self) -> bool:
         """Return whether this node was managed by a release that wrote the whole command, together with node.conf."""
-        return managed_files.NODE_CONF in managed_files.read_current_generation(self._folder)[1]
+        return managed_files.NODE_CONF in read_current_generation(self._folder)[1]
 
     def names(self, overridden: t.Collection[str]) -> set[str]:
         """Return the names of the variables that the collection has added. `overridden` are those that it sets now."""

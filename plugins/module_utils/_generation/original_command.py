@@ -24,6 +24,7 @@ from .._starts.command_actions import MANAGED_HEADER, parse_start_command
 from .._starts.environment_files import as_environment, parse_environment_file
 from .._starts.mechanisms import COORDINATOR_VARIABLE, primary_mechanism
 from .._starts.on_start_edit import DISABLED_MARKER
+from .._starts.systemctl import properties, systemd_units
 from . import managed_files
 from .entries import CommandRequest, OrchestratorCommand
 from .managed_variables import ManagedVariables
@@ -207,8 +208,6 @@ class _FilesBeforePause(Files):
 
 def _next_start(service: str, default: OriginalCommand, files: Files) -> OriginalCommand:
     """Return the command that would start the orchestrator next. Use `default` where only a shell could expand it."""
-    from .._service.service_status import systemd_units
-
     units: dict[str, dict[str, str]] = {}
     with contextlib.suppress(OSError, TimeoutError):
         units = systemd_units(discovery.unit_names(files, service))
@@ -227,8 +226,6 @@ def _next_start(service: str, default: OriginalCommand, files: Files) -> Origina
 
 def _unit_properties(unit: str) -> dict[str, str]:
     """Query systemd for the properties of a unit."""
-    from .._service.service_status import properties
-
     names = "MainPID,ExecStart,Environment,EnvironmentFiles"
     try:
         return properties(command.run(["systemctl", "show", unit, f"--property={names}"], _SYSTEMCTL_TIMEOUT).output)

@@ -12,6 +12,7 @@ from __future__ import annotations
 import typing as t
 
 from .._cluster.pause import Pause
+from .._cluster.probe import CandidateResult
 from .._cluster.view import View
 from .._locks.evaluation import LockReport
 from .._node.files import FileState
@@ -275,19 +276,6 @@ class Health(t.TypedDict):
     version: str | None
     # This is true if it signs its messages. The embedded orchestrator of the first release did not.
     signs: bool
-
-
-class CandidateResult(t.TypedDict):
-    """Whether this node can reach a possible seed or relay."""
-
-    tcp: bool
-    # This is true if every attempt was refused or had no route.
-    refused: bool
-    health: bool
-    node_id: str | None
-    milliseconds: float | None
-    tries: int
-    error: str | None
 
 
 class HostsFile(t.TypedDict):

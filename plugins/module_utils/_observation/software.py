@@ -12,6 +12,7 @@ import time
 import typing as t
 
 from .._generation import managed_files as generations
+from .._generation.current_generation import read_current_generation
 from .._node import hosts_digest, secrets
 from .._node.files import FileState
 from .._node.records import empty_record
@@ -349,7 +350,7 @@ def written_files(node: ObservedNode) -> WrittenFiles:
     From this, the controller can see whether somebody else has changed the files, whichever release wrote them.
     """
     try:
-        generation, path_states = generations.read_current_generation(node.files.real(generations.STATE_FOLDER))
+        generation, path_states = read_current_generation(node.files.real(generations.STATE_FOLDER))
     except PermissionError:
         # Only root can read the folder.
         return empty_record(WrittenFiles)

@@ -14,7 +14,7 @@ from .._node import command, procfs, secrets
 from .._release import installed as releases
 from .._service import keeper, on_start
 from .._service import service_status as services
-from .._starts import discovery, exec_start_pre, invocation
+from .._starts import discovery, exec_start_pre, invocation, systemctl
 from .._starts.command_actions import parse_start_command
 from .._starts.mechanisms import (
     COORDINATOR_VARIABLE,
@@ -35,7 +35,7 @@ if t.TYPE_CHECKING:
 _USUAL_LOGS = ("logs/p2p_orchestrator.log", "logs/p2p.log")
 # After this many restarts, the log is read even if the orchestrator responds.
 CRASH_LOOP_RESTARTS = 3
-SYSTEMD_TIMEOUT = services.SHOW_TIMEOUT + 1
+SYSTEMD_TIMEOUT = systemctl.SHOW_TIMEOUT + 1
 
 
 def read_startup(node: ObservedNode) -> None:
@@ -43,7 +43,7 @@ def read_startup(node: ObservedNode) -> None:
     units: dict[str, dict[str, str]] = {}
     if node.systemd:
         names = discovery.unit_names(node.files, node.service)
-        units = node.run_with_timeout("service", lambda: services.systemd_units(names), {}, SYSTEMD_TIMEOUT)
+        units = node.run_with_timeout("service", lambda: systemctl.systemd_units(names), {}, SYSTEMD_TIMEOUT)
     running_folder = _running_folder(node)
     configured_path = node.parameters.get("path")
     startup = discovery.discover(
@@ -82,7 +82,7 @@ def read_startup(node: ObservedNode) -> None:
             "directory": primary.start.directory,
             "ringrift_path": ringrift_path,
         }
-    elif services.runs_or_starts(unit := units.get(f"{node.service}.service", {})):
+    elif systemctl.runs_or_starts(unit := units.get(f"{node.service}.service", {})):
         # The unit starts a supervisor, so the orchestrator's command is unknown while none is running. Its user is the
         # unit's.
         node.next_start["user"] = unit.get("User") or "root"

@@ -17,7 +17,6 @@ import typing as t
 SCRIPT = "scripts/p2p_orchestrator.py"
 # This line identifies the collection's launcher.
 LAUNCHER_MARKER = "# ringrift.p2p embedded orchestrator"
-SEEDS_VARIABLE = "BOOTSTRAP_SEEDS"
 MAX_RELEASE_BYTES = 512 * 1024 * 1024
 MAX_ARCHIVE_MEMBERS = 50000
 

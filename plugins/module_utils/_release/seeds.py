@@ -12,7 +12,7 @@ import typing as t
 
 from .._node.files import Files
 from .._starts import invocation
-from .layout import SEEDS_VARIABLE
+from .seed_literals import SEEDS_VARIABLE
 
 if t.TYPE_CHECKING:
     from . import seed_literals

@@ -13,9 +13,8 @@ import typing as t
 
 from .._node import files, formats, launch
 from .._node.files import Files
-from .._starts import discovery
+from .._starts import discovery, systemctl
 from .._starts.mechanisms import Mechanism, primary_mechanism
-from . import service_status
 
 FORMAT = 1
 FILE_NAME = "startup.json"
@@ -55,7 +54,7 @@ class OriginalStartup:
         tree = Files("/", "/root")
         units = None
         if tree.is_directory("/run/systemd/system"):
-            units = service_status.systemd_units(discovery.unit_names(tree, self._service))
+            units = systemctl.systemd_units(discovery.unit_names(tree, self._service))
         mechanism = primary_mechanism(
             discovery.discover(tree, self._service, True, units, {}).mechanisms, self._service
         )

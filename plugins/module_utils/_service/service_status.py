@@ -14,16 +14,12 @@ from .._node import command, secrets
 from .._node.files import Files
 from .._node.records import empty_record
 from .._starts.shell_parser import join_path
+from .._starts.systemctl import RUNNING_STATES
 from .manager import LOG_LINES, last_lines
 
 if t.TYPE_CHECKING:
     from .._starts.supervisord import SupervisordProgram
 
-PROPERTIES = (
-    "Id,LoadState,ActiveState,SubState,MainPID,NRestarts,ExecMainStatus,ExecMainStartTimestampMonotonic,UnitFileState,"
-    "FragmentPath,DropInPaths,Environment,EnvironmentFiles,UnsetEnvironment,ExecStart,User,Group,WorkingDirectory,Type,"
-    "NotifyAccess,WatchdogUSec"
-)
 # supervisord passes these options to getopt, which also accepts -nc FILE, -cFILE and --conf=FILE.
 _SUPERVISORD_OPTIONS = (
     "h?c:vnu:m:d:l:y:z:e:j:i:q:a:kts",
@@ -31,9 +27,6 @@ _SUPERVISORD_OPTIONS = (
     "loglevel= pidfile= identifier= childlogdir= "
     "minfds= minprocs= nocleanup strip_ansi profile_options= silent".split(),
 )
-# Seconds for `systemctl show`, which is slow on an overloaded machine.
-SHOW_TIMEOUT = 30.0
-_RUNNING = ("active", "activating", "reloading")
 
 
 class Service(t.TypedDict):
@@ -73,31 +66,12 @@ def unknown_service(manager: t.Literal["systemd", "on_start", "supervisord", "no
     return {**empty_record(Service), "manager": manager, "name": name}
 
 
-def properties(output: str) -> dict[str, str]:
-    """Parse the output of `systemctl show` for one unit. The values of a repeated property are joined with spaces."""
-    values: dict[str, str] = {}
-    for name, equals, value in (line.partition("=") for line in output.splitlines()):
-        if equals:
-            values[name] = f"{values[name]} {value}" if name in values else value
-    return values
-
-
-def parse_systemctl(output: str) -> dict[str, dict[str, str]]:
-    """Return the properties of each unit in the output of `systemctl show`."""
-    units: dict[str, dict[str, str]] = {}
-    for block in re.split(r"\n\s*\n", output):
-        values = properties(block)
-        if values.get("Id"):
-            units[values["Id"]] = values
-    return units
-
-
 def from_systemctl(name: str, values: t.Mapping[str, str]) -> Service:
     """Return the state of a unit from its properties."""
     service = unknown_service("systemd", name)
     service["installed"] = values.get("LoadState") in ("loaded", "masked")
     service["enabled"] = values.get("UnitFileState", "") in ("enabled", "enabled-runtime", "static", "generated")
-    service["active"] = values.get("ActiveState") in _RUNNING
+    service["active"] = values.get("ActiveState") in RUNNING_STATES
     states = filter(None, (values.get("ActiveState"), values.get("SubState")))
     service["state"] = "masked" if values.get("LoadState") == "masked" else "/".join(states) or None
     service["pid"] = _number(values.get("MainPID")) or None
@@ -113,22 +87,8 @@ def from_systemctl(name: str, values: t.Mapping[str, str]) -> Service:
     return service
 
 
-def runs_or_starts(values: t.Mapping[str, str]) -> bool:
-    """Return whether systemd runs this unit or would start it at boot."""
-    return values.get("ActiveState") in _RUNNING or values.get("UnitFileState") in ("enabled", "enabled-runtime")
-
-
 def _number(text: str | None) -> int | None:
     return int(text) if text and text.isdigit() else None
-
-
-def systemd_units(names: t.Sequence[str]) -> dict[str, dict[str, str]]:
-    """Read the properties of these units in one call. Raises OSError or TimeoutError."""
-    result = command.run(["systemctl", "show", "--no-pager", f"--property={PROPERTIES}", "--", *names], SHOW_TIMEOUT)
-    if result.status and not result.output.strip():
-        messages = result.errors.strip().splitlines() or [f"exit status {result.status}"]
-        raise OSError(result.status, f"systemctl: {messages[-1]}")
-    return parse_systemctl(result.output)
 
 
 def journal(name: str, timeout: float = 3.0) -> list[str]:

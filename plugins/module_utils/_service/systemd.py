@@ -9,7 +9,7 @@ import contextlib
 import typing as t
 
 from .._node.files import Files
-from .._starts import discovery
+from .._starts import discovery, systemctl
 from .._starts.mechanisms import primary_mechanism
 from . import keeper, service_status
 from .job_scopes import CGROUP_KILL_MODES
@@ -24,7 +24,7 @@ _PROPERTIES = ",".join(
 def successor(
     service: str,
     files: Files | None = None,
-    show: t.Callable[[list[str]], dict[str, dict[str, str]]] = service_status.systemd_units,
+    show: t.Callable[[list[str]], dict[str, dict[str, str]]] = systemctl.systemd_units,
 ) -> str | None:
     """Return the unit that would start an orchestrator at boot, or None. Raises OSError."""
     files = files or Files()
@@ -50,7 +50,7 @@ class Systemd:
         return output_of(self._run, ["systemctl", *arguments], timeout)
 
     def _properties(self) -> dict[str, str]:
-        return service_status.properties(self._systemctl("show", self.name, f"--property={_PROPERTIES}"))
+        return systemctl.properties(self._systemctl("show", self.name, f"--property={_PROPERTIES}"))
 
     def state(self) -> ServiceState:
         """Return the state of the unit."""

@@ -18,7 +18,6 @@ import typing as t
 
 from .._node import procfs
 from .._node.files import Files, user_name
-from .._service.service_status import runs_or_starts
 from .command_actions import StartCommand, find_actions
 from .cron import parse_crontab
 from .environment_files import as_environment, parse_dotenv, parse_environment_file
@@ -26,6 +25,7 @@ from .invocation import updates_source
 from .mechanisms import COORDINATOR_VARIABLE, CoordinatorEntry, Mechanism, SelfUpdate, StartupConfiguration
 from .on_start_edit import with_block
 from .shell_parser import ReadFile, join_path, parse_script
+from .systemctl import runs_or_starts
 from .systemd import parse_unit
 
 UNIT_FOLDERS = (

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import lease, pause
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation import managed_files
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation import current_generation
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import files, procfs
@@ -106,7 +106,7 @@ def test_check_mode_predicts_each_rollback_and_it_leads_to_files_that_worked(pla
 
 
 def test_the_current_generation_and_later_changes_are_recognised(place, sample):
-    generation, left = managed_files.read_current_generation(f"{place}/generations")
+    generation, left = current_generation.read_current_generation(f"{place}/generations")
     assert generation == GENERATIONS[sample][0]
     for path, state in left.items():
         there = os.path.lexists(path)

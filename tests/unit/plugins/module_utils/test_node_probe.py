@@ -31,7 +31,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation import (
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import service_status
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import node_name as _identity
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, watchdog_detection
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, systemctl, watchdog_detection
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.command_actions import parse_start_command
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms import Mechanism, primary_mechanism
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
@@ -207,7 +207,7 @@ WatchdogUSec=infinity
 
 
 def test_systemd_answers_for_several_units_at_once() -> None:
-    units = service_status.parse_systemctl(SHOWN)
+    units = systemctl.parse_systemctl(SHOWN)
     ours = service_status.from_systemctl("ringrift-p2p", units["ringrift-p2p.service"])
     # A refused start exits 0: it looks clean, and is down.
     assert (ours["installed"], ours["enabled"], ours["active"], ours["pid"], ours["exit_status"], ours["restarts"]) == (
@@ -225,7 +225,7 @@ def test_systemd_answers_for_several_units_at_once() -> None:
     assert ours["watchdog"] and not ours["notify"]
     other = service_status.from_systemctl("other", units["other.service"])
     assert not other["installed"] and not other["watchdog"]
-    assert service_status.runs_or_starts(units["ringrift-p2p.service"]) and not service_status.runs_or_starts(
+    assert systemctl.runs_or_starts(units["ringrift-p2p.service"]) and not systemctl.runs_or_starts(
         units["other.service"]
     )
 
@@ -713,7 +713,7 @@ def test_all_probes_judge_the_same_state(tmp_path: pathlib.Path) -> None:
 def test_a_unit_that_starts_a_supervisor_decides_the_user_while_no_orchestrator_runs(tmp_path, monkeypatch, unit, user):
     (tmp_path / "run/systemd/system").mkdir(parents=True)
     values = {"ExecStart": "{ path=/usr/bin/python3 ; argv[]=/usr/bin/python3 scripts/p2p_supervisor.py ; }", **unit}
-    monkeypatch.setattr(service_status, "systemd_units", lambda names: {"ringrift-p2p.service": values})
+    monkeypatch.setattr(systemctl, "systemd_units", lambda names: {"ringrift-p2p.service": values})
     probe = observed_node.ObservedNode({"node_id": "a"}, _node_files.Files(str(tmp_path)))
     startup_probes.read_startup(probe)
     assert (probe.next_start["kind"], probe.next_start["user"]) == (None, user)

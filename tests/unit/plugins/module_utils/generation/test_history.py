@@ -8,7 +8,7 @@ from __future__ import annotations
 import itertools
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.managed_files import read_current_generation
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation.current_generation import read_current_generation
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
 
 
