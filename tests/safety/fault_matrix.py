@@ -65,7 +65,15 @@ FAILS, TIMES_OUT, KEEPS_FAILING, LOST_BEFORE, LOST_AFTER = (
     "connection lost after it",
 )
 # These calls report errors in their result.
-NEVER_RAISE = {"generation_of", "start_ticks", "signal", "stop_stray", "count_running", "has_firewall"}
+NEVER_RAISE = {
+    "generation_of",
+    "start_ticks",
+    "signal",
+    "stop_stray",
+    "count_running",
+    "has_firewall",
+    "is_start_script_running",
+}
 # Polling repeats a call many times. Faults are injected into this many of its repetitions.
 REPETITIONS = 12
 SETTLE_SECONDS = 2 * simulated.CRON_SECONDS

@@ -73,6 +73,8 @@ class SimulatedNode:
         self.peers_down, self.frozen = set(), False
         # After `protect`, a watcher starts the service when no orchestrator runs.
         self.has_watcher = False
+        # The start script takes this long, and the keeper has no orchestrator until it has finished.
+        self.start_script_seconds = self.start_script_until = 0.0
         # What an observer has seen.
         self.stops = 0
         supervisor = next((watchdog for watchdog in self.watchdogs if watchdog.supervises), None)
@@ -124,6 +126,7 @@ class SimulatedNode:
     def start_service(self):
         if not self.service_active and (self.generation or self.own_service):
             self.service_active, self.service_generation = True, self.generation
+            self.start_script_until = self.time + self.start_script_seconds
             self._keep_service_running()
 
     def stop_service(self):
@@ -136,7 +139,7 @@ class SimulatedNode:
                 job.parent = INIT
 
     def _keep_service_running(self):
-        if self.service_active and (self.generation or self.own_service):
+        if self.service_active and (self.generation or self.own_service) and self.time >= self.start_script_until:
             self.spawn(self.generation, KEEPER if self.has_keeper else INIT, in_service=True)
 
     def now(self):
@@ -245,6 +248,9 @@ class Processes(Part):
     def stop_watchers(self):
         self.node.has_watcher = False
 
+    def is_start_script_running(self):
+        return self.node.time < self.node.start_script_until
+
     def has_firewall(self):
         return True
 
@@ -273,7 +279,7 @@ class Web(Part):
     def get_json(self, address, path, timeout):
         return (200, self._body(NAME), None) if self._responds(NAME) else (None, None, "connection refused")
 
-    def tcp(self, address, timeout):
+    def try_connect(self, address, timeout):
         return bool(self.node.orchestrators), None
 
 

@@ -17,6 +17,7 @@ from .operation import StoppedStray
 # Seconds for a stray orchestrator to stop. It has only just started, so it has nothing to lose, and it blocks the port.
 STRAY_TIMEOUT = 20.0
 GENERATION = "RINGRIFT_P2P_GENERATION"
+START_SCRIPTS = ("/etc/ringrift/start", "/etc/ringrift/command")
 
 
 class Orchestrator(t.NamedTuple):
@@ -48,6 +49,12 @@ def orchestrators(port: int, service: str) -> list[Orchestrator]:
         and processes.identity_problem(process, namespace) is None
         and (_requested_port(process["argv"]) == port or sockets & set(procfs.open_files(process["pid"])))
     ]
+
+
+def is_start_script_running() -> bool:
+    """Return whether one of the scripts runs that lead from the keeper to the orchestrator."""
+    command_lines = (procfs.parse_arguments(procfs.raw_arguments(pid) or b"") for pid in procfs.pids())
+    return any(script in argv[1:2] for argv in command_lines for script in START_SCRIPTS)
 
 
 def _requested_port(argv: t.Sequence[str]) -> int:

@@ -462,7 +462,7 @@ class Restart:
             remaining = {pid: ticks for pid, ticks in remaining.items() if self.processes.start_ticks(pid) == ticks}
             if not remaining:
                 self.replace_supervisors(is_original)
-                if self.by_reload or not self.web.tcp(self.voters.own_address, 1.0)[0]:
+                if self.by_reload or not self.web.try_connect(self.voters.own_address, 1.0)[0]:
                     self.result["stopped_after"] = round(self.clock.now() - began, 3)
                     return
                 # Something else has started an orchestrator since.
@@ -488,6 +488,9 @@ class Restart:
         watch, needs_new_start = StartWatch(), False
         while True:
             state, orchestrators, current = self.inspect()
+            if state.restarting and state.can_reload is not None and self.processes.is_start_script_running():
+                # The keeper has no orchestrator yet, but none has exited: the lock guard is slow on a busy machine.
+                state = state._replace(restarting=False)
             if self.stop_strays(state, orchestrators):
                 # It may have blocked the port or the locks, so this start doesn't count.
                 watch, needs_new_start = StartWatch(), True

@@ -351,6 +351,14 @@ def test_the_previous_command_is_started_directly_if_its_usual_start_keeps_faili
     assert "started the previous orchestrator's command outside any service manager, without a log" in run.lines
 
 
+def test_a_slow_start_script_is_not_a_crash_loop():
+    node = node_with("own unit")
+    node.start_script_seconds = 40.0
+    result = turn(node, "first", state="restarted", start_timeout=120.0)
+    assert "msg" not in result and result["started_after"] >= 40.0
+    assert node.serving.generation == "first" and node.stops == 1
+
+
 def test_a_watcher_does_not_start_the_service_after_a_requested_stop():
     node = node_with("by hand")
     simulated.Store(node).present("first")

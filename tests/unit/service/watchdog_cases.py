@@ -16,6 +16,7 @@ import venv
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import command, launch, procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.original_startup import OriginalStartup
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Action, Watchdogs
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import (
@@ -329,6 +330,17 @@ def test_a_direct_launch_needs_no_helper_program(folder, tmp_path, monkeypatch):
     restored = wait_for("p2p_orchestrator.py", [first])
     assert launch.capture(restored) == {**recorded, "outputs": [os.devnull, os.devnull]}
     assert os.getsid(restored) == restored
+
+
+def test_a_start_script_is_noticed_only_while_it_runs(tmp_path, monkeypatch):
+    script = tmp_path / "start"
+    script.write_text("#!/bin/sh\necho ready\nread line\n")
+    script.chmod(0o755)
+    monkeypatch.setattr(local_processes, "START_SCRIPTS", (str(script),))
+    with subprocess.Popen([script], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        process.stdout.readline()
+        assert local_processes.is_start_script_running()
+    assert not local_processes.is_start_script_running()
 
 
 def test_a_start_that_fails_is_an_error(folder, tmp_path):
