@@ -21,15 +21,23 @@ from ...module_utils._starts.mechanisms import CoordinatorSetting
 from .._base import _failure_causes
 from .._base._changes import TaskFailure
 from .._diagnosis._types import DiagnosisContext, DiagnosisSummary, NodeDiagnosis, NodeTarget
+from .._findings import _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._node_files import _firewall
-from .._plan._types import ClusterPlan
+from .._plan._types import ClusterPlan, ExcludedSeed, ExclusionCause
 from .._report import _report
 from .._report._types import Report
 
 Partial = t.Mapping[str, t.Any]
 _Record = t.TypeVar("_Record")
+
+
+def _exclusion_cause(seed: Partial) -> ExclusionCause:
+    if seed.get("tried_by"):
+        return "unreached"
+    return "not_member" if "not in the cluster" in str(seed.get("reason")) else "unfit"
+
 
 # A missing key gets an empty value, except where that would turn something unknown into a fact.
 _DEFAULTS: dict[tuple[object, str], t.Callable[[Partial], object]] = {
@@ -39,6 +47,8 @@ _DEFAULTS: dict[tuple[object, str], t.Callable[[Partial], object]] = {
     (schema.Health, "signs"): lambda _given: True,
     (schema.CandidateResult, "tries"): lambda _given: 1,
     (CoordinatorSetting, "effective"): lambda _given: True,
+    (View, "other_name"): lambda given: str(given.get("error") or "").partition("answers under the name ")[2] or None,
+    (ExcludedSeed, "cause"): _exclusion_cause,
     (Service, "notify"): lambda given: bool(given.get("watchdog")),
     (Cluster, "declared_coordinators"): lambda given: given.get("coordinators") or [],
     (ClusterState, "leader_agreed"): lambda _given: True,
@@ -127,4 +137,19 @@ def context(settings: Partial) -> DiagnosisContext:
 
 def report(partial: Partial) -> Report:
     """Return a report with a complete description of its run."""
-    return t.cast(Report, {**partial, "run": _report.complete_run(partial["run"])})
+    completed = {**partial, "run": _report.complete_run(partial["run"])}
+    if after := partial.get("after"):
+        findings = [_with_cause_and_problem(finding, partial.get("problems") or ()) for finding in after["findings"]]
+        completed["after"] = {**after, "findings": findings}
+    return t.cast(Report, completed)
+
+
+def _with_cause_and_problem(stored: t.Any, problems: t.Iterable[str]) -> Finding:
+    """Return a finding with the two keys that reports of earlier releases lack."""
+    finding: Finding = stored.copy()
+    if finding["code"] == "UNREACHABLE" and "cause" not in finding and finding["evidence"]:
+        finding = _findings.with_cause(finding, failure(finding["evidence"][0]).cause)
+    matching = [line for line in problems if finding["code"] in line and (finding["node"] or "") in line]
+    if matching and "problem" not in finding:
+        finding["problem"] = matching[0]
+    return finding

@@ -128,14 +128,21 @@ def cluster_diagnosis(cluster: Known, plan: Known, observations: Known, settings
     )
     full_cluster, observed = complete(Cluster, cluster), _completion.observations(observations)
     context = _completion.context(settings or {})
-    return dict(
-        _diagnosis.diagnose(full_cluster, _completion.plan(plan, full_cluster), observed, run_settings, context)
-    )
+    full_plan = _completion.plan(plan, full_cluster)
+    diagnosis: Data = dict(_diagnosis.diagnose(full_cluster, full_plan, observed, run_settings, context))
+    # A part that the playbook has left out is not a probe that has failed.
+    for name in observed.keys() & diagnosis["nodes"].keys():
+        node, given = diagnosis["nodes"][name], observations[name]
+        if "overlay" not in {*given, *(given.get("errors") or ())} and "failed_probes" in node:
+            node["failed_probes"] = [probe for probe in node["failed_probes"] if probe != "overlay"]
+        if "gpus" not in given:
+            node.pop("gpus", None)
+    return diagnosis
 
 
-def cluster_diagnosis_lines(diagnosis: Known) -> list[str]:
+def cluster_diagnosis_lines(diagnosis: Known, width: int | None = None) -> list[str]:
     """Return a diagnosis as lines for the terminal."""
-    return _console.diagnosis_lines(complete(DiagnosisSummary, diagnosis))
+    return _console.diagnosis_lines(complete(DiagnosisSummary, diagnosis), width)
 
 
 def cluster_waves(
@@ -143,9 +150,9 @@ def cluster_waves(
 ) -> list[list[str]]:
     """Return the order of restarts, as waves of nodes that may restart together."""
     options = _wave_options(_validated(PLAN_SETTINGS, settings))
-    return _wave_order.waves(
-        names, complete(Cluster, cluster), complete(ClusterPlan, plan), complete(ClusterState, state), options
-    )
+    # Only the names of the hosts matter here, so a playbook may pass nothing else.
+    full_cluster = complete(Cluster, {**cluster, "hosts": {name: {"name": name} for name in cluster["hosts"]}})
+    return _wave_order.waves(names, full_cluster, complete(ClusterPlan, plan), complete(ClusterState, state), options)
 
 
 def cluster_next_wave(planned: list[list[str]], done: list[str], leader: str | None = None) -> list[str]:
@@ -165,9 +172,9 @@ def cluster_report(
     return _report.build(complete(DiagnosisSummary, before), verified, changes, run, problems)
 
 
-def cluster_report_lines(report: Known, path: str | None = None) -> list[str]:
+def cluster_report_lines(report: Known, path: str | None = None, **options: t.Any) -> list[str]:
     """Return a report as lines for the terminal."""
-    return _console.report_lines(_completion.report(report), path)
+    return _console.report_lines(_completion.report(report), path, **options)
 
 
 def cluster_report_markdown(report: Known) -> str:

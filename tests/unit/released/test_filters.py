@@ -177,3 +177,21 @@ def test_a_shell_reads_the_value_that_was_meant(value):
     assert subprocess.run(["sh", "-c", line], capture_output=True, check=True).stdout.decode() == value
     with pytest.raises(AnsibleFilterError, match="more than one line"):
         FILTERS["environment_value"](f"{value}\nB=injected")
+
+
+@pytest.mark.parametrize("hosts", [dict.fromkeys("abc"), {name: {} for name in "abc"}, list("abc")])
+def test_waves_need_only_the_names_of_the_hosts(hosts):
+    waves = FILTERS["cluster_waves"](list("abc"), {"hosts": hosts, "voters": list("abc")}, {}, {"leader": "a"})
+    assert waves == [["b"], ["c"], ["a"]]
+
+
+def test_a_partial_observation_keeps_its_meaning(cluster):
+    observations, name = seen(cluster), "lambda-gh200-1"
+    view = {key: value for key, value in observations[name]["view"].items() if key != "other_name"}
+    view.update(answers=False, error="answers under the name ip-1")
+    observations[name] = {"node_id": name, "view": view, "processes": observations[name]["processes"]}
+    diagnosis = FILTERS["cluster_diagnosis"](cluster, FILTERS["cluster_plan"](cluster), observations)
+    node = diagnosis["nodes"][name]
+    assert "NODE_ID_MISMATCH" in node["findings"]
+    assert "overlay" not in node["failed_probes"] and "gpus" not in node
+    assert FILTERS["cluster_diagnosis_lines"](diagnosis, 60) != FILTERS["cluster_diagnosis_lines"](diagnosis, 200)

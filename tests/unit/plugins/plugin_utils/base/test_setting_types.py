@@ -57,7 +57,7 @@ def test_the_tables_of_settings_have_only_settings():
 
 def test_the_released_diagnosis_gets_every_setting(monkeypatch):
     passed = []
-    monkeypatch.setattr(_diagnosis, "diagnose", lambda *arguments: passed.append(arguments[3]) or {})
+    monkeypatch.setattr(_diagnosis, "diagnose", lambda *arguments: passed.append(arguments[3]) or {"nodes": {}})
     filters = FilterModule().filters()
     filters["cluster_diagnosis"](filters["cluster_file"](healthy.hosts_file(3), "hosts.yaml"), {}, {})
     assert passed[0].keys() == _settings.Settings.__required_keys__
