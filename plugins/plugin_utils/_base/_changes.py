@@ -85,7 +85,7 @@ def _cause(result: TaskResult) -> _failure_causes.FailureCause | None:
     launch_error = result.get("launch_error")
     if result.get("module_stdout") == "":
         launch_error = _failure_causes.error_line(str(result.get("module_stderr") or "").strip())
-    return cause or (None if launch_error is None else _failure_causes.cause_of_launch_error(launch_error))
+    return cause or (None if launch_error is None else _failure_causes.cause_of_launch_error(str(launch_error)))
 
 
 def _output(result: TaskResult) -> tuple[str, str]:
