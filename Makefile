@@ -17,6 +17,8 @@ CONTROLLER_TESTS := $(addprefix plugin_utils/,base diagnosis hosts_file plan rep
 # Where ansible-core looks for its own programs.
 export PATH := $(CURDIR)/$(BIN):$(PATH)
 export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
+# The tests start thousands of interpreters, and each would compile the collection again.
+unexport PYTHONDONTWRITEBYTECODE
 PICTURE := chromium --headless --no-sandbox --disable-gpu --hide-scrollbars --window-size=900,1250 --screenshot=
 BEFORE ?= docs/examples
 AFTER ?= reports/latest

@@ -44,6 +44,7 @@ def files_below(folder):
     return sorted(str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file())
 
 
+@pytest.mark.slow
 def test_evidence_is_kept_in_one_private_file(tmp_path):
     answer = asked(tmp_path, {"n1": sys.executable})[0]["n1"]
     archive = tmp_path / "reports/r1/evidence/n1.tar.gz"
@@ -85,6 +86,7 @@ def test_evidence_of_the_maximum_size_is_kept(tmp_path):
     assert answer["missing"] == [] and 0 < answer["bytes"] < evidence.MAX_EVIDENCE_BYTES
 
 
+@pytest.mark.slow
 def test_invalid_evidence_is_not_written_and_fails_no_task(tmp_path):
     says = {"flood": "head -c 60000000 /dev/zero | tr '\\0' x", "nothing": "exit 3"}
     for way, lie in LIES.items():

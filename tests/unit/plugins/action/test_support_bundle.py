@@ -57,6 +57,7 @@ def test_the_newest_run_is_packed_into_a_private_archive_once(tmp_path, reports)
 
 
 @pytest.mark.parametrize("run", ["../outside", "20200101T000000.000000Z", "latest"])
+@pytest.mark.slow
 def test_an_unknown_run_is_refused(tmp_path, reports, run):
     done = bundle(tmp_path, p2p_run=run)
     assert done.returncode == 2 and f"there is no run {run}" in done.stdout + done.stderr

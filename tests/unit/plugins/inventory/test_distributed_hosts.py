@@ -348,6 +348,7 @@ def test_the_path_of_the_hosts_file_can_come_from_the_environment(folder):
         ("used", True, "used/reports"),
     ],
 )
+@pytest.mark.slow
 def test_reports_lie_in_one_place_wherever_a_run_is_started(folder, started_in, shell, wanted):
     project = folder / "project"
     (project / "inventory" / "group_vars").mkdir(parents=True)
@@ -441,6 +442,7 @@ def test_a_hosts_file_that_is_not_a_regular_file_is_refused_at_once(folder, kind
     )
 
 
+@pytest.mark.slow
 def test_other_inventories_are_read_beside_it(folder):
     """With the configuration of the checkout, which enables no plugin for them."""
     (folder / "mine.ini").write_text("[mine]\nbastion\n[mine:vars]\ngreeting={{ 'hel' ~ 'lo' }}\n")

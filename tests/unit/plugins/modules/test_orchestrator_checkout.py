@@ -48,6 +48,7 @@ PLAY = """
 """
 
 
+@pytest.mark.slow
 def test_a_checkout_is_updated_and_rolled_back(tmp_path):
     remote, node = tmp_path / "remote", tmp_path / "node"
     remote.mkdir()

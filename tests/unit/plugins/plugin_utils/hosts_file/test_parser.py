@@ -586,6 +586,7 @@ def test_values_of_the_wrong_type_are_reported(key, value, expected):
     assert fault is None if expected is None else expected in fault
 
 
+@pytest.mark.slow
 def test_the_time_for_a_long_text_grows_no_faster_than_the_text():
     def seconds(megabytes):
         text = "hosts:\n  a:\n    ssh_host: 203.0.113.1\nblob: " + "x" * (megabytes * 1024 * 1024) + "\n"

@@ -62,6 +62,7 @@ def offline(**changes):
     )
 
 
+@pytest.mark.slow
 def test_a_rollback_finds_its_run_after_weeks_of_checks(controller):
     repair, _said = controller.run(repaired, notify=False)
     for _number in range(14 * 48):
