@@ -12,7 +12,8 @@ from __future__ import annotations
 import re
 import typing as t
 
-from .seed_literals import NEWLINE, SEEDS_VARIABLE, ListSpan, SeedLiteral, SeedLiteralsError, decode, find, find_in
+from .seed_literals import NEWLINE, ListSpan, SeedLiteral, SeedLiteralsError, decode, find, find_in
+from .seeds import SEEDS_VARIABLE
 
 _COMMENT = re.compile(r"[ \t\f]*#[^\r\n]*")
 _SEED = re.compile(r"(?:[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\]):([0-9]{1,5})\Z")

@@ -11,7 +11,6 @@ import re
 import tokenize
 import typing as t
 
-SEEDS_VARIABLE = "BOOTSTRAP_SEEDS"
 NEWLINE = re.compile(r"\r\n|\r|\n")
 _MUTATORS = frozenset(("append", "clear", "extend", "insert", "pop", "remove", "reverse", "sort"))
 

@@ -12,11 +12,11 @@ import typing as t
 
 from .._node.files import Files
 from .._starts import invocation
-from .seed_literals import SEEDS_VARIABLE
 
 if t.TYPE_CHECKING:
     from . import seed_literals
 
+SEEDS_VARIABLE = "BOOTSTRAP_SEEDS"
 SOURCE_FOLDERS = ("scripts", "app")
 EMBEDDED_PACKAGE = "current/ringrift_p2p"
 _SKIPPED_FOLDERS = frozenset(("__pycache__", "tests", "test", "node_modules", "venv", ".venv", ".git", "site-packages"))

@@ -12,7 +12,7 @@ from .._service import processes
 
 
 def faults(pattern: str | None) -> list[str]:
-    """What is wrong with a pattern, one sentence at most."""
+    """Return at most one validation error for a pattern."""
     try:
         re.compile(pattern or "")
     except re.error as exc:
@@ -21,7 +21,7 @@ def faults(pattern: str | None) -> list[str]:
 
 
 def use(pattern: str | None) -> None:
-    """Takes scripts whose file name matches in full for orchestrators, for as long as this process runs."""
+    """Treat scripts whose file name matches in full as orchestrators, for as long as this process runs."""
     if pattern is not None:
         command.ORCHESTRATOR_SCRIPTS = pattern
         # The name may be any, so no process is passed over for its words.

@@ -13,8 +13,8 @@ import os
 import typing as t
 
 from .._node import procfs
+from .._starts.systemctl import properties
 from .manager import ServiceError, command_error, output_of, run
-from .service_status import properties
 
 # With these values of KillMode, a stop kills everything in the unit's cgroup.
 CGROUP_KILL_MODES = ("control-group", "mixed")

@@ -204,8 +204,8 @@ def _remedy(absent: AbsentVoters, usable: t.Sequence[str], voters: t.Sequence[st
     lost, has_quorum = [*absent[Absence.SILENT], *absent[Absence.ABSTAINING]], 2 * len(usable) > len(voters)
     bring_back = f"Bring {_text.join_names(lost, 12)} back."
     if absent[Absence.NOT_INSTALLED]:
-        names = _text.join_names(absent[Absence.NOT_INSTALLED], 12)
-        remedy = f"Install your orchestrator on {names}. Replace <url> with its repository."
+        not_installed = _text.join_names(absent[Absence.NOT_INSTALLED], 12)
+        remedy = f"Install your orchestrator on {not_installed}. Replace <url> with its repository."
         return remedy, _findings.with_node_names(_catalogue.DEPLOY, absent[Absence.NOT_INSTALLED])
     if absent[Absence.STUCK]:
         remedy = (

@@ -39,7 +39,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import files
 path = os.path.join(sys.argv[2], "lease")
 with lease.exclusive(path, 0):
     lease.write_lease(path, {"holder": lease.identity(os.getpid()), **lease.node_clock()})
-files.link(path + ".link", "lease")
+files.write_link(path + ".link", "lease")
 print(lease.read_lease(path)["holder"]["pid"] == os.getpid(), os.readlink(path + ".link"))
 """
 

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import contextlib
 import os
+import pathlib
+import re
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http, lease
@@ -82,7 +84,7 @@ class World:
         self.forced.discard("a")
         return 200, {}, None
 
-    def tcp(self, address, timeout):
+    def try_connect(self, address, timeout):
         return "a" not in self.down or self.time < self.port_closed_at, None
 
     # --- the node ---
@@ -107,6 +109,9 @@ class World:
 
     def count_running(self, jobs):
         return len(jobs)
+
+    def is_start_script_running(self):
+        return False
 
     def has_firewall(self):
         return self.firewall
@@ -372,7 +377,16 @@ def test_orchestrators_that_do_not_belong_to_the_service_are_found():
 
 
 def test_the_stand_in_has_the_functions_of_the_real_modules():
-    assert all(hasattr(http, name) for name in ("sample_round", "get_json", "post_json", "tcp"))
+    assert all(hasattr(http, name) for name in ("sample_round", "get_json", "post_json", "try_connect"))
+
+
+@pytest.mark.parametrize(("attribute", "module"), [("web", http), ("processes", local_processes)])
+def test_every_function_that_is_called_through_the_local_node_exists(attribute, module):
+    """mypy can't check these calls, and the other tests only reach stand-ins."""
+    folder = pathlib.Path(local_processes.__file__).parents[1]
+    sources = "".join(path.read_text() for name in ("_service", "_undo") for path in (folder / name).glob("*.py"))
+    called = set(re.findall(rf"\._?{attribute}\.(\w+)\(", sources)) - set(dir(dict))
+    assert len(called) >= 4 and [name for name in called if not hasattr(module, name)] == []
 
 
 class Starting(World):

@@ -77,7 +77,7 @@ def test_a_restart_makes_its_changes_in_order_and_reports_them():
         *("Processes.stop_watchers", "Manager.stop", "Watchdogs.replace_supervisors"),
         *("Manager.prepare", "Manager.find_successor", "Manager.enable", "Manager.start"),
     ]
-    assert node.arguments("Manager.stop") == [(8.0,)] and node.arguments("Web.tcp") == [("127.0.0.1:8770", 1.0)]
+    assert node.arguments("Manager.stop") == [(8.0,)] and node.arguments("Web.try_connect") == [("127.0.0.1:8770", 1.0)]
     assert node.arguments("Processes.move_jobs_out_of_units") == [([100],)]
     assert node.arguments("Watchdogs.pause") == [(Survey([], []), "manual")]
     part(result, before={"pid": 100, "state": "active", "generation": None}, changed=True, touched=True, left=False)
@@ -380,7 +380,7 @@ def test_a_reload_replaces_the_stop_of_a_keeper():
     node = RecordedNode(generations=["first"])
     node.add_job()
     part(node.turn("second"), jobs_ended=0, stopped_after=0.1, failed_at=None)
-    stopping = ("Manager.reload", "Manager.stop", "Processes.signal", "Processes.stop_watchers", "Web.tcp")
+    stopping = ("Manager.reload", "Manager.stop", "Processes.signal", "Processes.stop_watchers", "Web.try_connect")
     assert node.order(*stopping) == ["Manager.reload"]
 
 
@@ -582,7 +582,7 @@ def test_a_process_that_survives_sigkill_fails_the_stop():
 
 def test_a_port_that_stays_open_fails_the_stop():
     node = RecordedNode()
-    node.responses["Web.tcp"] = (True, None)
+    node.responses["Web.try_connect"] = (True, None)
     result = node.turn(state="stopped")
     failed(result, "stop", "within 8 s: port 8770 is still open")
     assert node.elapsed == 18.5 and not result["killed"]
@@ -610,7 +610,7 @@ def test_a_manager_that_uses_up_the_timeout_is_followed_by_sigkill(seconds, atte
         raise BROKEN
 
     node.responses["Manager.stop"] = time_out
-    node.responses["Web.tcp"] = (False, None)
+    node.responses["Web.try_connect"] = (False, None)
     part(node.turn(state="stopped"), failed_at=None, killed=True)
     assert node.times("Manager.stop") == attempts
 

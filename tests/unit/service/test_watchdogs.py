@@ -34,8 +34,14 @@ class Node:
         self.unreadable, self.main_pid, self.root = set(), 1, "/proc"
         replacements = {
             "procfs": {"process": self.process, "start_ticks": self.start_ticks, "signal_process": self.signal},
-            "launch": {"capture": self.capture, "obstacle": lambda launch: self.launch_obstacles.get(launch["pid"])},
-            "parents": {"supervisors": self.supervisors, "is_main_process": lambda pid: pid == self.main_pid},
+            "launch": {
+                "capture": self.capture,
+                "why_not_restartable": lambda launch: self.launch_obstacles.get(launch["pid"]),
+            },
+            "supervisor_detection": {
+                "find_supervisors": self.supervisors,
+                "is_main_process": lambda pid: pid == self.main_pid,
+            },
             "job_scopes": {"move_out_of": lambda unit, pids: self.calls.append(("move", unit, pids))},
         }
         replacements["procfs"].update(pids=self.pids, open_files=self.open_files, descriptor_target=self.target)

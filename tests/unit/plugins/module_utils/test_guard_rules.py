@@ -81,7 +81,11 @@ def test_the_candidate_is_only_a_witness_for_the_only_other_voter():
 def test_the_reason_lists_every_problem_and_what_is_needed():
     views = views_of(c=DOWN, d=DOWN, e={"leader_id": "e"})
     by_quorum, by_software = (guard.may_stop("a", views, FIVE, 10.0, minimum_voters=minimum) for minimum in (None, 3))
-    assert by_quorum["leader"] is None and len(by_quorum["reason"].split("; ")) == 2
+    assert by_quorum["leader"] is None
+    assert by_quorum["reason"] == (
+        "without a, only 2 of 5 voters are proven alive, a majority is 3; "
+        "the voters do not agree on one leader: reported leaders: b, e; nodes that claim to lead: b"
+    )
     assert "software" in by_software["reason"] and "software" not in by_quorum["reason"]
 
 

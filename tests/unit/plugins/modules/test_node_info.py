@@ -290,7 +290,7 @@ def test_rarely_needed_modules_are_imported_on_demand() -> None:
     done = subprocess.run(
         [sys.executable, "-c", code], capture_output=True, text=True, env=module_environment(), check=True
     )
-    heavy = ("_release.seed_literals", "_release.requirements", "_starts.rivals", "_locks.cleaning")
+    heavy = ("_release.seed_literals", "_release.requirements", "_starts.watchdog_detection", "_locks.cleaning")
     loaded = {name.partition(".module_utils.")[2] or name for name in done.stdout.split()}
     assert loaded.isdisjoint({*heavy, "xmlrpc.client"})
 

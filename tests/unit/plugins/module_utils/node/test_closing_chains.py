@@ -26,7 +26,7 @@ ASK = """
 import json, sys
 sys.path.insert(0, "playbooks/collections")
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
-print(json.dumps(firewall.closing_chains()))
+print(json.dumps(firewall.default_drop_chains()))
 """
 
 

@@ -358,9 +358,9 @@ def test_walking_a_path_leaks_no_descriptor(ground):
 
 def test_acting_as_an_unmapped_user_in_a_namespace_is_a_clear_error(ground):
     script = (
-        "from ansible_collections.ringrift.p2p.plugins.module_utils._node import rights\n"
+        "from ansible_collections.ringrift.p2p.plugins.module_utils._node import privileges\n"
         "try:\n"
-        "    with rights.acting_as(rights.Actor(54321, 54321)): print('acted')\n"
+        "    with privileges.acting_as(privileges.Actor(54321, 54321)): print('acted')\n"
         "except PermissionError as exc: print(exc)\n"
     )
     done = subprocess.run(

@@ -54,9 +54,9 @@ def test_other_threads_keep_their_privileges(vault, user):
 def test_the_groups_of_root_do_not_help_the_user(ground, user):
     script = (
         "import os, sys\n"
-        "from ansible_collections.ringrift.p2p.plugins.module_utils._node import rights\n"
+        "from ansible_collections.ringrift.p2p.plugins.module_utils._node import privileges\n"
         "os.setgroups([4242])\n"
-        "with rights.acting_as(rights.Actor(*map(int, sys.argv[1:3]))):\n"
+        "with privileges.acting_as(privileges.Actor(*map(int, sys.argv[1:3]))):\n"
         "    try: print(open(sys.argv[3]).read())\n"
         "    except PermissionError: print('refused')\n"
     )

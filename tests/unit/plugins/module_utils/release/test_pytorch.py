@@ -60,6 +60,7 @@ def fixture_node(tmp_path_factory: pytest.TempPathFactory) -> Node:
     return Node(tmp_path_factory.mktemp("node"))
 
 
+@pytest.mark.slow
 def test_a_build_without_cuda_is_replaced_by_the_same_version_with_it(node: Node) -> None:
     assert node.install("torch==2.9.1") == "2.9.1"
     assert node.install(*pytorch.matching_build("2.9.1+cpu", "aarch64", [])) == "2.9.1+cu128"
@@ -119,5 +120,6 @@ def test_the_printed_command_works_in_an_environment_without_pip(node: Node, tmp
     ],
 )
 def test_the_command_uses_the_installer_and_the_user_that_the_node_has(installer, torch, expected) -> None:
+    installer, torch = {"has_pip": False, "has_ensurepip": False, "uv": None, **installer}, {"user_base": None, **torch}
     observation = {"orchestrator": {"interpreter": "/py", "installer": installer, "torch": torch}}
     assert expected in _packages.install_command(observation, ["x"], replaces_torch=True)

@@ -157,21 +157,21 @@ listening = [socket.create_server(("203.0.113.5", port)) for port in (8770, 8771
 before = opens("203.0.113.9", 8770)
 run("nft", "-f", sys.argv[1])
 told = [opens("203.0.113.5", 8770), opens("203.0.113.9", 8770), opens("203.0.113.9", 8771), opens("203.0.113.9", 22)]
-told.append(firewall.is_applied())
-firewall.hold(1)
+told.append(firewall.is_active())
+firewall.activate(1)
 time.sleep(1.5)
-told += [firewall.is_applied(), opens("203.0.113.9", 8770)]
-firewall.hold()
-told += [firewall.is_applied(), opens("203.0.113.9", 8770)]
+told += [firewall.is_active(), opens("203.0.113.9", 8770)]
+firewall.activate()
+told += [firewall.is_active(), opens("203.0.113.9", 8770)]
 run("nft", "-f", sys.argv[2])
 run("nft", "-f", sys.argv[2])
 told.append(opens("203.0.113.9", 8770))
 run("nft", "-f", sys.argv[1])
 # After the end of its trial and without its files, the firewall can't come back.
-firewall.hold(1)
+firewall.activate(1)
 time.sleep(1.5)
-firewall.follow([firewall.RULES])
-firewall.hold()
+firewall.apply_changed_files([firewall.RULES_FILE])
+firewall.activate()
 print(before, *told, opens("203.0.113.9", 8771))
 """
 
@@ -181,20 +181,20 @@ import os, shutil, subprocess, sys
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
 
 firewall.NFT = shutil.which("nft")
-firewall.RULES, firewall.MEMBERS, wider, wrong = sys.argv[1:]
-paths = [firewall.RULES, firewall.MEMBERS]
+firewall.RULES_FILE, firewall.MEMBERS_FILE, wider, wrong = sys.argv[1:]
+paths = [firewall.RULES_FILE, firewall.MEMBERS_FILE]
 try:
-    firewall.hold()
+    firewall.activate()
 except OSError:
     print("not loaded")
-subprocess.run([firewall.NFT, "-f", firewall.RULES], check=True)
-firewall.hold()
-os.replace(wider, firewall.MEMBERS)
-print(firewall.follow(paths), firewall.follow(paths))
+subprocess.run([firewall.NFT, "-f", firewall.RULES_FILE], check=True)
+firewall.activate()
+os.replace(wider, firewall.MEMBERS_FILE)
+print(firewall.apply_changed_files(paths), firewall.apply_changed_files(paths))
 shown = subprocess.run([firewall.NFT, "list", "table", *firewall.TABLE.split()], capture_output=True, text=True).stdout
-print(*sorted(map(str, firewall._networks(shown))))
-os.replace(wrong, firewall.RULES)
-print("conflicting" in firewall.follow(paths))
+print(*sorted(map(str, firewall._parse_networks(shown))))
+os.replace(wrong, firewall.RULES_FILE)
+print("conflicting" in firewall.apply_changed_files(paths))
 """
 
 
