@@ -12,6 +12,7 @@ import tarfile
 import time
 import types
 
+import pytest
 from ansible_collections.ringrift.p2p.plugins.action import node_evidence
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import evidence
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._module_action import ModuleAction

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import sys
 
+import pytest
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils.release.test_checkout import SOURCE, commit, git
 
