@@ -35,7 +35,8 @@ minor_changes:
   - >-
     Output - the first line states the most severe fact, long lines wrap, and each finding is printed once. The result also appears with
     other stdout callbacks, and as the statistic ``p2p_summary``. The summary line ends with the new keys ``quorum_status``,
-    ``unknown_nodes``, ``unknown_gpus`` and ``protected``.
+    ``unknown_nodes``, ``unknown_gpus`` and ``protected``. Many messages were reworded; finding codes are unchanged. In ``report.json``,
+    a finding may have the new keys ``cause`` and ``problem``.
   - >-
     Tags - ``stabilize`` accepts ``--tags`` and ``--skip-tags`` with ``locks``, ``seeds``, ``gpu_roles``, ``relays`` and ``restart``.
 bugfixes:
@@ -48,10 +49,11 @@ bugfixes:
   - >-
     Diagnosis - what could not be checked is reported as unknown (``QUORUM_UNKNOWN``, ``GPU_UNKNOWN``), not as down. A leader that has just
     died no longer counts as connected, and ``--limit`` no longer changes how voters are counted. PyTorch and PySyncObj are found in more
-    kinds of installation.
+    kinds of installation. A node that responds under the wrong name is reported even if it misses a probe.
   - >-
     Failed restarts - a node gets its previous orchestrator back even if ``systemctl`` fails or the SSH connection is lost. A node that was
     started by hand gets a direct start of its previous command as a last resort. ``undo.pyz`` no longer stops a node that it can't restore.
+    A slow start on an overloaded machine is no longer taken for a crash loop.
   - >-
     Input - a ``status`` such as ``decommissioned`` or ``sold`` excludes the host. An unquoted ``orchestrator_revision`` such as ``1.10`` is
     rejected. ``ssh_host`` may be an SSH command with any options. With ``su``, ``~`` in ``ringrift_path`` is the home folder of the user

@@ -4,7 +4,7 @@
 """Format versions of the files that one release of the collection writes and another reads.
 
 Nodes and controllers are not all upgraded at once, so earlier releases read these files too. They ignore unknown keys.
-A version is only raised if an earlier release would mishandle the keys that it does know.
+A version is only incremented if an earlier release would mishandle the keys that it does know.
 """
 
 from __future__ import annotations

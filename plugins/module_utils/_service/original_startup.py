@@ -21,7 +21,7 @@ FILE_NAME = "startup.json"
 
 
 class OriginalStartup:
-    """Stores the launch of an orchestrator that no service manager ran. All methods may raise OSError."""
+    """Records and repeats the start of an orchestrator outside any service manager. All methods may raise OSError."""
 
     def __init__(self, folder: str, service: str) -> None:
         self._path, self._service = os.path.join(folder, FILE_NAME), service

@@ -72,7 +72,7 @@ class Turn:
         if problem["failed_at"] in STEPS_AFTER_STOP and self._parameters["on_failure"] != "fail":
             fallback = result["fallback"] = self._fall_back()
             if not fallback["succeeded"]:
-                self._rescue()
+                self._launch_previous_command()
         try:
             result["after"] = restart.inspect()[2]
         except NODE_ERRORS:
@@ -98,7 +98,7 @@ class Turn:
     # --- after a success ---
 
     def _finish(self) -> Problem:
-        """Mark the generation as proved and disable watchdogs. The node runs, whatever fails here."""
+        """Mark the generation as proved and disable watchdogs. Errors here don't fail the restart."""
         parameters, result, restart, local = self._parameters, self.result, self._restart, self._local
         generation, generations = parameters["expected_generation"], local.store
         if generation and generations and result["joined_after"] is not None:
@@ -121,7 +121,7 @@ class Turn:
     # --- after a failure ---
 
     def _keep_running(self) -> bool:
-        """Undo what a failed stop has begun. Return whether the orchestrator still responds."""
+        """Undo what a failed stop has begun. Return whether the orchestrator may still be running."""
         restart, local = self._restart, self._local
         deadline = local.clock.now() + (self._parameters["stop_timeout"] if restart.signalled else 0.0)
         while self._is_running():
@@ -138,7 +138,7 @@ class Turn:
         return True
 
     def _fall_back(self) -> Fallback:
-        """Restore the files from before the failed start, and start what ran with them."""
+        """Restore the files from before the failed start, and restart the previous orchestrator."""
         step = self._fallback_step()
         try:
             preview = self._restart.retrying(lambda: step(True)) if step else None
@@ -146,12 +146,12 @@ class Turn:
             return {"files": None, "succeeded": False, "reason": f"the files can't be restored: {error}"}
         parameters = self._fallback_parameters(preview)
         files: store.GenerationResult | None = None
-        # The supervisord of a container's image stays, whatever the files are.
+        # Restoring files never removes the supervisord of a container's image.
         service_stays = preview is None or preview["generation"] is not None or parameters["manager"] == "supervisord"
         if step and preview and not (service_stays and responded_before(preview)):
             restart: Restart = Restore(parameters, self._local, step)
         else:
-            # With the files in place first, a reload of the keeper can spare the jobs.
+            # With the files in place first, the keeper can restart the orchestrator without killing its jobs.
             restart = Restart(parameters, self._local)
             try:
                 files = restart.retrying(lambda: step(False)) if step else None
@@ -168,7 +168,7 @@ class Turn:
         reason = problem.get("msg") or restart.result["left_reason"]
         return {"files": restored_files(files) if files else None, "succeeded": reason is None, "reason": reason}
 
-    def _rescue(self) -> None:
+    def _launch_previous_command(self) -> None:
         """Start the command of the orchestrator that was stopped. This needs neither a service manager nor files."""
         restart, local, previous = self._restart, self._local, self._restart.previous
         if previous is None or not restart.responded or self._responds():
@@ -192,7 +192,7 @@ class Turn:
                 return
 
     def _is_running(self) -> bool:
-        """Return whether an orchestrator runs. If that is unknown, it does."""
+        """Return whether an orchestrator runs. Assume that one does if the check fails."""
         port, service = self._parameters["port"], self._parameters["name"]
         with contextlib.suppress(*NODE_ERRORS):
             return self._responds() or bool(

@@ -41,7 +41,7 @@ def find(
 
 
 class GoneRemoval(t.NamedTuple):
-    """The hosts file without the machines that are gone, and the edits that were made."""
+    """The hosts file with the gone machines marked as terminated, and the edits that were made."""
 
     text: bytes
     edits: Edits
