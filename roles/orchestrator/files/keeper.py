@@ -458,6 +458,7 @@ class Child:
                 os._exit(0)
         os.close(writer)
         self._unread = b""
+        self._job_pipes: dict[str, int] = {}
         self.pid = int(self._read_line() or 0)
 
     def _read_line(self) -> bytes:
@@ -472,13 +473,17 @@ class Child:
             return None
         # If the adopter was killed, so was the orchestrator.
         status, has_others = (self._read_line() or b"137 0").split()
-        os.close(self._reports)
+        for descriptor in (self._reports, *self._job_pipes.values()):
+            os.close(descriptor)
         return int(status), has_others == b"1"
 
     def stop(self, for_restart: bool) -> None:
         """Stop the orchestrator. One that is killed has no time to kill its jobs."""
         spares_jobs = bool(children(self.pid)) if for_restart else has_jobs(self.pid)
         if self.pid and name_of(state_and_parent(self.pid)[1]) == ADOPTER_NAME:
+            if spares_jobs:
+                # The adopter may not have found the pipe of a job that has just started. It has when it reports.
+                hold_pipes(self.pid, self._job_pipes, readers_only=True)
             with contextlib.suppress(OSError):
                 os.kill(self.pid, signal.SIGKILL if spares_jobs else signal.SIGTERM)
                 # A frozen process only handles the signal once it continues.
