@@ -57,6 +57,7 @@ def test_evidence_is_kept_in_one_private_file(tmp_path):
         assert {"n1/MANIFEST.txt", "n1/processes.json"} <= set(tar.getnames())
 
 
+@pytest.mark.slow
 def test_check_mode_collects_nothing(tmp_path):
     answer = asked(tmp_path, {"n1": sys.executable}, "--check")[0]["n1"]
     assert "skipped" not in answer and answer["path"] is None and not (tmp_path / "reports").exists()
@@ -77,6 +78,7 @@ def saying(folder, name, command):
     return python
 
 
+@pytest.mark.slow
 def test_evidence_of_the_maximum_size_is_kept(tmp_path):
     line = "é an ordinary line\x1b[0m\n"
     texts = [{"name": f"log-{number}.txt", "source": "x", "text": ""} for number in range(10)]

@@ -39,6 +39,7 @@ def reports(tmp_path):
     return found
 
 
+@pytest.mark.slow
 def test_the_newest_run_is_packed_into_a_private_archive_once(tmp_path, reports):
     check = bundle(tmp_path, "--check", p2p_hosts_file=str(tmp_path / "hosts.yaml"))
     target = reports / f"p2p-support-{RUN}.tar.gz"

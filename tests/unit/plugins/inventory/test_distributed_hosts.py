@@ -285,12 +285,14 @@ def test_the_inventory_has_all_groups_and_variables(folder):
     assert variables["local"]["ansible_connection"] == "local"
 
 
+@pytest.mark.slow
 def test_ssh_options_are_plain_text_in_the_inventorys_json(folder):
     done = ansible(folder, "inventory", "-i", "p2p.yml", "--list")
     variables = json.loads(done.stdout)["_meta"]["hostvars"]["vast-1"]
     assert variables["ansible_ssh_extra_args"] == "-o StrictHostKeyChecking=accept-new"
 
 
+@pytest.mark.slow
 def test_compose_groups_keyed_groups_and_providers_work(folder):
     (folder / "p2p.yml").write_text("""\
 plugin: ringrift.p2p.distributed_hosts
@@ -311,6 +313,7 @@ keyed_groups: [{key: p2p_provider, prefix: at}]
     assert not (folder / "rendered").exists()
 
 
+@pytest.mark.slow
 def test_templates_in_the_hosts_file_are_not_rendered(folder):
     (folder / "show.yml").write_text("""\
 - hosts: hetzner-1
@@ -325,6 +328,7 @@ def test_templates_in_the_hosts_file_are_not_rendered(folder):
     assert not (folder / "rendered").exists()
 
 
+@pytest.mark.slow
 def test_the_path_of_the_hosts_file_can_come_from_the_environment(folder):
     (folder / "elsewhere").mkdir()
     (folder / "distributed_hosts.yaml").rename(folder / "elsewhere" / "mine.yaml")
@@ -380,6 +384,7 @@ def test_a_fault_in_the_variables_of_a_group_names_their_file_and_line(folder, n
 
 
 @pytest.mark.parametrize("name", ["p2p.yml", "group_vars/all.yml"])
+@pytest.mark.slow
 def test_a_character_that_only_looks_like_a_space_is_named_where_it_is_all_there_is(folder, name):
     """Copied from a web page, the line is one text for YAML."""
     (folder / name).parent.mkdir(exist_ok=True)
@@ -399,6 +404,7 @@ def test_variables_that_nobody_uses_may_have_any_form(folder):
     assert ansible(folder, "inventory", "-i", "p2p.yml", "--list").returncode == 0
 
 
+@pytest.mark.slow
 def test_a_missing_hosts_file_is_an_error_that_says_what_to_do(folder):
     (folder / "distributed_hosts.yaml").unlink()
     done = ansible(folder, "inventory", "-i", "p2p.yml", "--list")
@@ -411,6 +417,7 @@ def test_a_missing_hosts_file_is_an_error_that_says_what_to_do(folder):
 
 
 @pytest.mark.parametrize("text", [None, "hosts: {a: {ssh_host: 1, bogus", "hosts: []\n"])
+@pytest.mark.slow
 def test_a_faulty_hosts_file_is_reported_once(tmp_path, text):
     for name in ("ansible.cfg", "playbooks", "plugins", "roles"):
         (tmp_path / name).symlink_to(ROOT / name)
@@ -431,6 +438,7 @@ def test_a_faulty_hosts_file_is_reported_once(tmp_path, text):
     "kind, reason",
     [("pipe", "a pipe or a device, not a file"), ("folder", "Is a directory"), ("loop", "Too many levels of symbolic")],
 )
+@pytest.mark.slow
 def test_a_hosts_file_that_is_not_a_regular_file_is_refused_at_once(folder, kind, reason):
     path = folder / "odd.yaml"
     {"pipe": os.mkfifo, "folder": os.mkdir, "loop": lambda place: place.symlink_to(place)}[kind](path)

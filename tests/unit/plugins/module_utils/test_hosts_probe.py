@@ -59,6 +59,7 @@ def unused() -> str:
         return f"127.0.0.1:{server.getsockname()[1]}"
 
 
+@pytest.mark.slow
 def test_candidates_are_tried_at_once_and_within_their_time() -> None:
     def orchestrator(path: str, headers: t.Any) -> t.Any:
         return {"node_id": "a", "timestamp": time.time() - 100}

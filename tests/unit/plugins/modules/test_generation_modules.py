@@ -112,6 +112,7 @@ def actions(result):
     return {os.path.basename(item["path"]): item["action"] for item in result["files"]}
 
 
+@pytest.mark.slow
 def test_check_mode_reports_the_same_as_the_run(ran):
     results, _shown, _folder = ran
     assert actions(results["written"]) == {

@@ -94,6 +94,7 @@ ACTS = {
 
 
 @pytest.mark.parametrize("name", sorted(ACTS))
+@pytest.mark.slow
 def test_a_run_that_is_killed_at_any_call_leaves_a_state_that_the_next_run_repairs(tmp_path, start, monkeypatch, name):
     act, wanted, former = ACTS[name]
     state = start.parent / "state"
@@ -127,6 +128,7 @@ def test_a_run_that_is_killed_at_any_call_leaves_a_state_that_the_next_run_repai
 
 
 @pytest.mark.parametrize("name", sorted(ACTS))
+@pytest.mark.slow
 def test_a_full_disk_is_an_error_and_changes_nothing(tmp_path, start, monkeypatch, name):
     act, wanted, former = ACTS[name]
     state = start.parent / "state"

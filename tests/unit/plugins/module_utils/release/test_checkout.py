@@ -171,6 +171,7 @@ def test_local_changes_and_commits_are_refused_but_edited_seeds_are_not(place):
 
 
 @pytest.mark.parametrize("full_id", [True, False])
+@pytest.mark.slow
 def test_a_partial_clone_can_be_updated_again_and_again(place, tmp_path, full_id):
     """A partial clone fetches a commit as soon as something checks whether it exists."""
     remote, _node = place

@@ -67,6 +67,7 @@ def test_a_build_without_cuda_is_replaced_by_the_same_version_with_it(node: Node
 
 
 @pytest.mark.parametrize("wanted, version", [("torch>=2.6,<2.11", "2.10.0+cu128"), ("torch>=2.6", "2.13.0")])
+@pytest.mark.slow
 def test_installing_requirements_never_brings_a_build_without_cuda(
     wanted: str, version: str, node: Node, tmp_path
 ) -> None:
