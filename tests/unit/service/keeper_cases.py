@@ -179,6 +179,21 @@ def test_a_training_survives(node, accident, pipe_tick):
     until(lambda: not is_running(adopter))
 
 
+def test_a_new_job_that_prints_all_the_time_survives_a_reload_while_the_adopter_is_slow(node):
+    service = node.start(PIPE_TICK=1000)
+    job = start_job(orchestrator(1))
+    adopter = procfs.stat(orchestrator(1)).ppid
+    os.kill(adopter, signal.SIGSTOP)
+    os.kill(service, signal.SIGHUP)
+    until(lambda: not is_running(orchestrator(1)))
+    pathlib.Path("print").touch()
+    # Without a reader, the job's first print kills it.
+    time.sleep(0.5)
+    os.kill(adopter, signal.SIGCONT)
+    orchestrator(2)
+    assert keeps_printing(job)
+
+
 def test_the_pipe_of_a_job_has_a_second_reader_only_while_the_orchestrator_reads_it(node):
     node.start()
     job = start_job(orchestrator(1))
