@@ -144,7 +144,7 @@ def resolve_names(settings: Settings, text: bytes, source: str) -> Settings:
         errors.append(f"p2p_leader: expected the name of one node, found {leader!r}")
     if errors:
         raise RunError("\n".join(errors))
-    gone, survivors = resolved.values()
+    gone, survivors = resolved["p2p_gone"], resolved["p2p_survivors"]
     return {**settings, "p2p_gone": gone, "p2p_survivors": survivors, "p2p_leader": leader and (match.name or leader)}
 
 
