@@ -125,12 +125,13 @@ class Restore(Restart):
 
     def _restore_watchdogs(self, only_supervisors: bool) -> bool:
         """Restore watchdogs, and return whether there were any. One that fails keeps its record for a later run."""
-        with contextlib.suppress(*NODE_ERRORS):
+        try:
             changes, errors = self.retrying(lambda: self.local.watchdogs.restore(only_supervisors))
-            self.report_watchdogs(changes)
-            self.result["done"] += [f"could not restore {error}" for error in errors]
-            return bool(changes)
-        return False
+        except NODE_ERRORS as error:
+            changes, errors = [], [f"the watchdogs: {error}"]
+        self.report_watchdogs(changes)
+        self.result["done"] += [f"could not restore {error}" for error in errors]
+        return bool(changes)
 
     def _launch(self, orchestrator: launch.Launch | None) -> None:
         if orchestrator is None:

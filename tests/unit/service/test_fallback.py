@@ -397,7 +397,7 @@ def test_a_watchdog_that_cannot_be_restored_does_not_delay_the_start(response):
     assert node.times("Original.launch") == [4 if response is BROKEN else 2]
     assert lines[:-2] == [
         "changed the files from first to None",
-        *["could not restore cron: read-only"] * (response is not BROKEN),
+        "could not restore " + ("the watchdogs: injected failure" if response is BROKEN else "cron: read-only"),
     ]
 
 

@@ -351,6 +351,13 @@ def test_the_previous_command_is_started_directly_if_its_usual_start_keeps_faili
     assert "started the previous orchestrator's command outside any service manager, without a log" in run.lines
 
 
+@pytest.mark.parametrize("operation", ["setting that prevents startup", "setting that prevents joining"])
+@pytest.mark.parametrize("job", [None, "restart"])
+def test_a_supervisor_that_cannot_be_restored_is_reported(operation, job):
+    run, violations = play(Cell("supervisor", operation, job, Fault("Watchdogs.restore", 1, KEEPS_FAILING)))
+    assert violations == [] and "could not restore the watchdogs: injected failure" in run.lines
+
+
 def test_a_slow_start_script_is_not_a_crash_loop():
     node = node_with("own unit")
     node.start_script_seconds = 40.0
