@@ -56,7 +56,7 @@ class Storage:
                         f"{self._path('history.json')}: an earlier run was killed while it changed files. "
                         "Run without check mode to undo its changes"
                     )
-                yield self._undo(stored_history)
+                yield self._finish_removal(stored_history) or self._undo(stored_history)
         except BlockingIOError as exc:
             raise GenerationError(
                 f"{self._path('lock')} is held: another run is changing this node's files; wait for it to finish"
@@ -184,6 +184,33 @@ class Storage:
             return
         with files.open_folder(os.path.dirname(path)) as folder:
             files.rename_into_place(folder, os.path.basename(staged), os.path.basename(path))
+
+    def _finish_removal(self, old_history: History) -> History | None:
+        """Finish an interrupted return to the original files if all of them are back. Otherwise, return None.
+
+        `undo.pyz` is gone by then, so its user can't repeat it, and undoing it would bring back every managed file.
+        """
+        pending, origin = old_history["pending"], old_history["origin"]
+        if pending is None:
+            return None
+        try:
+            staged_history = pending["staged"][0]
+            new_history: History = json.loads(files.read(staged_history, MAX_FILE_SIZE))
+            is_complete = not history.applied(new_history) and all(
+                path_states.are_equal(path, self.state_of(path, state["kind"] == "checkout"), origin[path])
+                for path, state in pending["before"].items()
+            )
+        except (OSError, ValueError, LookupError, TypeError, GenerationError):
+            return None
+        if not is_complete:
+            return None
+        if self.finish is not None:
+            with contextlib.suppress(GenerationError):
+                self.finish(list(pending["before"]))
+        self.save(new_history)
+        files.remove(staged_history)
+        self._remove_unused(old_history, new_history)
+        return new_history
 
     def _undo(self, old_history: History) -> History:
         """Undo the pending change, if there is one, and return the resulting history.

@@ -152,3 +152,21 @@ def test_a_full_disk_is_an_error_and_changes_nothing(tmp_path, start, monkeypatc
         shutil.rmtree(str(start.parent))
         shutil.copytree(str(tmp_path / "kept"), str(start.parent), symlinks=True)
     assert point > 30
+
+
+@pytest.mark.parametrize("name", ["absent", "rolled_back"])
+def test_only_a_return_to_the_original_files_is_finished_after_a_kill_before_its_last_step(start, name):
+    act, wanted, former = ACTS[name]
+    state, original = str(start.parent / "state"), tree(start)
+    prepared(Store(state), start, name)
+    before = tree(start)
+    child = os.fork()
+    if child == 0:
+        act(Store(state, finish=lambda _paths: os._exit(KILLED)), start)
+        os._exit(0)
+    assert os.waitpid(child, 0)[1] >> 8 == KILLED
+    finished = []
+    with Store(state, finish=finished.append).storage.opened(False) as past:
+        assert past["pending"] is None and len(finished) == 1
+        assert (current(past) or {}).get("generation") == (wanted if name == "absent" else former)
+    assert tree(start) == (original if name == "absent" else before)
