@@ -66,6 +66,11 @@ def seconds_until(condition: t.Callable[[], object], limit: float) -> int | None
     return round(time.monotonic() - began)
 
 
+def wait_for_low_load() -> None:
+    """Wait until the machine's load is well below what the keeper considers overloaded."""
+    seconds_until(lambda: os.getloadavg()[0] < 2 * (os.cpu_count() or 1), HANG_LIMIT)
+
+
 def trainings(node: Node) -> set[str]:
     """Return the PIDs of the node's trainings."""
     return set(node.run("pgrep -f ' train-mode[l]$'", check=False).split())
@@ -77,13 +82,17 @@ def identity(node: Node) -> str:
 
 
 def play(accident: Accident, node: Node) -> Outcome:
-    """Start a training, cause the accident a second later, and wait for the node."""
+    """Start a training, cause the accident, and wait for the node."""
     node.run("pkill -KILL -f ' train-mode[l]$'", check=False)
     send(node, "USR2")
     time.sleep(1)
     jobs, before = trainings(node), identity(node)
     if not jobs:
         raise containers.LabError(f"{node.name} did not start a training")
+    if accident.limit == HANG_LIMIT:
+        # The other accidents raise the load when they begin, and the keeper does not count time under overload.
+        time.sleep(20)
+        wait_for_low_load()
     accident.cause(node)
     time.sleep(0.5)
     seconds = seconds_until(lambda: node.responds(timeout=2), max(accident.limit, 2 * CRASH_LIMIT))
@@ -160,8 +169,6 @@ class Drill:
     def play_all(self, state: str) -> None:
         """Play each accident on its two nodes."""
         self.wait_for_all()
-        # The keeper does not count time in which the machine is overloaded, as it is after a run on all nodes.
-        seconds_until(lambda: os.getloadavg()[0] < 2 * (os.cpu_count() or 1), HANG_LIMIT)
         self.outcomes[state] = self.everywhere(lambda node: play(self.accidents[node], node))
         for node, outcome in self.outcomes[state].items():
             print(f"{state}; {self.accidents[node].name}; {LAYOUTS[node.method]}: {outcome}", flush=True)
@@ -222,7 +229,7 @@ def main() -> int:
         f"{len(drill.nodes)} containers run the stand-in for RingRift's orchestrator, with its intervals multiplied by "
         f"{SCALE}; the keeper has its default settings. Units have the restart policy of RingRift's published unit, "
         "and containers have an on-start script. No remote healer runs. Each accident is played once in each column, "
-        "one second after a training has started. A cell gives the time from the end of the accident until the node "
+        "after a training has started. A cell gives the time from the end of the accident until the node "
         f"responds. A node stays down if it does not respond within {2 * CRASH_LIMIT} s, or {HANG_LIMIT} s for a hang."
     )
     measurement: measured.Measurement = {
