@@ -53,7 +53,8 @@ bugfixes:
   - >-
     Failed restarts - a node gets its previous orchestrator back even if ``systemctl`` fails or the SSH connection is lost. A node that was
     started by hand gets a direct start of its previous command as a last resort. ``undo.pyz`` no longer stops a node that it can't restore.
-    A slow start on an overloaded machine is no longer taken for a crash loop.
+    A slow start on an overloaded machine is no longer taken for a crash loop. An undo that loses power after its last file is
+    finished by the next run, and a supervisor that could not be restored is reported.
   - >-
     Input - a ``status`` such as ``decommissioned`` or ``sold`` excludes the host. An unquoted ``orchestrator_revision`` such as ``1.10`` is
     rejected. ``ssh_host`` may be an SSH command with any options. With ``su``, ``~`` in ``ringrift_path`` is the home folder of the user
