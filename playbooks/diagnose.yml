@@ -11,7 +11,7 @@
         name: ringrift.p2p.p2p
         tasks_from: preflight
 
-- name: Observe and judge
+- name: Observe and diagnose
   hosts: p2p
   strategy: linear
   gather_facts: false

@@ -6,7 +6,7 @@
   vars:
     p2p_rotation: both
 
-- name: Begin anew
+- name: Reset the previous results
   hosts: p2p
   strategy: linear
   gather_facts: false

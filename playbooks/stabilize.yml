@@ -28,7 +28,7 @@
         name: ringrift.p2p.p2p
         tasks_from: observe
 
-- name: Start while listening
+- name: Start workers during the heartbeat wait
   hosts: p2p
   strategy: free
   gather_facts: false
@@ -38,26 +38,26 @@
       ansible.builtin.meta: end_play
       when: (p2p_judged | default({})).early | default([]) | length == 0
 
-    - name: Start workers that are down, and listen for the others
+    - name: Start workers that are down, and wait for heartbeats from the others
       tags: *repairs
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: early_start
 
-- name: Watch who leads
+- name: Identify the leader
   hosts: p2p
   strategy: linear
   gather_facts: false
   tasks:
-    - name: End here if that was done with the observation
+    - name: End here if the observation has already identified it
       tags: *repairs
       ansible.builtin.meta: end_play
       when: (p2p_judged | default({})).early | default([]) | length == 0
 
-    - name: Watch who leads
+    - name: Identify the leader
       tags: *repairs
       block:
-        - name: Watch who leads
+        - name: Identify the leader
           ansible.builtin.import_role:
             name: ringrift.p2p.p2p
             tasks_from: watch_leaders
@@ -82,7 +82,7 @@
         name: ringrift.p2p.p2p
         tasks_from: preview_rollback
 
-- name: Judge
+- name: Diagnose
   hosts: p2p
   strategy: linear
   gather_facts: false

@@ -13,7 +13,7 @@ major_changes:
   - >-
     Protection - the new playbook ``protect``, or ``p2p_protect=true``, installs the keeper on healthy nodes without restarting them. The
     keeper restarts an orchestrator that has crashed or has not responded for ``orchestrator_hang_seconds``. Under the keeper, trainings
-    survive ``systemctl restart`` and ``systemctl stop``.
+    survive ``systemctl restart`` and ``systemctl stop``. ``p2p_protect_by_restart=true`` also protects nodes that need a restart for it.
   - >-
     Supervisors - a supervisor that runs the orchestrator, such as ``p2p_supervisor.py`` or a shell loop, is replaced when that node
     restarts. A rollback starts it again.
@@ -40,6 +40,9 @@ minor_changes:
   - >-
     Tags - ``stabilize`` accepts ``--tags`` and ``--skip-tags`` with ``locks``, ``seeds``, ``gpu_roles``, ``relays`` and ``restart``.
 bugfixes:
+  - >-
+    Repairs - a node in a crash loop is repaired even if the check sees it just after a start. A node that was skipped for its jobs is no
+    longer reported as repaired while its orchestrator still runs with a coordinator flag from ``.env.local``.
   - >-
     Alerts - a check that fails before its report now sends an alert. An alert resolves only when a check has seen the problem gone, and an
     error from the webhook no longer counts as a delivery.

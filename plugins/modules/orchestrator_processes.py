@@ -102,7 +102,7 @@ import typing as t
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import command, procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._released import process_pattern
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import processes
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import processes
 
 
 def faults(params: dict[str, t.Any]) -> list[str]:

@@ -345,6 +345,11 @@ left_reason:
   description: Why the node was skipped; V(none) if it was not.
   returned: always
   type: str
+left_cause:
+  description: The same as RV(left_reason), without advice.
+  returned: always
+  type: str
+  version_added: 1.4.0
 ended_beside:
   description: Other orchestrators that were started in the meantime and were ended. Each has C(pid), C(started_by) (the
     name of a program), C(ended) and C(error).
@@ -415,6 +420,11 @@ failed_at:
     or V(startup). The others are V(stop), V(start), V(generation) and V(join)."
   returned: failure
   type: str
+failed_cause:
+  description: The error message without the last log lines.
+  returned: when it didn't start or join
+  type: str
+  version_added: 1.4.0
 log:
   description: The last log lines of the orchestrator, without secrets.
   returned: when it didn't start or join

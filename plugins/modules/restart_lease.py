@@ -100,6 +100,11 @@ reason:
   description: The reason for the decision.
   returned: success
   type: str
+other_run:
+  description: The run that holds the lease, and when the lease expires.
+  returned: when the lease is refused
+  type: str
+  version_added: 1.4.0
 lease:
   description: The lease in the file afterwards, which may be that of another run; V(none) if there is none.
   returned: always
@@ -116,6 +121,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.lease import
     Decision,
     decide,
     decide_release,
+    describe,
     exclusive,
     new_lease,
     node_clock,
@@ -199,7 +205,7 @@ def main() -> None:
         message = (
             f"Another run is at work: the lease {path} is {verdict['reason']}. Nothing was changed. Wait for it to end."
         )
-        module.fail_json(msg=message, **result)
+        module.fail_json(msg=message, other_run=describe(current or {}, node_clock()), **result)
     result.update(changed=decision in DONE, done=[DONE[decision].format(**verdict)] if decision in DONE else [])
     if result["changed"]:
         result["diff"] = {"before": summary(current), "after": summary(wanted)}

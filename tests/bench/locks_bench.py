@@ -45,7 +45,7 @@ def populate(folder: Path) -> None:
 def inside(work: Path) -> dict:
     """The measurement, as root of a PID namespace."""
     from ansible_collections.ringrift.p2p.plugins.module_utils._locks import cleaning, content
-    from ansible_collections.ringrift.p2p.plugins.module_utils._service import processes
+    from ansible_collections.ringrift.p2p.plugins.module_utils._starts import processes
 
     temporary, coordination = work / "tmp", work / "coordination"
     temporary.mkdir()

@@ -82,7 +82,9 @@ def main() -> int:
         print(f"GPU 0: {IDLE['name']} (UUID: GPU-0)")
         print("  MIG 1g.12gb     Device  0: (UUID: MIG-0)" if "instance" in cases else "")
         return 0
-    fields = next(word.partition("=")[2].split(",") for word in sys.argv if word.startswith("--query-gpu="))
+    queries = (word.partition("=")[2].split(",") for word in sys.argv if word.startswith("--query-gpu="))
+    # An operator runs it without arguments.
+    fields = next(queries, ["index", "name"])
     if "hang" in cases:
         time.sleep(600)
     for case in cases:

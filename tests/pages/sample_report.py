@@ -75,7 +75,7 @@ def _gpus(model: str) -> Data:
     gpu = {"index": 0, "name": f"NVIDIA {model}", "used_mib": 0, "driver": "570.124.06", "compute_mode": "Default"}
     unreported = ("needs", "error", "compute_capability", "fabric_state", "fabric_status", "mig_instances")
     gpu.update(dict.fromkeys(unreported))
-    return {"present": True, "found": [gpu], "error": None, "lost": 0, "compat_driver": None}
+    return {"present": True, "found": [gpu], "error": None, "timed_out": False, "lost": 0, "compat_driver": None}
 
 
 def _observation(name: str, hosts: Data, candidates: list[str], text: str) -> Data:

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .view import Views, abstains, describe_leaders, evaluate_cluster, quorum_size
+from .view import View, Views, abstains, describe_leaders, evaluate_cluster, quorum_size
 
 MINIMUM_SAMPLES = 2
 
@@ -39,7 +39,7 @@ class JoinVerdict(t.TypedDict):
     leader: str | None
 
 
-def _why_incomplete(name: str, view: t.Mapping[str, t.Any], window: float) -> str | None:
+def _why_incomplete(name: str, view: View, window: float) -> str | None:
     """Return why a view does not cover the whole window without gaps, or None if it does."""
     if view["failures"]:
         return f"{name} did not respond to {view['failures']} of {view['samples']} requests within the window"
@@ -52,7 +52,7 @@ def _why_incomplete(name: str, view: t.Mapping[str, t.Any], window: float) -> st
     return None
 
 
-def _why_not_alive(name: str, view: t.Mapping[str, t.Any] | None) -> str:
+def _why_not_alive(name: str, view: View | None) -> str:
     """Explain why a voter does not count as alive."""
     if not view or not view["answers"]:
         reason = "did not respond"
@@ -105,7 +105,7 @@ def may_stop(
     voters are always required (see `required_other_voters`). `expected_alive` is only for check mode, and lists voters
     that count as alive without proof.
     """
-    all_views: dict[str, t.Mapping[str, t.Any] | None] = {**dict.fromkeys([*voters, candidate]), **views}
+    all_views: dict[str, View | None] = {**dict.fromkeys([*voters, candidate]), **views}
     state_without_candidate = evaluate_cluster(all_views, voters, voters, [candidate])
     current_state = evaluate_cluster(all_views, voters, voters)
     # Once it has stopped, the candidate can't confirm the heartbeats of other voters, so its view is normally ignored.
@@ -219,7 +219,7 @@ def check_joined(
     if others and not seen_by:
         problems.append(f"no other voter has received a new heartbeat from {node}")
     if node in established and own_view and own_view["answers"]:
-        reported_voters = {name: (views[name] or {}).get("voter_node_ids") for name in seen_by}
+        reported_voters = {name: view["voter_node_ids"] for name, view in views.items() if view and name in seen_by}
         not_listing = [name for name, names in reported_voters.items() if names is not None and node not in names]
         if not_listing and len(not_listing) == len(seen_by):
             problems.append(f"{', '.join(not_listing)} does not list {node} as a voter")

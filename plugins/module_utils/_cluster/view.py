@@ -112,7 +112,7 @@ MAX_LEADER_GAP = 20.0
 Leadership = t.Tuple[t.Optional[str], t.Optional[str], t.Optional[int]]
 
 # The view of each node, or None for a node that was queried and did not respond.
-Views = t.Mapping[str, t.Optional[t.Mapping[str, t.Any]]]
+Views = t.Mapping[str, t.Optional[View]]
 
 
 class Quorum(t.TypedDict):

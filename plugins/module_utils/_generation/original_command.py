@@ -19,7 +19,7 @@ import typing as t
 
 from .._node import command, procfs
 from .._node.files import TEXT_LIMIT, Files
-from .._starts import discovery, invocation, managed_options
+from .._starts import discovery, invocation, managed_options, processes
 from .._starts.command_actions import MANAGED_HEADER, parse_start_command
 from .._starts.environment_files import as_environment, parse_environment_file
 from .._starts.mechanisms import COORDINATOR_VARIABLE, primary_mechanism
@@ -171,22 +171,20 @@ def _variable_or_default(name: str, value: str) -> str:
 
 def _running_start(service: str, port: int, unit: t.Mapping[str, str]) -> OriginalCommand | None:
     """Return the command of the running orchestrator, preferring that of the service. None if none is running."""
-    from .._service import local_processes
-
-    orchestrators = local_processes.orchestrators(port, service)
-    pids = {orchestrator.pid for orchestrator in orchestrators}
+    orchestrators = processes.on_port(port, service)
+    pids = {orchestrator["pid"] for orchestrator in orchestrators}
     top_level = sorted(
-        (orchestrator for orchestrator in orchestrators if orchestrator.ppid not in pids),
-        key=lambda orchestrator: not orchestrator.service,
+        (orchestrator for orchestrator in orchestrators if orchestrator["ppid"] not in pids),
+        key=lambda orchestrator: not orchestrator["service"],
     )
     for orchestrator in top_level:
-        process = procfs.process(orchestrator.pid)
+        process = procfs.process(orchestrator["pid"])
         start = process and parse_start_command(process.argv or [])
         if process and process.argv and process.cwd and start:
             script_index = process.argv.index(start.script)
             program = process.argv[:script_index] if start.interpreter else [process.executable or "python3"]
-            by_systemd = unit.get("MainPID") == str(orchestrator.pid) and _starts_python(unit)
-            environment = {} if by_systemd else procfs.environment(orchestrator.pid)
+            by_systemd = unit.get("MainPID") == str(process.pid) and _starts_python(unit)
+            environment = {} if by_systemd else procfs.environment(process.pid)
             return OriginalCommand(program, start.script, start.arguments, environment, process.cwd)
     return None
 

@@ -16,7 +16,7 @@ from .._node import files, privileges
 from .._starts import on_start_edit
 from .._starts.discovery import script_reader
 from . import entries, history, path_states, preflight, text_edits
-from .entries import CommandRequest, FileEntry, GenerationError
+from .entries import EDITED_SOURCE, CommandRequest, FileEntry, GenerationError
 from .history import History, Situation, Transition
 from .path_states import ABSENT, DIFF_FLAGS, Diff, PathState, PathStates
 from .storage import PostChangeHook, Storage
@@ -95,7 +95,7 @@ class Store:
             edited_sources = [path for path in changed if after[path].get("seeds")]
             # Git usually tracks these files, so the edit shows up in `git status` and can block a `git pull`.
             result["done"] += (
-                [f"edited source code: the seed lists in {', '.join(edited_sources)}"] if edited_sources else []
+                [f"{EDITED_SOURCE} the seed lists in {', '.join(edited_sources)}"] if edited_sources else []
             )
             return result
 

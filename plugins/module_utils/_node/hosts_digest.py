@@ -28,12 +28,12 @@ def digest_for(node: str, text: str) -> str:
     digest = shared_digest.copy()
     for start in key_lines.get(node, ()):
         digest.update(_encode_lines(_nested_lines(lines, start)))
-    return str(digest.hexdigest())
+    return digest.hexdigest()
 
 
 # The result is cached, because the controller computes a digest for each node from the same text.
 @functools.lru_cache(maxsize=1)
-def _index_lines(text: str) -> tuple[list[str], dict[str, list[int]], t.Any]:
+def _index_lines(text: str) -> tuple[list[str], dict[str, list[int]], hashlib._Hash]:
     """Return the lines, `{key: indexes of its lines}`, and the hash of the lines that affect all nodes."""
     lines = text.splitlines()
     key_lines: dict[str, list[int]] = {}
@@ -45,7 +45,9 @@ def _index_lines(text: str) -> tuple[list[str], dict[str, list[int]], t.Any]:
 def _nested_lines(lines: list[str], start: int) -> t.Iterator[str]:
     """Return the lines that are nested below the key in line `start`."""
     indent = _indent(lines[start])
-    return itertools.takewhile(lambda line: not line.strip() or _indent(line) > indent, lines[start + 1 :])
+    # A slice would copy the rest of the file for each node.
+    following = (lines[number] for number in range(start + 1, len(lines)))
+    return itertools.takewhile(lambda line: not line.strip() or _indent(line) > indent, following)
 
 
 def _indent(line: str) -> int:

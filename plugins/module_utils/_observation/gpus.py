@@ -54,7 +54,7 @@ def start_probe(node: ObservedNode) -> None:
     if not machine.has_nvidia(node.files):
         node.observation["gpus"] = without_gpus(False)
         return
-    on_timeout: Gpus | None = without_gpus(True, _timeout_message())
+    on_timeout: Gpus | None = {**without_gpus(True, _timeout_message()), "timed_out": True}
 
     def query() -> None:
         node.observation["gpus"] = node.run_with_timeout("gpus", lambda: query_gpus(node), on_timeout, PROBE_TIMEOUT)
@@ -88,14 +88,16 @@ def query_gpus(node: ObservedNode) -> Gpus | None:
     gpus = [_parse_gpu(row) for row in rows]
     lost = len({line for line in messages if _LOST.search(line)})
     error = next((line for line in messages if _LOST.search(line)), messages[0] if messages else None)
+    timed_out = False
     try:
         _add_details(run, gpus)
     except TimeoutError:
-        error = _timeout_message()
+        error, timed_out = _timeout_message(), True
     return {
         "present": True,
         "found": gpus,
         "error": error.strip()[:MAX_ERROR_LENGTH] if error else None,
+        "timed_out": timed_out,
         "lost": max(lost, machine.count_attached_gpus(node.files) - len(gpus) if gpus else 0),
         "compat_driver": _compat_driver(node),
     }

@@ -19,10 +19,10 @@ from .._node import command, procfs, secrets
 from .._node.files import TEXT_LIMIT, Files
 from .._node.records import empty_record
 from .._node.users import user_name
-from .._service.processes import Process
 from .._starts import invocation
 from .._starts.command_actions import StartCommand
 from .._starts.mechanisms import StartupConfiguration
+from .._starts.processes import Process
 from .schema import NextStart
 
 PROBE_TIMEOUT = 10.0

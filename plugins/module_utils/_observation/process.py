@@ -12,12 +12,12 @@ import typing as t
 from .._node import procfs, secrets
 from .._node.files import user_name
 from .._node.records import empty_record
-from .._service import processes, service_status
-from .._service.processes import Process, PublicProcess
-from .._starts import invocation
+from .._service import service_status
+from .._starts import invocation, processes
 from .._starts import node_name as identities
 from .._starts.command_actions import parse_start_command
 from .._starts.environment_files import as_environment, parse_dotenv
+from .._starts.processes import Process, PublicProcess
 from .observed_node import ObservedNode
 from .schema import Identity, RunningOrchestrator, Token
 

@@ -18,10 +18,10 @@ from .._locks.evaluation import LockReport
 from .._node.files import FileState
 from .._release.installed import Engines, Installer, Torch
 from .._release.seeds import SeedList
-from .._service.processes import PublicProcess
 from .._service.service_status import Service
 from .._starts.mechanisms import CoordinatorSetting, SelfUpdate
 from .._starts.node_name import Identity
+from .._starts.processes import PublicProcess
 
 
 class PythonInterpreter(t.TypedDict):
@@ -118,6 +118,8 @@ class Gpus(t.TypedDict):
     found: list[Gpu]
     # This is an error that the driver printed, or the reason why it could not be queried.
     error: str | None
+    # This is true if the driver did not respond in time, which proves nothing about the GPUs.
+    timed_out: bool
     # This many GPUs are reported as lost by the driver, or are attached to it without being listed.
     lost: int
     # This is the version of the newest driver library in an installed CUDA forward compatibility package.

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 from .._node import command
-from .._service import processes
+from .._starts import processes
 
 
 def faults(pattern: str | None) -> list[str]:

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import os
-import types
 import typing as t
 
 from .._cluster import http
@@ -15,18 +14,62 @@ from .._generation.reload import reload
 from .._generation.store import Store
 from .._starts.pausing import Rivals, WatchdogError
 from . import local_processes
+from .job_processes import Job
 from .manager import ServiceError
 from .on_start import OnStart
-from .operation import ServiceParameters
+from .operation import ServiceParameters, StoppedStray
 from .original_startup import OriginalStartup
 from .supervisord import Supervisord
 from .systemd import Systemd
-from .voters import Clock
+from .voters import Clock, Web
 from .watchdogs import Watchdogs
 
 Manager = t.Union[Systemd, OnStart, Supervisord]
 # What a call on the node may raise. TimeoutError is an OSError.
 NODE_ERRORS = (ServiceError, WatchdogError, GenerationError, OSError)
+
+
+class Processes(t.Protocol):
+    """The functions of the module `local_processes` that read or change the node."""
+
+    def orchestrators(self, port: int, service: str) -> list[local_processes.Orchestrator]:
+        """Return the orchestrators that use a port."""
+
+    def duplicates(self, service: str) -> list[local_processes.Orchestrator]:
+        """Return the orchestrators that run in addition to the primary one."""
+
+    def is_start_script_running(self) -> bool:
+        """Return whether an orchestrator is about to start."""
+
+    def generation_of(self, pid: int) -> str | None:
+        """Return the generation of a process."""
+
+    def start_ticks(self, pid: int) -> int | None:
+        """Return the start time of a process, or None if it has exited."""
+
+    def signal(self, pid: int, start_ticks: int, number: int) -> None:
+        """Send a signal to a process."""
+
+    def stop_stray(self, stray: local_processes.Orchestrator) -> StoppedStray | None:
+        """Stop an orchestrator that the service has not started."""
+
+    def stop_watchers(self) -> None:
+        """Stop the keeper's watchers."""
+
+    def running_jobs(self, orchestrators: t.Collection[int]) -> list[Job]:
+        """Return the jobs of these orchestrators."""
+
+    def count_running(self, jobs: t.Iterable[Job]) -> int:
+        """Return how many of these jobs still run."""
+
+    def move_jobs_out_of_units(self, orchestrators: t.Collection[int]) -> set[str]:
+        """Protect jobs from the stop of their orchestrator's unit."""
+
+    def has_firewall(self) -> bool:
+        """Return whether the orchestrator's firewall is active."""
+
+    def start_firewall_trial(self) -> None:
+        """Start the trial period of a new firewall."""
 
 
 class LocalNode(t.NamedTuple):
@@ -37,9 +80,8 @@ class LocalNode(t.NamedTuple):
     original: OriginalStartup
     # None if the collection has never written files on this node.
     store: Store | None
-    # These have the functions of the modules `local_processes` and `http`.
-    processes: types.ModuleType = local_processes
-    web: types.ModuleType = http
+    processes: Processes = local_processes
+    web: Web = http
     clock: type[Clock] = Clock
 
 

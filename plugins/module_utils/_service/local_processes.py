@@ -9,9 +9,8 @@ import contextlib
 import typing as t
 
 from .._node import command, firewall, procfs
-from .._starts import invocation
-from .._starts.command_actions import parse_start_command
-from . import job_processes, job_scopes, keeper, processes
+from .._starts import processes
+from . import job_processes, job_scopes, keeper
 from .operation import StoppedStray
 
 # Seconds for a stray orchestrator to stop. It has only just started, so it has nothing to lose, and it blocks the port.
@@ -33,9 +32,7 @@ class Orchestrator(t.NamedTuple):
 
 
 def orchestrators(port: int, service: str) -> list[Orchestrator]:
-    """Return the orchestrators that use `port`, sorted by PID. Those in other PID namespaces belong to other nodes."""
-    sockets = set(procfs.listening_sockets(port))
-    namespace = procfs.pid_namespace()
+    """Return this node's orchestrators that use `port`, sorted by PID."""
     return [
         Orchestrator(
             process["pid"],
@@ -44,10 +41,7 @@ def orchestrators(port: int, service: str) -> list[Orchestrator]:
             process["service"],
             keeper.keeper_pid_of(process["ppid"]),
         )
-        for process in processes.scan(service=service)
-        if process["kind"] == command.ORCHESTRATOR
-        and processes.identity_problem(process, namespace) is None
-        and (_requested_port(process["argv"]) == port or sockets & set(procfs.open_files(process["pid"])))
+        for process in processes.on_port(port, service)
     ]
 
 
@@ -55,12 +49,6 @@ def is_start_script_running() -> bool:
     """Return whether one of the scripts runs that lead from the keeper to the orchestrator."""
     command_lines = (procfs.parse_arguments(procfs.raw_arguments(pid) or b"") for pid in procfs.pids())
     return any(script in argv[1:2] for argv in command_lines for script in START_SCRIPTS)
-
-
-def _requested_port(argv: t.Sequence[str]) -> int:
-    """Return the port that a command line specifies, or the default port."""
-    start = parse_start_command(argv)
-    return (invocation.parse_options(start.arguments)["port"] if start else None) or invocation.DEFAULT_PORT
 
 
 def roots(running: t.Sequence[Orchestrator]) -> list[int]:

@@ -144,6 +144,7 @@ class ServiceResult(t.TypedDict):
     waited: float | None
     left: bool
     left_reason: str | None
+    left_cause: str | None
     ended_beside: list[StoppedStray]
     stopped_after: float | None
     killed: bool
@@ -159,6 +160,8 @@ class ServiceResult(t.TypedDict):
     fallback: Fallback | None
 
 
+# This introduces the entry of `done` that lists killed jobs.
+KILLED_JOBS = "killed running jobs:"
 # After a failure at one of these steps, the node is unchanged.
 STEPS_BEFORE_CHANGE = ("parameters", "lease", "guard", "jobs", "leader", "startup")
 # After a failure at one of these, the node runs no orchestrator, or one that has not joined the cluster.

@@ -18,6 +18,7 @@ from .job_processes import Job, count_jobs
 from .local_node import NODE_ERRORS, LocalNode
 from .manager import ServiceState
 from .operation import (
+    KILLED_JOBS,
     OrchestratorStatus,
     ServiceParameters,
     StepFailure,
@@ -196,7 +197,7 @@ class Restart:
         if self.voters.health()[0] is None:
             return False
         self.result.update({"changed": False, "left": True, "recovered": True})
-        self.result["left_reason"] = "the orchestrator responds again"
+        self.result["left_cause"] = self.result["left_reason"] = "the orchestrator responds again"
         self.result["done"].append("skipped the restart: the orchestrator responds again")
         return True
 
@@ -215,7 +216,7 @@ class Restart:
         finally:
             killed = [job for job in self.last_jobs if not self.processes.count_running([job])]
             result["jobs_ended"] = len(killed)
-            result["done"] += [f"killed running jobs: {describe_jobs(count_jobs(killed))}"] if killed else []
+            result["done"] += [f"{KILLED_JOBS} {describe_jobs(count_jobs(killed))}"] if killed else []
         if stop or start:
             result["done"].append(summary(result, stop, start, waited_for_jobs=False))
         # Reset it last, because the old process may have forced itself again.
@@ -337,7 +338,7 @@ class Restart:
             self.clock.sleep(min(JOBS_INTERVAL, max(0.0, deadline - self.clock.now())))
         reason = f"{describe_jobs(jobs)} still {'runs' if sum(jobs.values()) == 1 else 'run'}"
         reason += f" after {seconds:g} s" if seconds and parameters["busy"] == "wait" else ""
-        result["changed"], result["left"] = False, True
+        result["changed"], result["left"], result["left_cause"] = False, True, reason
         result["left_reason"] = f"{reason}; the orchestrator was not changed. Run again later."
         result["done"].append(f"skipped the node: {reason}")
         return False

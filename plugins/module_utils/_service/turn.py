@@ -34,6 +34,8 @@ class Problem(t.TypedDict, total=False):
 
     msg: str
     failed_at: str
+    # The message without the last log lines.
+    failed_cause: str
     log: list[str]
 
 
@@ -90,6 +92,7 @@ class Turn:
         return {}
 
     def _add_log(self, problem: Problem) -> None:
+        problem["failed_cause"] = problem["msg"]
         with contextlib.suppress(*NODE_ERRORS):
             problem["log"] = self._local.manager.log()
             lines = last_log_lines(problem["log"])

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import time
-import types
 import typing as t
 
 from .._cluster import guard, http
@@ -16,6 +15,24 @@ from .operation import ServiceParameters, ServiceResult, StepFailure
 RESET_MESSAGE = "cleared the forced-leader flag"
 # For this many seconds, the voters must respond to every query and keep one leader. Heartbeats get the whole window.
 STEADY_SECONDS = 10.0
+
+
+class Web(t.Protocol):
+    """The functions of the module `http` that a restart uses."""
+
+    def get_json(self, address: str, path: str, timeout: float) -> http.HttpResponse:
+        """Send a GET request."""
+
+    def post_json(
+        self, address: str, path: str, body: object, timeout: float, token: str | None = None
+    ) -> http.HttpResponse:
+        """Send a POST request."""
+
+    def try_connect(self, address: str, timeout: float) -> http.ConnectResult:
+        """Open and close a connection."""
+
+    def sample_round(self, endpoints: http.Endpoints, timeout: float, now: t.Callable[[], float]) -> SampleRound:
+        """Query each node once."""
 
 
 class Clock:
@@ -32,11 +49,11 @@ class Voters:
         self,
         parameters: ServiceParameters,
         result: ServiceResult,
-        web: types.ModuleType = http,
+        web: Web = http,
         clock: type[Clock] = Clock,
         expected_voters: t.Collection[str] = (),
     ) -> None:
-        """Prepare the queries. `web` is the module `http`. `expected_voters` count as alive in check mode."""
+        """Prepare the queries. `expected_voters` count as alive in check mode."""
         self.parameters, self.result, self.web, self.clock = parameters, result, web, clock
         self.expected_voters = expected_voters
         self.steady_seconds = min(STEADY_SECONDS, parameters["window"])

@@ -88,6 +88,7 @@ class Settings(ReportSettings, _FromTags):
     p2p_lease_seconds: float
     p2p_evidence: bool
     p2p_protect: bool
+    p2p_protect_by_restart: bool
     p2p_secrets_file: str
     p2p_rotation: Rotation | None
     p2p_run: str

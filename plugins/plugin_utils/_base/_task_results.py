@@ -69,6 +69,8 @@ class RestartResult(TaskResult, total=False):
     recovered: bool
     left: bool
     left_reason: str | None
+    left_cause: str | None
+    failed_cause: str
     waited: float | None
     stopped_after: float | None
     started_after: float | None
@@ -106,6 +108,7 @@ class LeaseResult(TaskResult, total=False):
     held: bool
     decision: str
     reason: str
+    other_run: str
 
 
 class PauseResult(TaskResult, total=False):

@@ -293,7 +293,7 @@ class _Diagnosis:
             *_machine.check_engines(name, observation, cluster["protocols"]),
             *_tailscale.find(name, observation, host, connected),
             *_gpus.find(name, observation, host),
-            *_protection.find(name, observation, connected),
+            *_protection.find(name, observation, connected, name in self.context.protected_by_restart),
         ]
         missing_firewall = self.context.unfiltered.get(name)
         if missing_firewall:

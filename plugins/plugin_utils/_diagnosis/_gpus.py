@@ -36,7 +36,6 @@ REMEDY_SLOW = (
     "Run nvidia-smi on the node. If it is merely slow, `nvidia-smi -pm 1` speeds it up. If it hangs, reboot the "
     "machine, or contact the provider of a container."
 )
-TIMED_OUT = "no answer within"
 
 
 class DriverError(t.NamedTuple):
@@ -116,7 +115,7 @@ def _assess(node: str, observation: Observation, host: Host) -> _Assessment:
     working = [gpu for gpu, problem in zip(gpus["found"], problems) if not problem][:total]
     causes = [problem for problem in problems if problem]
     error, lost = gpus["error"] or "", gpus["lost"]
-    if error.startswith(TIMED_OUT):
+    if gpus["timed_out"]:
         findings = [_findings.make("GPU_UNKNOWN", node, [f"nvidia-smi: {error}"], remedy=REMEDY_SLOW)]
         findings += [_unusable(node, causes)] if causes else []
         return _Assessment(total, unknown=max(0, total - len(causes) - lost), findings=findings)

@@ -12,13 +12,16 @@ import typing as t
 
 from ...module_utils._observation.schema import Observation
 from .._base import _text
-from .._findings import _findings
+from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation import _facts
 
 # A hang is reported for this many seconds.
 HANG_REPORTED_FOR = 86400.0
+NEEDS_RESTART = "The node would not recover from every failure, and needs a restart for that"
+RESTART_REMEDY = "Only a restart protects it. Voters restart one at a time, and jobs are not killed."
+PROTECT_BY_RESTART = f"{_catalogue.STABILIZE_NODE} -e p2p_protect_by_restart=true"
 _STATES = {"T": "stopped by a signal", "D": "waiting for a disk or a device", "R": "running", "S": "sleeping"}
 
 
@@ -38,8 +41,11 @@ def detects_hangs(observation: Observation) -> bool:
     return bool(protection and (protection["keeper"] or protection["watcher"]) and protection["hang_seconds"])
 
 
-def find(node: str, observation: Observation, connected: bool) -> list[Finding]:
-    """Return the last hang of a node, and what a connected node would not survive."""
+def find(node: str, observation: Observation, connected: bool, needs_restart: bool = False) -> list[Finding]:
+    """Return the last hang of a node, and what a connected node would not survive.
+
+    `needs_restart` is set if `protect` can't protect the node, but a restart with the collection's files would.
+    """
     protection = observation["protection"]
     if protection is None:
         return []
@@ -54,11 +60,11 @@ def find(node: str, observation: Observation, connected: bool) -> list[Finding]:
             _findings.make("HANG_RECOVERED", node, [*evidence, *(f"log: {line}" for line in hang["log"][-3:])])
         )
     if connected and not is_protected(observation):
-        findings.append(
-            _findings.make(
-                "UNPROTECTED", node, [f"it would not survive {failure}" for failure in _exposure(observation)]
-            )
-        )
+        evidence = [f"it would not survive {failure}" for failure in _exposure(observation)]
+        finding = _findings.make("UNPROTECTED", node, evidence)
+        if needs_restart:
+            finding.update({"summary": NEEDS_RESTART, "remedy": RESTART_REMEDY, "first": PROTECT_BY_RESTART})
+        findings.append(finding)
     return findings
 
 

@@ -62,6 +62,8 @@ class DiagnosisContext(t.NamedTuple):
     # Why runs are paused, and why this one does nothing.
     paused: t.Sequence[str] = ()
     refused: t.Sequence[str] = ()
+    # The unprotected nodes that only a restart can protect.
+    protected_by_restart: t.Container[str] = ()
 
 
 class RequiredWork(t.TypedDict):

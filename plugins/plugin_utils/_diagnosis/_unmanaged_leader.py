@@ -90,7 +90,8 @@ def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observati
         return []
     standby = plan["standby"]
     command, remedy = failover_command(standby), f"Start the orchestrator on {name}, or make another node the leader."
-    if _presence.presence_of(name, views) is Presence.FOLLOWS:
+    follows = _presence.presence_of(name, views) is Presence.FOLLOWS
+    if follows:
         headline = f"The preferred leader {name} is running but does not lead."
         evidence = [f"{name} responds as a follower; it leads only if its own hosts file names it when it starts"]
         remedy = f"Name {name} as `preferred_leader` in its own hosts file and restart it, or choose another leader."
@@ -106,6 +107,8 @@ def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observati
     if standby and any(observations[standby]["jobs"].values()):
         remedy += f" The run waits for the jobs on {standby}; add `-e p2p_busy=restart` to kill them instead."
     finding = _findings.make("LEADER_DOWN", None, evidence, headline=headline, remedy=remedy)
+    if not follows:
+        finding["dead_leader"] = name
     return [_findings.requiring_operator(finding, command)]
 
 

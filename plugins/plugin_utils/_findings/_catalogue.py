@@ -580,7 +580,8 @@ CATALOGUE: dict[str, CatalogueEntry] = {
     "DESCRIPTORS_LOW": CatalogueEntry(
         "medium",
         "The orchestrator is running out of file descriptors",
-        "Raise the limit. The command lasts until the next restart; set LimitNOFILE in the unit to make it permanent.",
+        "Raise the limit. The command lasts until the next restart; set LimitNOFILE in the unit to make it permanent. "
+        "A container may not permit the command. There, add `ulimit -n 65536` to the on-start script.",
         "New connections will fail and the node will disconnect. If the orchestrator leaks descriptors, a restart "
         "frees them.",
         rank=CAUSE,
@@ -712,7 +713,8 @@ CATALOGUE: dict[str, CatalogueEntry] = {
         "info",
         "The node would not recover from every failure by itself",
         "`protect` gives it the keeper without restarting anything.",
-        "`protect` reports why it skipped the node. Its next restart by a run protects it, too.",
+        "`protect` reports why it skipped the node. If the node needs a restart, run `stabilize` with "
+        "`-e p2p_protect_by_restart=true`.",
         first=PROTECT,
     ),
     "LEADER_WITHOUT_STANDBY": CatalogueEntry(

@@ -38,6 +38,7 @@ class BasicFinding(t.TypedDict):
     repair: t.Annotated[str | None, "the stage that repairs it; null: a person has to"]
     first: t.NotRequired[t.Annotated[str | None, "the first command to run, if it is not the usual one"]]
     headline: t.NotRequired[t.Annotated[str, "the first line of a run, if this is its most severe finding"]]
+    dead_leader: t.NotRequired[t.Annotated[str, "the leader that is down"]]
     cause: t.NotRequired[t.Annotated[KnownCause, "why a node can't be checked, if that is known"]]
     problem: t.NotRequired[t.Annotated[str, "the entry of `problems` that it explains"]]
 

@@ -12,9 +12,9 @@ import typing as t
 
 from ...module_utils._cluster.view import View
 from ...module_utils._observation.schema import Observation
-from ...module_utils._service.processes import PublicProcess
 from ...module_utils._starts.environment_files import is_true
 from ...module_utils._starts.mechanisms import CoordinatorSetting
+from ...module_utils._starts.processes import PublicProcess
 from .._hosts_file._types import Cluster
 
 # {node: what it reports}
@@ -122,7 +122,10 @@ def coordinator_settings(observation: Observation) -> list[CoordinatorSetting]:
     return [
         setting
         for setting in observation["coordinator_environment"]
-        if is_true(setting["value"])
-        and setting["effective"]
-        and not (ignores_dotenv and setting["location"].rpartition("/")[2] in DOTENV_FILES)
+        if is_true(setting["value"]) and setting["effective"] and not (ignores_dotenv and is_from_dotenv(setting))
     ]
+
+
+def is_from_dotenv(setting: CoordinatorSetting) -> bool:
+    """Return whether the orchestrator loads a setting itself, so that it is not in the environment of its process."""
+    return setting["location"].rpartition("/")[2] in DOTENV_FILES

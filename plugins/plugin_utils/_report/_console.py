@@ -8,7 +8,8 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ...module_utils._service.operation import STEPS_BEFORE_CHANGE
+from ...module_utils._generation.entries import EDITED_SOURCE
+from ...module_utils._service.operation import KILLED_JOBS, STEPS_BEFORE_CHANGE
 from .._base import _text
 from .._base._task_results import RestartResult
 from .._diagnosis._types import DiagnosisSummary
@@ -36,15 +37,15 @@ class Stage(t.NamedTuple):
 # playbooks reuse.
 STAGES = {
     "Check the inventory": Stage("checking the inventory", ""),
-    "Observe and judge": Stage("observing", "observed", observes=True),
+    "Observe and diagnose": Stage("observing", "observed", observes=True),
     "Observe": Stage("observing", "observed", observes=True),
-    "Start while listening": Stage("starting", "started"),
-    "Watch who leads": Stage("observing", ""),
+    "Start workers during the heartbeat wait": Stage("starting", "started"),
+    "Identify the leader": Stage("observing", ""),
     "Preview the rollback": Stage("previewing the rollback", ""),
-    "Judge": Stage("evaluating", ""),
+    "Diagnose": Stage("evaluating", ""),
     "Repair": Stage("repairing", "repaired"),
     "Restart": Stage("restarting", "restarted"),
-    "Begin anew": Stage("starting over", ""),
+    "Reset the previous results": Stage("starting over", ""),
     "Prepare": Stage("preparing", ""),
     "Roll back": Stage("rolling back", "rolled back"),
     "Plan": Stage("planning", ""),
@@ -53,6 +54,16 @@ STAGES = {
     "Pause or resume the runs": Stage("querying the voters", ""),
     "Pack the files of a run for support": Stage("packing", ""),
 }
+# Users' copies of the playbooks of earlier releases have these names.
+STAGES.update(
+    {
+        "Observe and judge": STAGES["Observe and diagnose"],
+        "Start while listening": STAGES["Start workers during the heartbeat wait"],
+        "Watch who leads": STAGES["Identify the leader"],
+        "Judge": STAGES["Diagnose"],
+        "Begin anew": STAGES["Reset the previous results"],
+    }
+)
 # Stages of playbooks that write no report. Their last task shows the result.
 STAGES_WITHOUT_REPORT = ("Pause or resume the runs", "Pack the files of a run for support")
 
@@ -70,7 +81,7 @@ class WaveProgress(t.NamedTuple):
 
 
 # Changes that can't be reverted or that touch the operator's own work. They are printed first and in full.
-PROMINENT_CHANGES = ("killed running jobs:", "edited source code:")
+PROMINENT_CHANGES = (KILLED_JOBS, EDITED_SOURCE)
 
 
 class Progress:
@@ -133,13 +144,13 @@ class Progress:
         if result.get("unreachable"):
             outcome = "is no longer reachable"
         elif result.get("left"):
-            outcome = f"skipped: {_text.one_line(result.get('left_reason')).partition(';')[0]}"
+            outcome = f"skipped: {_text.one_line(result.get('left_cause'))}"
         elif result.get("failed_at") in STEPS_BEFORE_CHANGE:
             # The reason is printed once, at the end of the run.
             outcome = "not restarted"
         elif result.get("failed_at"):
             # The report has the orchestrator's last log lines.
-            reason = _text.one_line(result.get("msg")).partition(" Last log lines")[0]
+            reason = _text.one_line(result.get("failed_cause") or result.get("msg"))
             fallback = result.get("fallback")
             if fallback and fallback.get("succeeded"):
                 reason = f"{reason.rstrip('.')}; the previous orchestrator is running again"
@@ -289,9 +300,16 @@ def change_lines(report: Report) -> list[str]:
 
 def reason_lines(reasons: t.Iterable[str]) -> list[str]:
     """Return why a run did not get further. Equal reasons of several nodes share one line."""
-    groups = group_by_text(_text.one_line(reason).partition(" ")[::2] for reason in reasons)
-    lines = [f"{_describe_nodes(nodes)}{':' if len(nodes) > 1 else ''} {text}".rstrip() for nodes, text in groups]
+    groups = group_by_text(map(_split_subject, reasons))
+    lines = [f"{'each of ' if len(nodes) > 1 else ''}{_describe_nodes(nodes)}{text}" for nodes, text in groups]
     return shortened(lines, "reasons")
+
+
+def _split_subject(reason: str) -> tuple[str, str]:
+    """Split `node is skipped` or `node: it failed` after the node."""
+    line = _text.one_line(reason)
+    subject = line.partition(" ")[0].rstrip(":")
+    return subject, line[len(subject) :]
 
 
 def _unexplained(report: Report) -> list[str]:

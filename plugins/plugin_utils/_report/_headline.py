@@ -67,18 +67,17 @@ def _facts_of_cluster(snapshot: ClusterSnapshot) -> list[Fact]:
     if _snapshot.checked_none(snapshot):
         return [Fact(Rank.NOT_EVALUATED, _nothing_reached(snapshot))]
     facts = [*_quorum_facts(snapshot), *_node_facts(snapshot), *_finding_facts(snapshot)]
-    if _only_dead_leader_is_unknown(snapshot, facts):
+    if _only_dead_leader_is_unknown(snapshot):
         facts = [fact for fact in facts if fact.rank is not Rank.UNKNOWN_NODES]
     if not snapshot.get("evaluated", True):
         facts.append(Fact(Rank.NOT_EVALUATED, "An error stopped the run before it could evaluate the cluster."))
     return facts
 
 
-def _only_dead_leader_is_unknown(snapshot: ClusterSnapshot, facts: t.Container[Fact]) -> bool:
-    """Return whether the only node with an unknown state is a leader that the facts already report as down."""
-    unknown = snapshot.get("unknown", [])
-    # LEADER_DOWN is a finding of the whole cluster, so only its headline identifies the leader.
-    return len(unknown) == 1 and Fact(Rank.OUTAGE, f"The leader {unknown[0]} is down.") in facts
+def _only_dead_leader_is_unknown(snapshot: ClusterSnapshot) -> bool:
+    """Return whether the only node with an unknown state is a leader that a finding already reports as down."""
+    reported = [finding for finding in snapshot["findings"] if not finding.get("muted")]
+    return any(snapshot.get("unknown") == [finding.get("dead_leader")] for finding in reported)
 
 
 def _nothing_reached(snapshot: ClusterSnapshot) -> str:

@@ -67,7 +67,7 @@ def _choose_step(report: Report) -> NextStep:
             return _manual_step(findings.manual[0])
         # After a repair or a rollback, the operator has just chosen what to change.
         if findings.has("UNPROTECTED") and run["diagnose_only"]:
-            return NextStep("Let the nodes recover from crashes and hangs by themselves", _catalogue.PROTECT)
+            return findings.protection_step()
         return NextStep("nothing")
     # This finding blocks every run.
     if findings.has("PAUSED"):
@@ -78,6 +78,9 @@ def _choose_step(report: Report) -> NextStep:
         return findings.step_of("QUORUM_AT_RISK")
     if checked_none(after) and (findings.has("UNREACHABLE") or findings.has("CONTROLLER_OFFLINE")):
         return findings.step_of("UNREACHABLE" if findings.has("UNREACHABLE") else "CONTROLLER_OFFLINE")
+    # Repeating `protect` would skip the same nodes again.
+    if run.get("protects") and findings.protected_by_restart and not findings.protected_in_place:
+        return findings.protection_step()
     if run["check_mode"]:
         if run.get("refused") or (report["stopped"] and not report["changes"]):
             return NextStep(
@@ -120,12 +123,22 @@ class _OpenFindings:
         self.manual = [
             group for group in self.groups if not group["repair"] and group["severity"] not in ("low", "info")
         ]
+        unprotected = [group for group in self.groups if group["code"] == "UNPROTECTED"]
+        self.protected_in_place = [group for group in unprotected if group["first"] == _catalogue.PROTECT]
+        self.protected_by_restart = [group for group in unprotected if group not in self.protected_in_place]
         # The nodes that a run would have to repair may be unreachable.
         without_restart = any(group["repair"] in REPAIRS_WITHOUT_RESTART for group in self.repairable)
         self.has_work = without_restart or any(report["work"].values())
 
     def has(self, code: str) -> bool:
         return any(group["code"] == code for group in self.groups)
+
+    def protection_step(self) -> NextStep:
+        """Return the step that protects nodes. Those that need no restart come first."""
+        goal = "Let the nodes recover from crashes and hangs by themselves"
+        if self.protected_in_place:
+            return NextStep(goal, _catalogue.PROTECT)
+        return NextStep(f"{goal}. This restarts them, voters one at a time", self.protected_by_restart[0]["first"])
 
     def outage(self) -> FindingGroup | None:
         """Return the finding in the headline, if it has its own command and nothing must be resolved before it."""

@@ -246,6 +246,9 @@ class _Evaluation:
         self.edits, hosts_content = self._edited_hosts_file()
         desired = self._desired_nodes(hosts_content, settings_of, find_release)
         self.nodes = desired.nodes
+        self.protected_by_restart = _protect.needing_restart(self.nodes)
+        if self.settings["p2p_protect_by_restart"]:
+            self.nodes.update(self.protected_by_restart)
         self.voter_change = self._requested_change()
         reachable = list(self.changeable)
         refusals = (
@@ -421,7 +424,7 @@ class _Evaluation:
         targets: dict[str, NodeTarget] = {
             name: {
                 **node.generation["target"],
-                "asked": node.requested_changes() + self._requested_by_file(name),
+                "asked": node.requested_changes() + self._requested_by_file(name) + self._requested_protection(name),
                 "keeps_files": node.files_may_wait(),
             }
             for name, node in nodes.items()
@@ -446,8 +449,13 @@ class _Evaluation:
             busy=inputs.busy,
             paused=_pause.pause_reasons(self.settings["p2p_paused"], pauses),
             refused=refusals,
+            protected_by_restart=self.protected_by_restart,
         )
         return _diagnosis.diagnose(self.cluster, self.plan, self.observations, self.settings, context)
+
+    def _requested_protection(self, name: str) -> list[str]:
+        """Return the change that `p2p_protect_by_restart` requires on a running node."""
+        return ["protection"] if self.settings["p2p_protect_by_restart"] and name in self.protected_by_restart else []
 
     def _requested_by_file(self, name: str) -> list[str]:
         """Return the changes that the hosts file requires on a running node."""

@@ -61,5 +61,4 @@ def refusal_reason(results: t.Sequence[ModuleResult], run_plan: RunPlan) -> str 
 
 def describe_other_run(results: t.Iterable[LeaseResult]) -> str:
     """Describe which other run holds a lease, and until when. Return an empty string if none does."""
-    reasons = (str(result.get("reason")) for result in results if result.get("decision") == "refuse")
-    return next(reasons, "").replace("held by ", "", 1)
+    return next((result.get("other_run", "") for result in results if result.get("decision") == "refuse"), "")

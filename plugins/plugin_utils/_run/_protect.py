@@ -8,6 +8,7 @@ from __future__ import annotations
 import typing as t
 
 from .._base._settings import Settings
+from .._diagnosis import _protection
 from .._diagnosis._types import DiagnosisSummary
 from .._node_files import _desired_state
 from ._node_work import WorkPlan
@@ -15,7 +16,7 @@ from ._node_work import WorkPlan
 
 def as_only_goal(settings: Settings) -> Settings:
     """Return the settings for the playbook `protect`: it protects, and chooses no repair."""
-    return {**settings, "p2p_protect": True, "p2p_tags": []}
+    return {**settings, "p2p_protect": True, "p2p_protect_by_restart": False, "p2p_tags": []}
 
 
 def is_only_goal(settings: Settings) -> bool:
@@ -26,12 +27,31 @@ def is_only_goal(settings: Settings) -> bool:
 def why_unprotectable(node: _desired_state.DesiredNode) -> str | None:
     """Return why a node can't be protected without a restart. `node` has all its files rewritten."""
     requested = node.requested_changes()
-    if not node.has_keeper or node.embedded:
+    if node.embedded:
+        return "it runs the embedded orchestrator"
+    if not node.has_keeper:
         return "the keeper can't run its orchestrator"
-    if node.observation["running"]["generation"] not in (None, node.generation["generation"]):
+    if _runs_other_files(node):
         return "its files were written by an earlier release or with other settings"
     # An untested setting would only take effect after a crash, when nobody is there to roll it back.
     return f"a requested change needs a restart first ({', '.join(requested)})" if requested else None
+
+
+def _runs_other_files(rewritten: _desired_state.DesiredNode) -> bool:
+    return rewritten.observation["running"]["generation"] not in (None, rewritten.generation["generation"])
+
+
+def needing_restart(nodes: t.Mapping[str, _desired_state.DesiredNode]) -> dict[str, _desired_state.DesiredNode]:
+    """Return the unprotected nodes that only a restart can protect, with all their files rewritten."""
+    chosen = {}
+    for name, node in nodes.items():
+        has_managed_files = node.observation["running"]["generation"]
+        if _protection.is_protected(node.observation) is not False or not (node.embedded or has_managed_files):
+            continue
+        rewritten = node.rewritten(node.plan)
+        if (rewritten.embedded or rewritten.has_keeper) and (_runs_other_files(rewritten) or not has_managed_files):
+            chosen[name] = rewritten
+    return chosen
 
 
 def needs_protection(node: _desired_state.DesiredNode, findings: t.Container[str], requested: bool) -> bool:

@@ -230,7 +230,7 @@ def skipped_for_jobs(run_plan: RunPlan, variables: t.Mapping[str, RunVariables])
     """Return the jobs of each node that was not restarted because the restart would have killed them."""
     results = {name: node_vars.get("p2p_restarted") or {} for name, node_vars in variables.items()}
     return {
-        name: str(result.get("left_reason")).partition(";")[0]
+        name: str(result.get("left_cause"))
         for name, result in results.items()
         if result.get("left") and not result.get("recovered") and not run_plan["nodes"][name]["back"]
     }

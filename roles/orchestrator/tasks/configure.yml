@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Deprecated: this was a separate step in the first release. It paused no competing managers, and nothing would resume them.
+# Deprecated: this was a separate step in the first release. It paused no watchdogs, and nothing would resume them.
 - name: Write the node's files if they differ
   ringrift.p2p.repair_node:
     only_files: true
@@ -10,7 +10,7 @@
   register: orchestrator_repair
   when: inventory_hostname in p2p_judged.configure
 
-- name: Set a variable for the result of each act
+- name: Set a variable for the result of each step
   ansible.builtin.set_fact:
     "{{ item.key }}": "{{ item.value }}"
   loop: "{{ orchestrator_repair.returned | default({}) | dict2items }}"

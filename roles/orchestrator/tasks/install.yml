@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Deprecated: this was a separate step in the first release.
-- name: Say that the step configure installs
+- name: Report that the step configure does the installation
   ansible.builtin.debug:
     msg: The stage configure installs what is missing before it writes.
     verbosity: 1

@@ -16,7 +16,7 @@
   when: p2p_judged is not defined
 
 # The first judgement only has the files of nodes that need some.
-- name: Say what each node should have
+- name: Compute the desired state of each node
   ringrift.p2p.judge:
     all_files: true
   run_once: true

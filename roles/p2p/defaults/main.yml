@@ -65,6 +65,8 @@ p2p_lease_seconds: 3600
 p2p_evidence: true
 # Whether healthy nodes get the keeper too, without a restart.
 p2p_protect: false
+# Whether healthy nodes are restarted if that is the only way to protect them.
+p2p_protect_by_restart: false
 # Which run bundle.yml packs and rollback.yml takes back (empty: the newest one), and whether it masks addresses.
 p2p_run: ""
 p2p_mask_addresses: false

@@ -199,6 +199,13 @@ argument_specs:
         type: bool
         default: false
         version_added: 1.4.0
+      p2p_protect_by_restart:
+        description:
+          - Whether C(stabilize) restarts healthy nodes that can only be protected by a restart, such as those with
+            the embedded orchestrator. The guard and the job check apply as usual.
+        type: bool
+        default: false
+        version_added: 1.4.0
       p2p_secrets_file:
         description:
           - The file on the controller that stores the secrets of the embedded orchestrator. The first run creates it,

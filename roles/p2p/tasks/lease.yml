@@ -26,7 +26,7 @@
   ignore_errors: true  # the next task counts the leases, and stops the run if one was refused
   register: p2p_leases
 
-- name: Stop without the leases of a majority
+- name: Stop without the leases of a quorum
   ringrift.p2p.decide:
     what: leases
   run_once: true

@@ -15,5 +15,5 @@
   ignore_errors: true  # such a node becomes a finding, and the run continues with the others
   register: p2p_observed
 
-- name: Clarify who leads and who is connected
+- name: Confirm the leader and the connected nodes
   ansible.builtin.import_tasks: settle.yml

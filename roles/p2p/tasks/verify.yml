@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Decide what to wait for, and which competing managers to restore
+- name: Decide what to wait for, and which watchdogs to restore
   ringrift.p2p.decide:
     what: end
   run_once: true
@@ -53,8 +53,8 @@
     - not ansible_check_mode
     - inventory_hostname in p2p_end.roll_back
 
-# Only after the wait, because some competing managers kill nodes that have not joined yet.
-- name: Restore competing managers
+# Only after the wait, because some watchdogs kill nodes that have not joined yet.
+- name: Restore watchdogs
   ringrift.p2p.rival_managers:
     state: "{{ p2p_end.restore[inventory_hostname] }}"
   become: true

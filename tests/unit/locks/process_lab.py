@@ -72,7 +72,7 @@ class Scene:
             process.wait()
         # Children outlive a parent that is killed; in this PID namespace nobody else runs any.
         for process in importlib.import_module(
-            "ansible_collections.ringrift.p2p.plugins.module_utils._service.processes"
+            "ansible_collections.ringrift.p2p.plugins.module_utils._starts.processes"
         ).scan():
             os.kill(process["pid"], signal.SIGKILL)
 

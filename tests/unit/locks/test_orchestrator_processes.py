@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import secrets
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import processes
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import processes
 
 HERE = Path(__file__).resolve().parent
 SCENES = ("bystanders", "duplicates", "stubborn", "unmanaged", "make_room", "container", "holder", "renamed")

@@ -95,5 +95,5 @@ def test_each_play_takes_one_task_after_the_other(playbook):
     plays = yaml.safe_load(playbook.read_text(encoding="utf-8"))
     strategies = {play["name"]: play["strategy"] for play in plays if "hosts" in play}
     # There, no task speaks for all hosts.
-    assert strategies.pop("Start while listening", "free") == "free"
+    assert strategies.pop("Start workers during the heartbeat wait", "free") == "free"
     assert set(strategies.values()) <= {"linear"}

@@ -18,14 +18,12 @@ STOPPING_CALLS = re.compile(
     r"|.*\.stop_watchers|.*manager\.(stop|reload)|keeper\.restart_orchestrator|.*\.(terminate|send_signal)|self\._?systemctl"
 )
 MAY_STOP = {
-    *(
-        SERVICE + name
-        for name in ("restart", "local_processes", "processes", "keeper", "on_start", "supervisord", "systemd")
-    ),
+    *(SERVICE + name for name in ("restart", "local_processes", "keeper", "on_start", "supervisord", "systemd")),
     "module_utils/_starts/pausing",
     "module_utils/_node/procfs",
     SERVICE + "watchdogs",
     # For the operator's own playbooks. No playbook of the collection runs it.
+    "module_utils/_starts/processes",
     "modules/orchestrator_processes",
 }
 # The code that leads to such calls, and who may import it.

@@ -243,6 +243,7 @@ def test_a_node_that_responds_twice_has_recovered():
     node = RecordedNode()
     result = node.turn(unless_responding=True, interval=0.75)
     part(result, changed=False, left=True, recovered=True, left_reason="the orchestrator responds again")
+    assert result["left_cause"] == result["left_reason"]
     assert node.elapsed == 0.75 and result["done"] == ["skipped the restart: the orchestrator responds again"]
 
 
@@ -311,6 +312,7 @@ def test_a_node_with_jobs_is_skipped_at_once_on_request(check_mode):
     result = node.turn(check_mode=check_mode)
     part(result, changed=False, left=True, jobs={"training": 2})
     assert result["left_reason"].startswith("2 training jobs still run; ") and node.elapsed == 0
+    assert result["left_cause"] == "2 training jobs still run"
     assert result["done"] == ["skipped the node: 2 training jobs still run"]
 
 

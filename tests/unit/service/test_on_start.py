@@ -21,7 +21,8 @@ from ansible_collections.ringrift.p2p.tests.unit.service import test_keeper
 NODE = (
     test_keeper.NODE.partition('script("first")')[0]
     + """
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import on_start, processes
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import on_start
+from ansible_collections.ringrift.p2p.plugins.module_utils._starts import processes
 program = os.path.abspath("ringrift/on-start")
 service = on_start.OnStart(program)
 def orchestrator():

@@ -78,7 +78,7 @@ def test_a_hung_driver_times_out_without_failing_the_observation(tmp_path, monke
     monkeypatch.setattr(gpus, "QUERY_TIMEOUT", 0.5)
     began = time.monotonic()
     seen = observed(tmp_path, {**CARD, **PROGRAM}, "hang")
-    assert seen == gpus.without_gpus(True, "no answer within 10 s")
+    assert seen == {**gpus.without_gpus(True, "no answer within 10 s"), "timed_out": True}
     assert time.monotonic() - began < 5
 
 
@@ -88,7 +88,7 @@ def test_a_process_that_survives_being_killed_in_the_driver_is_abandoned(tmp_pat
     monkeypatch.setattr(gpus, "PROBE_TIMEOUT", 0.5)
     seen = observed(tmp_path, {**CARD, **PROGRAM})
     over.set()
-    assert seen["present"] and seen["error"].startswith("no answer within")
+    assert seen["present"] and seen["timed_out"] and seen["error"].startswith("no answer within")
 
 
 def test_the_driver_is_queried_while_other_probes_run(tmp_path, monkeypatch) -> None:

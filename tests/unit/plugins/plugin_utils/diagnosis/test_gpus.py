@@ -102,7 +102,7 @@ def test_gpus_of_other_vendors_are_not_reported_as_missing(gpu: str | None) -> N
 
 def test_an_unknown_gpu_is_neither_ready_nor_failed() -> None:
     assert judged(seen(None), host("H100")) == ((1, 0, 0, 1), [])
-    hanging = {"present": True, "found": [], "error": "no answer within 10 s"}
+    hanging = {"present": True, "found": [], "error": "no answer within 10 s", "timed_out": True}
     assert judged(seen(hanging), host("4x H100")) == ((4, 0, 0, 4), ["GPU_UNKNOWN"])
     assert judged(partial.observation({"node_id": "n"}), host("H100")) == ((1, 0, 0, 1), [])
     unknown = {"version": None, "cuda": None}

@@ -82,7 +82,7 @@ def test_the_remaining_time_includes_the_guard():
 
 def test_skipped_and_unreachable_nodes_are_counted_as_restarts():
     progress = _console.Progress(RESTART, 0.0, waves=[_console.WaveProgress(1)] * 5)
-    left = {"left": True, "left_reason": "2 training jobs still run; the orchestrator was not touched."}
+    left = {"left": True, "left_cause": "2 training jobs still run"}
     assert rolled(progress, "a", 0.0, 1.0, left)[0].startswith(
         "restarting 1 of 5: a skipped: 2 training jobs still run, about"
     )
@@ -234,7 +234,8 @@ def test_killed_jobs_are_the_first_change_and_are_never_shortened():
 
 def test_equal_reasons_of_many_nodes_share_one_line():
     lines = _console.reason_lines([*(f"n{number} is skipped: no password" for number in range(9)), "no majority"])
-    assert lines == ["9 nodes (n0, n1, n2 and 6 more): is skipped: no password", "no majority"]
+    assert lines == ["each of 9 nodes (n0, n1, n2 and 6 more) is skipped: no password", "no majority"]
+    assert _console.reason_lines(["a: disk full", "b: disk full"]) == ["each of 2 nodes (a, b): disk full"]
 
 
 def test_a_diagnosis_does_not_look_like_a_failed_run():

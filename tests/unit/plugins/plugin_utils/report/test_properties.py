@@ -66,7 +66,7 @@ def fail_probe(observed, name, probe):
                 processes=[], running=empty_record(RunningOrchestrator), errors={"processes": "no result within 10 s"}
             )
     elif probe == "gpus" and observation["gpus"]:
-        observation["gpus"].update(found=[], error="no answer within 10 s")
+        observation["gpus"].update(found=[], error="no answer within 10 s", timed_out=True)
     elif probe == "disk":
         observation.update(disk=empty_record(Observation)["disk"], errors={"disk": "no result within 10 s"})
 

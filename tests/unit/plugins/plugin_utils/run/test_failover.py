@@ -209,7 +209,7 @@ def test_a_run_repairs_the_rest_and_does_not_wait_for_a_dead_mac(cluster):
 
 def test_a_run_does_not_wait_for_a_leader_after_it_skipped_a_voter_with_raft(cluster):
     judgement = cluster.with_raft().follow(NEW).judge()
-    assert not waits(judgement, p2p_restarted={"left": True, "left_reason": "1 training job still runs"})
+    assert not waits(judgement, p2p_restarted={"left": True, "left_cause": "1 training job still runs"})
 
 
 # --- failover ---
@@ -264,7 +264,7 @@ def test_a_managed_leader_steps_down_after_the_new_one_has_restarted(cluster, sw
     first = _waves.next_wave(judgement, None, {}, None, 0.0, healthy.SETTINGS)
     assert first["nodes"] == [NEW] and not first["leader_required"]
     # If jobs keep the new leader from restarting, the former one has to stay.
-    skipped = {NEW: {"p2p_restarted": {"left": True, "left_reason": "1 training job still runs"}}}
+    skipped = {NEW: {"p2p_restarted": {"left": True, "left_cause": "1 training job still runs"}}}
     second = _waves.next_wave(judgement, first, skipped, None, 1.0, healthy.SETTINGS)
     assert second["nodes"] == [] and f"{NEW} was not restarted" in second["stopped"]
 

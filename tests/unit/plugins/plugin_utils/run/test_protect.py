@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import options, protect
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _console, _next_step, _page, _report
@@ -151,3 +152,42 @@ def test_the_watcher_starts_after_the_files_are_written():
 def test_the_watcher_only_starts_a_service_that_would_not_start_by_itself(manager, active, command):
     parameters = options.with_defaults(manager=manager, supervisor_command=["ctl"])
     assert protect.takeover_command(parameters, active) == command.split()
+
+
+@pytest.fixture
+def earlier_release(observed):
+    """The worker runs with files of an earlier release, which have no keeper. All other nodes are protected."""
+    for name, item in observed.items():
+        item["observation"]["protection"] = dict(UNPROTECTED if name == own.WORKER else WATCHED)
+    observed[own.WORKER]["observation"]["running"]["generation"] = "3-0123456789abcd"
+    return observed
+
+
+def test_next_does_not_repeat_protect_for_a_node_that_only_a_restart_protects(earlier_release):
+    command = f"ansible-playbook ringrift.p2p.stabilize -l {own.WORKER} -e p2p_protect_by_restart=true"
+    run_plan = judge(earlier_release, PROTECT_ONLY)
+    report = {**report_of(run_plan, protects=True), "reached": False}
+    assert not run_plan["act"] and _next_step.next_step(report).command == command
+
+
+@pytest.mark.parametrize("requested", [False, True])
+def test_an_embedded_orchestrator_is_only_restarted_for_its_protection_on_request(requested):
+    embedded = healthy.cluster(own.TEXT)
+    for item in embedded.values():
+        item["observation"]["protection"] = dict(UNPROTECTED)
+        item["observation"]["token"] = {"configured": True, "fingerprint": process.fingerprint(healthy.TOKEN)}
+    by_hand = embedded[own.WORKER]["observation"]
+    by_hand["files"] = {}
+    by_hand["running"]["generation"] = None
+    by_hand["written"].update(generation=None, files={})
+    settings = {"p2p_protect": True, "p2p_protect_by_restart": requested}
+    run_plan = healthy.judge(own.TEXT, list(embedded), embedded, settings=settings)
+    assert run_plan["waves"] == [[own.WORKER]] * requested
+    assert (own.WORKER in run_plan["refused"]) != requested
+    if not requested:
+        assert "p2p_protect_by_restart" in _next_step.next_step(report_of(run_plan, diagnose_only=True)).command
+
+
+def test_a_node_that_needs_no_restart_for_its_protection_gets_none(observed):
+    run_plan = judge(observed, {"p2p_protect": True, "p2p_protect_by_restart": True})
+    assert run_plan["configure"] == sorted(observed) and run_plan["waves"] == []

@@ -615,7 +615,7 @@ def test_a_run_needs_the_leases_of_a_quorum_and_no_refusal(results, why):
 
 
 def test_another_run_is_reported_whichever_lease_it_holds():
-    refused = {"decision": "refuse", "reason": "held by run r2 of bob on desk", "failed": True}
+    refused = {"decision": "refuse", "other_run": "run r2 of bob on desk", "failed": True}
     assert _leases.describe_other_run([{"held": True}, refused]) == "run r2 of bob on desk"
     assert _leases.describe_other_run([{"held": True}, GONE]) == ""
 
@@ -719,7 +719,7 @@ def test_a_run_waits_for_jobs_only_once():
 
 
 def test_a_node_that_is_skipped_for_its_jobs_is_a_finding_and_not_a_failure(observed):
-    left = {"left": True, "left_reason": "1 training job still runs; the orchestrator was not touched."}
+    left = {"left": True, "left_cause": "1 training job still runs"}
     variables = {"w": {"p2p_restarted": left}}
     assert _waves.skipped_for_jobs(judgement_for(), variables) == {"w": "1 training job still runs"}
     assert _finalize.run_problems(judgement_for(), variables) == []

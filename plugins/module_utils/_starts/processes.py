@@ -16,6 +16,8 @@ import typing as t
 
 from .._locks.content import ORCHESTRATOR_LOCK
 from .._node import command, procfs, secrets
+from . import invocation
+from .command_actions import parse_start_command
 
 # RingRift's software was measured to take 15 s to stop.
 DEFAULT_STOP_TIMEOUT = 30.0
@@ -231,3 +233,22 @@ def wait_for_port(port: int, timeout: float) -> bool:
             return False
         time.sleep(0.1)
     return True
+
+
+def on_port(port: int, service: str) -> list[Process]:
+    """Return the orchestrators that use `port`, sorted by PID. Those in other PID namespaces belong to other nodes."""
+    sockets = set(procfs.listening_sockets(port))
+    namespace = procfs.pid_namespace()
+    return [
+        process
+        for process in scan(service=service)
+        if process["kind"] == command.ORCHESTRATOR
+        and identity_problem(process, namespace) is None
+        and (_requested_port(process["argv"]) == port or sockets & set(procfs.open_files(process["pid"])))
+    ]
+
+
+def _requested_port(argv: t.Sequence[str]) -> int:
+    """Return the port that a command line specifies, or the default port."""
+    start = parse_start_command(argv)
+    return (invocation.parse_options(start.arguments)["port"] if start else None) or invocation.DEFAULT_PORT
