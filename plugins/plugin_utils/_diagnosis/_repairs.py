@@ -65,8 +65,14 @@ def deferred_nodes(
     faulty = {
         finding["node"] for finding in findings if finding["severity"] != "low" and finding["code"] not in harmless
     }
-    joining = {finding["node"] for finding in findings if finding.get("starting")} - faulty
-    settled = {*_failure_detector.working_nodes(state, observations), *joining}
+    starting = {finding["node"] for finding in findings if finding.get("starting")}
+    # A node in a crash loop gets the same repair whether the check sees it between two processes or with a new one.
+    crashed = {
+        name
+        for name, observation in observations.items()
+        if name in starting and _failure_detector.is_recovering_from_crash(observation)
+    }
+    settled = {*_failure_detector.working_nodes(state, observations), *(starting - faulty)} - crashed
     deferred = set()
     for name, observation in observations.items():
         if name not in settled or name not in targets or name in need_work:

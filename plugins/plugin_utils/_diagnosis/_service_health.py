@@ -51,7 +51,9 @@ def find(node: str, observation: Observation, grace: float, has_failed: bool, co
         evidence = ["no orchestrator process", error, *_without_lsof(observation), *_machine.last_logged(observation)]
         return [_findings.make("SERVICE_DOWN", node, evidence)]
     if age is not None and age < grace:
-        return [starting_finding(node, age, grace, [error])]
+        crashed = _failure_detector.is_recovering_from_crash(observation)
+        crash = ["its service has restarted it after a crash", *_machine.last_logged(observation)] if crashed else []
+        return [starting_finding(node, age, grace, [error, *crash])]
     if not _failure_detector.is_unresponsive(observation):
         return []
     view = observation["view"]

@@ -36,6 +36,14 @@ def is_down(observation: Observation) -> bool:
     return processes_known and not orchestrator_processes(observation) and not responds(observation)
 
 
+def is_recovering_from_crash(observation: Observation) -> bool:
+    """Return whether a process that has just started replaces one that crashed, and does not respond yet.
+
+    systemd resets its restart counter at each requested start, so a new process with a count follows a crash.
+    """
+    return bool(observation["service"]["restarts"]) and not responds(observation)
+
+
 def disconnected_nodes(state: ClusterState) -> set[str]:
     """Return the nodes that are proven to be disconnected from the cluster.
 

@@ -240,3 +240,25 @@ def test_a_unit_file_that_systemd_has_not_loaded_is_not_overwritten():
     assert unit in written()
     observed[WORKER]["observation"]["files"][unit] = {"exists": True, "size": 300, "sha256": "1"}
     assert unit not in written()
+
+
+@pytest.mark.parametrize(("location", "keeps_files"), [(f"{FOLDER}/.env.local", False), ("pid 700", True)])
+def test_a_skipped_node_only_keeps_new_files_if_the_next_run_still_sees_the_cause(observed, location, keeps_files):
+    seen = observed[WORKER]["observation"]
+    seen["coordinator_environment"] = [{"location": location, "line": 1, "value": "true", "effective": True}]
+    assert judge(observed)["nodes"][WORKER]["keeps_files"] == keeps_files
+
+
+@pytest.mark.parametrize("node", [WORKER, VOTER])
+@pytest.mark.parametrize(("restarts", "repaired"), [(0, False), (None, False), (1, True), (34, True)])
+def test_a_crash_loop_is_repaired_even_if_the_check_sees_a_new_process(observed, node, restarts, repaired):
+    seen = observed[node]["observation"]
+    seen["processes"][0]["started_at"] = seen["running"]["started_at"] = healthy.NOW - 3
+    seen["health"] = None
+    seen["view"].update(answers=False, failures=3, peers={})
+    seen["service"]["restarts"] = restarts
+    for item in observed.values():
+        item["observation"]["view"]["peers"].pop(node, None)
+    run_plan = judge(observed)
+    assert "STARTING" in run_plan["before"]["nodes"][node]["findings"]
+    assert run_plan["waves"] == [[node]] * repaired
