@@ -19,14 +19,15 @@ METHOD = (
     "the cores; the runs yield to the voters, since in a real cluster they would not take their time."
 )
 TERMS = (
-    "*Majority*: more than half of the voters answer under their own names and say that they vote; while a majority "
-    "agrees on a leader, only who names that leader counts. *Leaderless*: no majority names one leader that calls "
-    "itself leader in the same term; elections are such times. *Unknown*: voters on which the majority depends were "
-    f"not asked for more than {observer.GAP:g} s. An answer that takes longer than {observer.PATIENCE:g} s is silence."
+    "The cluster has *quorum* if more than half of the voters respond under their own names and report that they vote. "
+    "While most voters agree on a leader, only those count. It is *without a leader* if no quorum reports a node that "
+    "calls itself leader in the same term, which includes elections. Quorum is *unknown* if it depends on voters that "
+    f"were not polled for more than {observer.GAP:g} s. A response that takes longer than {observer.PATIENCE:g} s "
+    "counts as missing."
 )
 FAULTS = (
-    "The clock that steps is the one that the orchestrator's process sees; containers share the machine's. The disk "
-    "that fills is the one below `/var/lib/ringrift-p2p`, or that of the election's journal."
+    "Containers share the machine's clock, so the clock jumps only for the orchestrator's process. The disk that fills "
+    "up holds `/var/lib/ringrift-p2p` or the election journal."
 )
 YES = {True: "yes", False: "no", None: "no"}
 
@@ -100,9 +101,9 @@ def measurement(chaos, figures, settings):
         {"columns": ["Run", "Ended with", "Nodes it restarted or configured"], "rows": flags},
     ]
     guard = (
-        f"With {(len(voters) - 1) // 2} of {len(voters)} voters hung, a run that wants to restart the others cost "
-        f"{lost['with the guard']:g} s without a majority with the guard, which let no process be stopped, and "
-        f"{lost['without the guard']:g} s in a copy of the code in which the guard allows everything."
+        f"As a control, {(len(voters) - 1) // 2} of {len(voters)} voters were frozen while a run tried to restart the "
+        f"others. The guard refused every stop, and the cluster spent {lost['with the guard']:g} s without quorum. In "
+        f"a copy of the code with the guard disabled, it spent {lost['without the guard']:g} s without quorum."
     )
     return {
         "title": "Chaos",

@@ -247,7 +247,7 @@ def test_the_page_tells_settings_bounds_and_what_held():
         "| Without a majority | 0 s | 0 s |",
         "| leader: hangs | a | yes | no | yes | exit 0 | exit 0 |",
         "| leader: killed | a | yes | at once | yes | exit 0 | exit 0 |",
-        "1.5 s in a copy",
+        "with the guard disabled, it spent 1.5 s",
         "(40 events; late voters that nothing explains: 1) | yes | yes |",
     ):
         assert part in told

@@ -30,12 +30,12 @@ PART = gate.make("unit", gate.PASSED, 20)
 def test_a_part_passes_by_what_its_log_shows():
     assert gate.shortcoming(PART, 0, "21 passed in 3 s") is None
     assert gate.shortcoming(PART, 0, "9 passed in 3 s\n12 passed, 1 warning in 3 s") is None
-    assert "ended with 2" in gate.shortcoming(PART, 2, "21 passed")
+    assert "exited with 2" in gate.shortcoming(PART, 2, "21 passed")
 
 
 @pytest.mark.parametrize("log", ["", "no tests ran", "19 passed"])
 def test_a_part_that_did_less_than_it_must_fails(log):
-    assert "20 are the least" in gate.shortcoming(PART, 0, log)
+    assert "instead of at least 20" in gate.shortcoming(PART, 0, log)
 
 
 def test_a_log_may_be_coloured():
