@@ -41,6 +41,8 @@ minor_changes:
     Tags - ``stabilize`` accepts ``--tags`` and ``--skip-tags`` with ``locks``, ``seeds``, ``gpu_roles``, ``relays`` and ``restart``.
 bugfixes:
   - >-
+    Containers - a keeper that runs as a user other than root is now recognized, so a rollback stops it.
+  - >-
     Repairs - a node in a crash loop is repaired even if the check sees it just after a start. A node that was skipped for its jobs is no
     longer reported as repaired while its orchestrator still runs with a coordinator flag from ``.env.local``.
   - >-

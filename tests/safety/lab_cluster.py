@@ -59,11 +59,12 @@ git fetch -q origin && git branch -q -u origin/main
 # Prints what an observer on the node sees. It shares no code with the collection.
 PROBE = r"""
 import glob, hashlib, json, os, sys
-processes = []
+processes, names = [], []
 for folder in glob.glob("/proc/[0-9]*"):
     try:
         words = open(folder + "/cmdline").read().rstrip("\0").split("\0")
         state = open(folder + "/stat").read().rpartition(")")[2].split()[0]
+        names += [open(folder + "/comm").read().strip()] * (state != "Z")
         environment = open(folder + "/environ").read().split("\0")
         process = {"pid": int(folder[6:]), "argv": words, "state": state, "uid": os.stat(folder).st_uid}
         process.update(cwd=os.readlink(folder + "/cwd"), cgroup=open(folder + "/cgroup").read())
@@ -73,7 +74,7 @@ for folder in glob.glob("/proc/[0-9]*"):
     if process["pid"] != os.getpid() and state != "Z":
         processes.append(process)
 files = {path: open(path).read() if os.path.isfile(path) else None for path in sys.argv[1:]}
-print(json.dumps({"processes": processes, "files": files}))
+print(json.dumps({"processes": processes, "names": names, "files": files}))
 """
 
 
@@ -252,7 +253,7 @@ def observe(node, nodes):
         for user in users
     ]
     processes = {process["pid"]: process for view in views for process in view["processes"]}
-    return {"processes": list(processes.values()), "files": views[0]["files"]}
+    return {"processes": list(processes.values()), "names": views[0]["names"], "files": views[0]["files"]}
 
 
 def playbook(checkout, name, limit, variables):

@@ -76,6 +76,7 @@ class Observation(t.NamedTuple):
     watchdogs: list
     files: dict
     is_watched: bool
+    has_keeper: bool
 
     @property
     def generation(self):
@@ -107,7 +108,8 @@ def observe(node, nodes):
     job = next((item["pid"] for item in processes if "train-model" in item["argv"]), None)
     is_watched = any("--watch" in item["argv"] for item in processes)
     orchestrator = orchestrators[0] if orchestrators else None
-    return Observation(node.responds(), orchestrator, job, watchdogs, seen["files"], is_watched)
+    has_keeper = "keeper-main" in seen["names"]
+    return Observation(node.responds(), orchestrator, job, watchdogs, seen["files"], is_watched, has_keeper)
 
 
 def harm(node, operation, original, before, after, report, may_kill_job):
@@ -151,6 +153,8 @@ def incomplete(node, operation, original, before, after, report):
         yield f"the orchestrator does not run as it did at first: {after.launch}"
     elif operation.result == "previous" and after.launch != before.launch:
         yield f"the orchestrator does not run as it did before: {after.launch}"
+    if operation.result == "original" and after.has_keeper:
+        yield "the keeper still runs"
     is_disabled = not after.watchdogs or node.method == "master-loop"
     if operation.variables.get("orchestrator_disable_rivals") and not is_disabled:
         yield "its watchdog is not disabled"

@@ -294,7 +294,8 @@ def process(pid: int, procfs: str = "/proc") -> Process | None:
         before = stat(pid, procfs)
         if before is None:
             return None
-        thread_group = re.search(rb"^Tgid:\s*([0-9]+)", _read_or_none(f"{folder}/status") or b"", re.MULTILINE)
+        status = _read_or_none(f"{folder}/status") or b""
+        thread_group = re.search(rb"^Tgid:\s*([0-9]+)", status, re.MULTILINE)
         command_line = raw_arguments(pid, procfs)
         try:
             uid = os.stat(folder).st_uid
@@ -310,12 +311,23 @@ def process(pid: int, procfs: str = "/proc") -> Process | None:
             executable=_read_link(f"{folder}/exe"),
             cgroup=(_read_or_none(f"{folder}/cgroup") or b"").decode("utf-8", "replace"),
             cwd=_read_link(f"{folder}/cwd"),
-            pid_namespace=_read_link(f"{folder}/ns/pid"),
+            pid_namespace=_read_link(f"{folder}/ns/pid") or _namespace_from_status(status, procfs),
         )
         after = stat(pid, procfs)
         if after and after.start_ticks == before.start_ticks and raw_arguments(pid, procfs) == command_line:
             return snapshot
     return None
+
+
+def _namespace_from_status(status: bytes, procfs: str) -> str | None:
+    """Return this process's PID namespace if the process with this `status` is in it too, and otherwise None.
+
+    In a container, not even root may read the namespace of a process that has changed its user, as the keeper does.
+    But `NSpid` is public, and lists a single PID if the process is in the namespace that `procfs` belongs to.
+    """
+    statuses = (status, _read_or_none(f"{procfs}/self/status") or b"")
+    is_shared = all(re.search(rb"^NSpid:[ \t]*[0-9]+$", text, re.MULTILINE) for text in statuses)
+    return pid_namespace(procfs) if is_shared else None
 
 
 def running_units(procfs: str = "/proc") -> set[str | None]:

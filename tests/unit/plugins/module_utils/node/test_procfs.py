@@ -217,3 +217,16 @@ def test_root_without_cap_sys_ptrace_reads_processes_as_their_owner() -> None:
         sleeper.kill()
         sleeper.wait()
     assert told.stdout.split() == [shutil.which("sleep"), os.readlink("/proc/self/ns/pid"), "True"]
+
+
+@pytest.mark.parametrize(("other_pids", "is_ours"), [("", True), ("\t1", False)])
+def test_a_process_whose_namespace_is_unreadable_is_placed_by_its_pids(tmp_path, other_pids, is_ours):
+    """In a container, root can't read the links of a process that has changed its user."""
+    for name, pids in (("self", "9"), ("7", f"7{other_pids}")):
+        (tmp_path / name / "ns").mkdir(parents=True)
+        (tmp_path / name / "status").write_text(f"Tgid:\t7\nNSpid:\t{pids}\nNSpgid:\t7\n")
+    (tmp_path / "self" / "ns" / "pid").symlink_to("pid:[1]")
+    for name in ("stat", "cmdline"):
+        with open(f"/proc/self/{name}", "rb") as stream:
+            (tmp_path / "7" / name).write_bytes(stream.read())
+    assert procfs.process(7, str(tmp_path)).pid_namespace == ("pid:[1]" if is_ours else None)
