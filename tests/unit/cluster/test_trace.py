@@ -86,6 +86,7 @@ class Nodes:
             "only_unresponsive": False,
             "reset_leader": False,
             "spares_jobs": False,
+            "ran": True,
             "service": {
                 "name": "ringrift-p2p",
                 "manager": "systemd",
@@ -95,8 +96,9 @@ class Nodes:
         }
         quorum = {"ok": True, "majority": 2, "alive_ids": [*NAMES]}
         state = {"leader": "a", "leader_agreed": True, "quorum": quorum}
-        return {
+        run_plan = {
             "voters": [*NAMES],
+            "serving": True,
             "leased": [*NAMES],
             "former_voters": [],
             "newly_listed": [],
@@ -115,6 +117,7 @@ class Nodes:
                 name: {**work, "service": {**work["service"], "port": self.cluster.ports[name]}} for name in NAMES
             },
         }
+        return partial.judgement(run_plan)
 
     def run(self, judged, **variables):
         """One run; its exit code."""

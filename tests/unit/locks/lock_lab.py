@@ -240,12 +240,12 @@ def build(folder: Path, there: Processes) -> list[Case]:
     new.coordination.chmod(0o755)
 
     for title, how, result in (
-        ("vanished between look and act", ["_free", "vanish"], ("free", "none")),
-        ("replaced between look and act", ["_free", "replace"], ("held", "none")),
+        ("vanished between look and act", ["_clear", "vanish"], ("free", "none")),
+        ("replaced between look and act", ["_clear", "replace"], ("held", "none")),
         ("replaced in the last moment", ["_move_aside", "replace"], ("held", "none")),
         ("rewritten in the last moment", ["_move_aside", "rewrite"], ("held", "none")),
         ("vanished in the last moment", ["_move_aside", "vanish"], ("free", "none")),
-        ("owner started between look and act", ["_free", "lock"], ("held", "none")),
+        ("owner started between look and act", ["_clear", "lock"], ("held", "none")),
     ):
         new = case(title, interfere=[*how, CLAIM, json.dumps({"managed_by": "manual", "pid": live})])
         if how[1] == "lock":
