@@ -49,7 +49,7 @@ def needing_restart(nodes: t.Mapping[str, _desired_state.DesiredNode]) -> dict[s
         if _protection.is_protected(node.observation) is not False or not (node.embedded or has_managed_files):
             continue
         rewritten = node.rewritten(node.plan)
-        if (rewritten.embedded or rewritten.has_keeper) and (_runs_other_files(rewritten) or not has_managed_files):
+        if (rewritten.embedded or rewritten.has_keeper) and (not has_managed_files or _runs_other_files(rewritten)):
             chosen[name] = rewritten
     return chosen
 
