@@ -437,6 +437,8 @@ releases:
       - Alerts - a check that fails before its report now sends an alert. An alert
         resolves only when a check has seen the problem gone, and an error from the
         webhook no longer counts as a delivery.
+      - Containers - a keeper that runs as a user other than root is now recognized,
+        so a rollback stops it.
       - Controller - on macOS, runs crashed at about 35 nodes, and repaired nothing
         with a locale other than English. ``.DS_Store`` and ``._*`` files in a local
         source are ignored.
@@ -462,6 +464,10 @@ releases:
       - Node files - a slow ``systemctl`` no longer makes a run overwrite the node's
         own unit. A power cut can no longer leave empty files, or a unit without its
         programs.
+      - Repairs - a node in a crash loop is repaired even if the check sees it just
+        after a start. A node that was skipped for its jobs is no longer reported
+        as repaired while its orchestrator still runs with a coordinator flag from
+        ``.env.local``.
       - Reports - they list killed jobs and edited source files, and say ``rolled
         back`` only if the previous orchestrator is running again.
       - Restarts - watchdogs were terminated on all nodes at once, which could stop
@@ -482,7 +488,8 @@ releases:
         the keeper on healthy nodes without restarting them. The keeper restarts an
         orchestrator that has crashed or has not responded for ``orchestrator_hang_seconds``.
         Under the keeper, trainings survive ``systemctl restart`` and ``systemctl
-        stop``.
+        stop``. ``p2p_protect_by_restart=true`` also protects nodes that need a restart
+        for it.
       - Supervisors - a supervisor that runs the orchestrator, such as ``p2p_supervisor.py``
         or a shell loop, is replaced when that node restarts. A rollback starts it
         again.

@@ -16,6 +16,7 @@ from .operation import StoppedStray
 # Seconds for a stray orchestrator to stop. It has only just started, so it has nothing to lose, and it blocks the port.
 STRAY_TIMEOUT = 20.0
 GENERATION = "RINGRIFT_P2P_GENERATION"
+KEEPER = "/etc/ringrift/keeper"
 START_SCRIPTS = ("/etc/ringrift/start", "/etc/ringrift/command")
 
 
@@ -46,9 +47,18 @@ def orchestrators(port: int, service: str) -> list[Orchestrator]:
 
 
 def is_start_script_running() -> bool:
-    """Return whether one of the scripts runs that lead from the keeper to the orchestrator."""
-    command_lines = (procfs.parse_arguments(procfs.raw_arguments(pid) or b"") for pid in procfs.pids())
-    return any(script in argv[1:2] for argv in command_lines for script in START_SCRIPTS)
+    """Return whether a program runs that leads to the orchestrator: a start script, or a keeper that is loading."""
+    for pid in procfs.pids():
+        argv = procfs.parse_arguments(procfs.raw_arguments(pid) or b"")
+        # The keeper names its process once it has loaded.
+        is_loading = KEEPER in argv[1:3] and procfs.command_name(pid) not in (
+            keeper.MAIN,
+            keeper.ADOPTER,
+            keeper.WATCHER,
+        )
+        if is_loading or any(script in argv[1:2] for script in START_SCRIPTS):
+            return True
+    return False
 
 
 def roots(running: t.Sequence[Orchestrator]) -> list[int]:

@@ -486,12 +486,15 @@ class Restart:
         """Start the service, and wait until the node responds under its own name. Raises Failure."""
         began = self.clock.now()
         self.start_service()
-        watch, needs_new_start = StartWatch(), False
+        watch, needs_new_start, idle_checks = StartWatch(), False, 0
         while True:
             state, orchestrators, current = self.inspect()
-            if state.restarting and state.can_reload is not None and self.processes.is_start_script_running():
-                # The keeper has no orchestrator yet, but none has exited: the lock guard is slow on a busy machine.
-                state = state._replace(restarting=False)
+            if state.can_reload is not None:
+                # A keeper without an orchestrator may be running the start script, which is slow on a busy machine.
+                is_idle = state.restarting and not self.processes.is_start_script_running()
+                # One check proves nothing, because the script may just have turned into the orchestrator.
+                idle_checks = idle_checks + 1 if is_idle else 0
+                state = state._replace(restarting=idle_checks > 1)
             if self.stop_strays(state, orchestrators):
                 # It may have blocked the port or the locks, so this start doesn't count.
                 watch, needs_new_start = StartWatch(), True

@@ -651,7 +651,8 @@ def test_a_response_without_a_process_of_the_service_is_not_a_start():
 def test_a_crash_loop_fails_before_the_timeout():
     node = stopped_node()
     failed(node.turn(CRASHES), "start", "crash loop")
-    assert node.elapsed == 12.5
+    # Twelve seconds after the second check that found no process, and then the next check.
+    assert node.elapsed == 13.0
 
 
 def test_a_manager_that_keeps_refusing_fails_the_start():

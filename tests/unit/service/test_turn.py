@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import itertools
+
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.turn import Turn
@@ -358,7 +360,12 @@ def test_a_supervisor_that_cannot_be_restored_is_reported(operation, job):
     assert violations == [] and "could not restore the watchdogs: injected failure" in run.lines
 
 
-def test_a_slow_start_script_is_not_a_crash_loop():
+@pytest.mark.parametrize("is_always_seen", [True, False])
+def test_a_slow_start_script_is_not_a_crash_loop(monkeypatch, is_always_seen):
+    """A single check can miss the script, just before its start or after it has become the orchestrator."""
+    if not is_always_seen:
+        sightings = itertools.cycle([False, True])
+        monkeypatch.setattr(simulated.Processes, "is_start_script_running", lambda _self: next(sightings))
     node = node_with("own unit")
     node.start_script_seconds = 40.0
     result = turn(node, "first", state="restarted", start_timeout=120.0)

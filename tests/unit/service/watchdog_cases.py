@@ -343,6 +343,16 @@ def test_a_start_script_is_noticed_only_while_it_runs(tmp_path, monkeypatch):
     assert not local_processes.is_start_script_running()
 
 
+@pytest.mark.parametrize(("name", "is_starting"), [("python3", True), ("keeper-main", False)])
+def test_a_keeper_counts_as_starting_until_it_has_named_itself(tmp_path, monkeypatch, name, is_starting):
+    script = tmp_path / "keeper"
+    script.write_text(f"printf {name} >/proc/$$/comm\necho ready\nread line\n")
+    monkeypatch.setattr(local_processes, "KEEPER", str(script))
+    with subprocess.Popen(["sh", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        process.stdout.readline()
+        assert local_processes.is_start_script_running() == is_starting
+
+
 def test_a_start_that_fails_is_an_error(folder, tmp_path):
     recorded = launch.capture(start(folder, START))
     (tmp_path / "venv/bin").mkdir(parents=True)
