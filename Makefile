@@ -148,7 +148,7 @@ model: setup ## every order of events in a small world, over the real guard, lea
 faults: setup ## the whole fault matrix: every call of a restart fails, times out or loses its connection on a simulated node; minutes
 	PYTHONPATH=playbooks/collections $(BIN)/python -m ansible_collections.ringrift.p2p.tests.safety.fault_matrix
 
-safety: setup ## every startup method with every operation in the lab (root, tmux); an hour; OPTIONS="--methods cron" chooses
+safety: setup ## every startup method with every operation in the lab (root, tmux); 80 minutes; OPTIONS="--methods cron" chooses
 	$(LAB) host
 	$(BIN)/python tests/safety/lab_matrix.py $(OPTIONS)
 

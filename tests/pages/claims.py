@@ -52,6 +52,7 @@ CHAPTERS = {
         "overload": Topic("the keeper, with a mock orchestrator"),
     },
     "Safety during a run": {
+        "safety": Topic(STAND_IN),
         "chaos": Topic(
             EMBEDDED,
             "Quorum while faults are injected",
