@@ -20,7 +20,6 @@ from ...module_utils._service.service_status import Service
 from ...module_utils._starts.mechanisms import CoordinatorSetting
 from .._base import _failure_causes
 from .._base._changes import TaskFailure
-from .._base._host import Host
 from .._diagnosis._types import DiagnosisContext, DiagnosisSummary, NodeDiagnosis, NodeTarget
 from .._findings import _findings
 from .._findings._findings import Finding
@@ -84,10 +83,8 @@ def _complete_value(hint: t.Any, value: t.Any) -> object:
     if kind is list:
         return [_complete_value(arguments[0], item) for item in value or ()]
     if kind is dict:
-        # An empty entry would otherwise become a record, such as an attempt to connect that has failed. But a
-        # host without any settings is still a host.
-        keeps_empty = arguments[1] is Host or not t.is_typeddict(arguments[1])
-        entries = {key: item for key, item in (value or {}).items() if item or keeps_empty}
+        # An empty entry would otherwise become a record, such as an attempt to connect that has failed.
+        entries = {key: item for key, item in (value or {}).items() if item or not t.is_typeddict(arguments[1])}
         return {key: _complete_value(arguments[1], item) for key, item in entries.items()}
     # Only the collection creates findings, so they are complete.
     if t.is_typeddict(hint) and hint is not Finding:

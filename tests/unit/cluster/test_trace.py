@@ -76,7 +76,7 @@ class Nodes:
     def judged(self, down=()):
         """What the judgement tells the stages, as far as these use it; the waves are planned by what plans them."""
         nodes = {name: {"answers": name not in down, "connected": name not in down} for name in NAMES}
-        hosts = {"hosts": {name: {} for name in NAMES}, "voters": [*NAMES]}
+        hosts = {"hosts": {name: {"belongs": True} for name in NAMES}, "voters": [*NAMES]}
         work = {
             "state": "restarted",
             "generation": "",
