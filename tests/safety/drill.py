@@ -38,6 +38,10 @@ LAYOUTS = {"unit": "With systemd", "on-start": "In a container"}
 UNPROTECTED, WATCHED, KEPT = "Unprotected", "Right after `protect`", "Under the keeper"
 # The restart policy of RingRift's published unit.
 PUBLISHED_POLICY = "[Unit]\nStartLimitIntervalSec=600\nStartLimitBurst=5\n[Service]\nRestartSec=10\n"
+LOAD_NOTE = (
+    "The hangs start once the load that the other accidents cause has dropped. The keeper does not count time at a "
+    "load above 3 per core, so a hang on an overloaded machine takes longer to recover from."
+)
 SCALE = 0.3
 MAX_MEGABYTES, MAX_PERCENT_OF_CORE = 30, 0.1
 
@@ -241,7 +245,7 @@ def main() -> int:
         "commit": commit,
         "missed": "; ".join(drill.missed),
         "tables": [*map(drill.table, LAYOUTS), {"columns": ["What", "Measured", "Goal"], "rows": figures}],
-        "notes": [],
+        "notes": [LOAD_NOTE],
     }
     measured.save("drill", measurement)
     print(*(": ".join(row[:2]) for row in figures), *(f"MISSED {goal}" for goal in drill.missed), sep="\n")
