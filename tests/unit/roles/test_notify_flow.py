@@ -38,7 +38,8 @@ def server():
 
 def everything_in(folder):
     """All that a run has left, except what the operator wrote."""
-    return "".join(path.read_text() for path in folder.rglob("*") if path.is_file() and path.suffix != ".py")
+    files = (path for path in folder.rglob("*") if path.is_file() and path.suffix not in (".py", ".pyc"))
+    return "".join(path.read_text() for path in files)
 
 
 def test_the_first_look_sends_a_message_and_nothing_shows_its_address(cluster, server):
