@@ -19,8 +19,8 @@ from .._observation import _facts
 
 # A hang is reported for this many seconds.
 HANG_REPORTED_FOR = 86400.0
-NEEDS_RESTART = "The node would not recover from every failure, and needs a restart for that"
-RESTART_REMEDY = "Only a restart protects it. Voters restart one at a time, and jobs are not killed."
+NEEDS_RESTART = "The node is unprotected, and can only be protected by a restart"
+RESTART_REMEDY = "Let `stabilize` restart it. Voters restart one at a time, and `p2p_busy` decides about running jobs."
 PROTECT_BY_RESTART = f"{_catalogue.STABILIZE_NODE} -e p2p_protect_by_restart=true"
 _STATES = {"T": "stopped by a signal", "D": "waiting for a disk or a device", "R": "running", "S": "sleeping"}
 
