@@ -677,7 +677,7 @@ def mutated_tree():
             shutil.copy2(source, target)
     with open(os.path.join(tree, "plugins", "module_utils", "_cluster", "guard.py"), "a", encoding="utf-8") as stream:
         stream.write(
-            "\n\ndef may_stop(candidate, views, voters, window, leader_required=True, foreseen=(), least=None):\n"
+            "\n\ndef may_stop(*_arguments, **_options):\n"
             '    return {"allowed": True, "reason": None, "evidence": [], "alive": [], "majority": 0, "leader": None}\n'
         )
     return tree

@@ -18,6 +18,10 @@ MORE = 10
 # Only root can have a network of its own. The gate runs as root.
 OFFLINE = os.geteuid() == 0 and isolation.own_network()
 _dialled = 0
+# Importing readline, as pytest does, exports COLUMNS to child processes. Playbooks would then wrap their output, but
+# only in parallel runs, whose workers are such children.
+os.environ.pop("COLUMNS", None)
+os.unsetenv("COLUMNS")
 
 
 @pytest.fixture(autouse=True)
