@@ -27,6 +27,7 @@ from ._types import Preconditions, PreconditionValues
 SECRET_PATHS = (_paths.TOKEN, _paths.PASSWORD, _paths.SECRETS)
 # How many digits of a digest are shown.
 DIGEST_LENGTH = 12
+_EMPTY: tuple[object, ...] = (None, [])
 _INVALID_RESPONSE = "its answer is no observation"
 # The keys and values of preconditions are stored in `plan.json`, so they keep their spelling. Messages use these
 # labels in place of the keys.
@@ -236,11 +237,12 @@ def _difference(label: str, before: object, after: object) -> str:
 
 
 def _differences(prefix: str, before: PreconditionValues, after: PreconditionValues) -> list[str]:
-    # Another release may have other keys. The change of the collection is reported as a separate difference.
+    # Another release may have other keys, or store an empty list in place of None. The change of the collection is
+    # reported as a separate difference.
     return [
         _difference(f"{prefix} {_label(name)}", before[name], after[name])
         for name in before
-        if name in after and before[name] != after[name]
+        if name in after and before[name] != after[name] and not (before[name] in _EMPTY and after[name] in _EMPTY)
     ]
 
 

@@ -356,6 +356,21 @@ def test_settings_of_the_report_are_not_preconditions(look, again):
     assert moved(look, again) == []
 
 
+@pytest.mark.parametrize(
+    ("saved", "current", "expected"),
+    [
+        ([], None, []),
+        (None, [], []),
+        ([], ["x"], ["a drop-ins: new: x"]),
+        (None, False, ["a drop-ins was none, is no"]),
+    ],
+)
+def test_an_empty_list_in_a_saved_plan_equals_none(saved, current, expected):
+    rest = {"hosts_file": "", "collection": "", "scope": [], "settings": {}, "cluster": {}, "work": {"nodes": {}}}
+    old, new = ({**rest, "nodes": {"a": {"reached": "yes", "drop-ins": value}}} for value in (saved, current))
+    assert _preconditions.differences(old, new) == expected
+
+
 def test_different_work_with_equal_preconditions_is_reported():
     was = {"hosts_file": "", "collection": "", "scope": [], "settings": {}, "cluster": {}, "nodes": {}}
     old, new = ({**was, "work": {"waves": [["a"], [name]], "nodes": {"a": name}}} for name in "bc")
