@@ -2,12 +2,12 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# An example of a cluster's distributed_hosts.yaml. Copy it to distributed_hosts.yaml in this folder and put your own nodes in,
-# or set P2P_DISTRIBUTED_HOSTS to the file that your cluster already has. All addresses here are reserved for documentation or overlays.
+# An example hosts file. Copy it to inventory/distributed_hosts.yaml and enter your own nodes, or set
+# P2P_DISTRIBUTED_HOSTS to your cluster's file. All addresses here are reserved for documentation or for Tailscale.
 #
-# It shows a cluster as it is found in the field, faults included: `ansible-playbook playbooks/diagnose.yml` names them.
+# It contains the typical mistakes of a real cluster. `ansible-playbook playbooks/diagnose.yml` reports them.
 
-# Who votes for the leader. An odd number, on machines that the others can reach.
+# The voters elect the leader. Choose an odd number of machines that the other nodes can reach.
 p2p_voters:
   - hetzner-cpu1
   - hetzner-cpu2
@@ -15,7 +15,7 @@ p2p_voters:
   - nebius-h100-3
   - vultr-a100-20gb
 
-# The one legitimate coordinator: it has no GPU to lose.
+# This node is correctly a coordinator, because it has no GPU.
 elo_sync:
   coordinator: hetzner-cpu1
   sync_interval: 300
@@ -32,7 +32,7 @@ auto_sync:
     "lambda-*": 100
 
 hosts:
-  # Lambda: behind CGNAT, nobody can connect to their port 8770.
+  # Lambda: these nodes are behind CGNAT, so their port 8770 accepts no connections.
   lambda-gh200-1:
     ssh_host: 203.0.113.11
     ssh_user: ubuntu
@@ -121,7 +121,7 @@ hosts:
     relay_primary: vultr-a100-20gb
     relay_secondary: hetzner-cpu3
 
-  # Behind NAT, yet told not to use relays, and none are named.
+  # Mistake: this node is behind NAT, but has relays switched off and lists none.
   lambda-gh200-8:
     ssh_host: 203.0.113.18
     ssh_user: ubuntu
@@ -142,7 +142,7 @@ hosts:
     nat_blocked: true
     force_relay_mode: false
 
-  # Behind NAT as well, but nothing here says so.
+  # Mistake: this node is also behind NAT, but is not marked as such.
   lambda-gh200-9:
     ssh_host: 203.0.113.19
     ssh_user: ubuntu
@@ -205,7 +205,7 @@ hosts:
     relay_primary: vultr-a100-20gb
     relay_secondary: hetzner-cpu3
 
-  # Vast.ai: containers without systemd behind an SSH gateway, outside the overlay.
+  # Vast.ai: containers without systemd or Tailscale, behind an SSH gateway.
   vast-30274241:
     ssh_host: ssh4.vast.example
     ssh_port: 14241
@@ -278,7 +278,7 @@ hosts:
     is_ephemeral: true
     p2p_enabled: true
 
-  # RunPod: a container, but with an address of its own and in the overlay.
+  # RunPod: a container, with its own address and with Tailscale.
   runpod-a100-1:
     ssh_host: 203.0.113.41
     ssh_port: 22
@@ -396,7 +396,7 @@ hosts:
     p2p_enabled: true
     training_enabled: true
 
-  # A GPU node that is marked coordinator by mistake: it trains nothing.
+  # Mistake: this GPU node is marked as a coordinator, so it does not train.
   nebius-l40s-1:
     ssh_host: 203.0.113.64
     ssh_user: ubuntu
@@ -472,7 +472,7 @@ hosts:
     p2p_enabled: true
     training_enabled: true
 
-  # What is listed, but does not belong to the cluster.
+  # These hosts are listed, but are not members of the cluster.
   lambda-gh200-4:
     ssh_host: 203.0.113.14
     ssh_user: ubuntu

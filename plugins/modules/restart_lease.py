@@ -196,14 +196,15 @@ def main() -> None:
     try:
         verdict, current, wanted = apply(parameters, module.check_mode)
     except (OSError, ValueError) as problem:
-        message = f"The lease {path} can't be used: {problem}. If no other run is at work, remove the file."
+        message = f"The lease {path} can't be used: {problem}. If no other run is in progress, remove the file."
         module.fail_json(msg=message, **result)
 
     decision = verdict["decision"]
     result.update(verdict, lease=wanted, held=parameters["state"] == "acquired" and decision != "refuse")
     if decision == "refuse":
         message = (
-            f"Another run is at work: the lease {path} is {verdict['reason']}. Nothing was changed. Wait for it to end."
+            f"Another run is in progress: the lease {path} is {verdict['reason']}. Nothing was changed. "
+            "Wait for that run to finish."
         )
         module.fail_json(msg=message, other_run=describe(current or {}, node_clock()), **result)
     result.update(changed=decision in DONE, done=[DONE[decision].format(**verdict)] if decision in DONE else [])

@@ -122,7 +122,7 @@ def test_a_limit_does_not_change_the_view_of_the_voters():
             send_signal(name, "CONT")
     assert limited.report["before"]["quorum"] == whole.report["before"]["quorum"], limited.said[-8000:]
     assert limited.report["before"]["quorum"]["alive"] == 3
-    assert "not reached over SSH" not in json.dumps(limited.report)
+    assert "could not be checked directly" not in json.dumps(limited.report)
     relays = re.findall(rf"{VAST}\.relay_(?:primary|secondary): (\S+)", limited.said)
     assert relays and not set(relays) & set(hung), limited.said[-8000:]
 

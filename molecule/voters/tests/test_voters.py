@@ -25,7 +25,7 @@ def test_a_voter_that_is_gone_for_ever_is_replaced(cluster):
     gone = "nebius-backbone-1"
     cluster.lose(gone)
     _code, output = cluster.run("diagnose")
-    proposed = re.search(r"put (\S+) in its place", re.sub(r"\s+", " ", output))
+    proposed = re.search(r"[Pp]ut (\S+) in its place", re.sub(r"\s+", " ", output))
     assert proposed, output[-6000:]
     member = proposed.group(1)
     assert member in NODES and member not in cluster.voters

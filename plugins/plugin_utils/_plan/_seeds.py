@@ -191,7 +191,8 @@ class SeedPlan:
                 f"ephemeral nor at {excluded_providers}"
             )
         affected = f"{_text.pluralize(len(nodes), 'node')} {where}"
-        return f"only {remaining} of the required {minimum} seeds remain for {affected}{details}"
+        count = f"only {remaining}" if remaining else "0"
+        return f"{count} of the required {minimum} seeds remain for {affected}{details}"
 
     def result(self) -> Seeds:
         """Return the seed plan as plain data."""

@@ -608,6 +608,7 @@ def test_a_crash_is_told_without_its_traceback_and_secrets(node):
     node.cluster.set("crash-a")
     answer = node(state="restarted")
     assert answer["failed_at"] == "start" and "No module named 'aiohttp'" in answer["msg"]
+    assert answer["msg"].startswith(answer["failed_cause"] + " Last log lines: ")
     assert "Traceback" not in answer["msg"] and 'File "' not in answer["msg"]
     assert "correct-horse-battery" not in json.dumps(answer) and answer["log"]
 

@@ -40,7 +40,8 @@ def test_one_run_after_the_other(run):
     assert again["done"] == [] and not again["changed"] and again["held"] and again["decision"] == "renew"
     refused = run("two")
     assert refused["failed"] and not refused["held"] and refused["lease"]["holder"]["run_id"] == "one"
-    assert "Another run is at work" in refused["msg"] and "run one of" in refused["msg"]
+    assert "Another run is in progress" in refused["msg"] and "run one of" in refused["msg"]
+    assert refused["other_run"].startswith("run one of")
     assert not run("two", state="released")["changed"]
     assert run("one", state="released")["changed"] and not run("one", state="released")["changed"]
     assert run("two")["held"]
@@ -126,7 +127,7 @@ def test_the_lease_dies_with_the_process_of_its_run(play, tmp_path):
 
         second, unused = start_run(play, tmp_path, "second")
         output = second.communicate(timeout=LIMIT)[0]
-        assert second.returncode != 0 and "Another run is at work" in output and held["run_id"] in output
+        assert second.returncode != 0 and "Another run is in progress" in output and held["run_id"] in output
 
         first.kill()
         first.wait()

@@ -481,7 +481,7 @@ def test_a_rollback_restores_the_nodes_and_the_hosts_file(tmp_path):
 
     done = nodes.run(*playbook, "--check", "--diff")
     assert "nebius-6: rolled back from generation n to o" in done["output"], done["output"]
-    assert "vultr-5: went" not in done["output"] and "-# by the run" in done["output"]
+    assert "vultr-5: rolled back" not in done["output"] and "-# by the run" in done["output"]
     assert file.read_text() != before
     done = nodes.run(*playbook, "--check", "-e", f"p2p_run={first}")
     assert "vultr-5: rolled back" in done["output"] and "nebius-6: rolled" not in done["output"], done["output"]
