@@ -443,7 +443,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service.operation im
     validation_errors,
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.options import ARGUMENTS
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.turn import Turn
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart_with_fallback import RestartWithFallback
 
 
 def shown(seen: OrchestratorStatus | None) -> str:
@@ -462,10 +462,10 @@ def main() -> None:
     # A lost SSH connection must not end the module between the stop and the start. Unlike SIG_IGN, a handler is not
     # inherited by the programs that the module starts.
     signal.signal(signal.SIGHUP, lambda _number, _frame: None)
-    turn = Turn(parameters, local_node(parameters), module.check_mode)
-    problem, result = turn.run(), turn.result
+    restart = RestartWithFallback(parameters, local_node(parameters), module.check_mode)
+    problem, result = restart.run(), restart.result
     process_diff = {"before": shown(result["before"]), "after": shown(result["after"])}
-    diff = [*turn.file_diffs, process_diff] if turn.file_diffs else process_diff
+    diff = [*restart.file_diffs, process_diff] if restart.file_diffs else process_diff
     answer = {**result, "diff": diff} if result["changed"] else result
     if problem:
         module.fail_json(**answer, **problem)

@@ -45,7 +45,12 @@ class Area(t.NamedTuple):
 AREAS = {
     "gate": Area(
         (f"{NODE}/_service/restart.py", f"{NODE}/_service/operation.py", f"{NODE}/_service/start_watch.py"),
-        ("service/test_gate.py", "service/test_gate_rules.py", "service/test_fallback.py", "service/test_turn.py"),
+        (
+            "service/test_gate.py",
+            "service/test_gate_rules.py",
+            "service/test_fallback.py",
+            "service/test_restart_with_fallback.py",
+        ),
     ),
     "watchdogs": Area(
         (f"{NODE}/_service/watchdogs.py", f"{NODE}/_service/dependents.py"), ("service/test_watchdogs.py",)
@@ -55,8 +60,8 @@ AREAS = {
         (f"{NODE}/test_guard.py", f"{NODE}/test_guard_rules.py", "service/test_voters.py"),
     ),
     "revert": Area(
-        (f"{NODE}/_service/turn.py", f"{NODE}/_service/restore.py"),
-        ("service/test_fallback.py", "service/test_turn.py"),
+        (f"{NODE}/_service/restart_with_fallback.py", f"{NODE}/_service/restore.py"),
+        ("service/test_fallback.py", "service/test_restart_with_fallback.py"),
     ),
     "undo": Area((f"{NODE}/_undo/program.py",), ("undo/test_undo_program.py", "undo/test_undo_main.py")),
     "keeper": Area(

@@ -18,7 +18,7 @@ import typing as t
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import options
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import LocalNode
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.turn import Turn
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart_with_fallback import RestartWithFallback
 from ansible_collections.ringrift.p2p.plugins.module_utils._undo.program import Undo
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OutcomeStatus
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _finalize
@@ -161,9 +161,9 @@ class Run:
         return {"unreachable": True, "msg": "connection lost"} if kind == LOST_AFTER else result
 
     def orchestrator_service(self, **arguments):
-        turn = Turn(self.parameters(**arguments), self.local_node())
-        problem = turn.run()
-        return {**turn.result, **problem, "failed": bool(problem)}
+        restart = RestartWithFallback(self.parameters(**arguments), self.local_node())
+        problem = restart.run()
+        return {**restart.result, **problem, "failed": bool(problem)}
 
     def node_config(self, state=None, generation=None, **_others):
         store = simulated.Store(self.node)

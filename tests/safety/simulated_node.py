@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A simulated voter with its own clock, for injecting a fault into every call that a restart makes.
 
-The simulation only plays the operating system and the other programs. The real `NodeRepair`, `NodeRestart`, `Turn` and
-`Restart` decide what happens. Its orchestrator treats jobs as RingRift's does: a graceful stop kills its own jobs, and
-a start kills those that init has adopted.
+The simulation only plays the operating system and the other programs. The real `NodeRepair`, `NodeRestart`,
+`RestartWithFallback` and `Restart` decide what happens. Its orchestrator treats jobs as RingRift's does: a graceful
+stop kills its own jobs, and a start kills those that init has adopted.
 """
 
 from __future__ import annotations
@@ -359,7 +359,7 @@ class Original(Part):
     def forget(self):
         self.node.recorded_startup = None
 
-    def configured(self):
+    def find_mechanism(self):
         if self.node.own_service == "systemd":
             return Mechanism("unit", "/own.service")
         if self.node.on_start_script:

@@ -255,7 +255,7 @@ def read_lease(path: str) -> AnyLease | None:
     has_holder = isinstance(lease, dict) and isinstance(lease.get("holder"), dict)
     if not has_holder or not all(isinstance(lease.get(key, 0), (int, float)) for key in numeric_keys):
         raise ValueError("the file does not contain a valid lease")
-    formats.number(lease, FORMAT)
+    formats.check_version(lease, FORMAT)
     return lease
 
 

@@ -256,7 +256,7 @@ class Storage:
         except (OSError, ValueError) as exc:
             raise GenerationError(f"{path} can't be read: {exc}; move it away to continue without it") from exc
         try:
-            is_current = bool(stored) and formats.number(stored, FORMAT, default=2) == FORMAT
+            is_current = bool(stored) and formats.check_version(stored, FORMAT, default=2) == FORMAT
         except ValueError as exc:
             raise GenerationError(f"{path}: {exc}") from exc
         return t.cast(History, stored) if is_current else self._with_first_format(stored)

@@ -14,7 +14,7 @@ import typing as t
 KEY = "format"
 
 
-def number(content: t.Mapping[str, t.Any], newest: int, default: int = 1) -> int:
+def check_version(content: t.Mapping[str, t.Any], newest: int, default: int = 1) -> int:
     """Return the format version of a file's content. Raises ValueError if this release can't read that version.
 
     `newest` is the latest version that this release knows, and `default` is the version of a file that states none.

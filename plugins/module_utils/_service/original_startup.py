@@ -43,13 +43,13 @@ class OriginalStartup:
         """Return the recorded launch, or None if there is none that can be repeated."""
         try:
             stored = json.loads(files.read(self._path))
-            formats.number(stored, FORMAT)
+            formats.check_version(stored, FORMAT)
             orchestrator: launch.Launch = stored["orchestrator"]
             return orchestrator if self.can_launch(orchestrator) else None
         except (FileNotFoundError, ValueError, KeyError, TypeError, AttributeError):
             return None
 
-    def configured(self) -> Mechanism | None:
+    def find_mechanism(self) -> Mechanism | None:
         """Return the unit, on-start script or cron job that would start an orchestrator with the current files."""
         tree = Files("/", "/root")
         units = None

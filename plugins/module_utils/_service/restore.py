@@ -95,7 +95,7 @@ class Restore(Restart):
         """Start the recorded command, or else whatever the node's own files start."""
         original, began = self.local.original, self.clock.now()
         recorded = self.retrying(original.recorded)
-        configured = None if recorded else self.retrying(original.configured)
+        configured = None if recorded else self.retrying(original.find_mechanism)
         kind = configured.kind if configured else None
         if not recorded and (kind == "unit" or self.parameters["manager"] == "supervisord"):
             self._start_service()
@@ -104,7 +104,7 @@ class Restore(Restart):
         # Without a record, any watchdog that an earlier release has disabled may be what started the orchestrator.
         starter_runs = self._restore_watchdogs(only_supervisors=recorded is not None)
         if not recorded:
-            configured = self.retrying(original.configured)
+            configured = self.retrying(original.find_mechanism)
             kind = configured.kind if configured else None
         if configured and kind == "on_start":
             script = configured.location

@@ -395,7 +395,7 @@ def read_record(path: str) -> WatchdogRecord:
     record: dict[str, t.Any] = json.loads(read(path))
     if not isinstance(record, dict):
         raise ValueError("the file does not contain a JSON object")
-    formats.number(record, FORMAT)
+    formats.check_version(record, FORMAT)
     if "held" in record:
         record.setdefault("paused", record["held"])
     if "text_base64" in record:

@@ -22,7 +22,7 @@ from .._observation import probe_runner
 from .._service import job_processes, on_start, options
 from .._service.local_node import NODE_ERRORS, LocalNode, local_node
 from .._service.operation import ServiceParameters
-from .._service.turn import Turn
+from .._service.restart_with_fallback import RestartWithFallback
 from .._starts import invocation, watchdog_detection
 from .._starts.pausing import WatchdogError
 
@@ -126,10 +126,10 @@ class Undo:
         if store and preview and preview["previous"] is not None:
             # Earlier releases did not note whether an orchestrator ran before them. Then the original files stay.
             ran_before = (preview.get("situation") or {}).get("answered")
-            turn = Turn(
+            restart = RestartWithFallback(
                 {**self._parameters, "on_failure": "reapply" if ran_before else "fail"}, self._local, step=store.absent
             )
-            problem, result = turn.run(), turn.result
+            problem, result = restart.run(), restart.result
             lines, fallback = result["done"], result["fallback"]
             if problem and not result["touched"]:
                 return _report([f"{problem['msg']} Nothing was changed"], 2)

@@ -49,7 +49,7 @@ class GoneRemoval(t.NamedTuple):
     listed: list[str] | None
 
 
-def remove_gone(text: bytes, source: str, names: t.Sequence[str]) -> GoneRemoval:
+def mark_terminated(text: bytes, source: str, names: t.Sequence[str]) -> GoneRemoval:
     """Mark the machines in `p2p_gone` as terminated, and remove them from the voters. Raises HostsEditError."""
     if not names:
         return GoneRemoval(text, {}, None)

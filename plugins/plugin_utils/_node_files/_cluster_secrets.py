@@ -54,7 +54,7 @@ def read(text: str) -> Secrets:
         line = getattr(getattr(exc, "problem_mark", None), "line", 0) + 1
         raise ValueError(f"line {line} is not valid YAML") from None
     data = data if isinstance(data, dict) else {}
-    formats.number(data, FORMAT)
+    formats.check_version(data, FORMAT)
     values = {name: data[name] for name in NAMES if isinstance(data.get(name), str) and data[name].strip()}
     if len(values) < len(NAMES):
         raise ValueError(f"it must contain {' and '.join(NAMES)}, both as strings")

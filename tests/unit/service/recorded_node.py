@@ -9,7 +9,7 @@ import functools
 import typing as t
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import restart, restore, turn
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import restart, restart_with_fallback, restore
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import LocalNode
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
 from ansible_collections.ringrift.p2p.tests.safety.fault_matrix import STARTUP_METHODS, Run
@@ -24,7 +24,7 @@ REFUSED = (None, None, "connection refused")
 @pytest.fixture(autouse=True)
 def exact_polling(monkeypatch):
     """Poll every half second, so that all simulated times are exact."""
-    for module in (restart, restore, turn):
+    for module in (restart, restore, restart_with_fallback):
         monkeypatch.setattr(module, "POLL", 0.5)
 
 
@@ -106,7 +106,7 @@ class RecordedNode(simulated.SimulatedNode):
         if generation:
             simulated.Store(self).present(generation)
             options = {"expected_generation": generation, **options}
-        attempt = turn.Turn(self.parameters(**options), self.local(), check_mode)
+        attempt = restart_with_fallback.RestartWithFallback(self.parameters(**options), self.local(), check_mode)
         return {**attempt.run(), **attempt.result, "diff": attempt.file_diffs}
 
     def times(self, name):

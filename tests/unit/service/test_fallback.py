@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import restart, restore, turn
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import restart, restart_with_fallback, restore
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Action, Change
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms import Mechanism
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
@@ -182,7 +182,9 @@ def test_a_fallback_without_its_files_has_failed(failing_call):
 def test_without_a_store_the_fallback_is_another_restart():
     node = RecordedNode()
     node.responses["Manager.start"] = lambda: node.start_service() if node.elapsed > 3 else None
-    attempt = turn.Turn(node.parameters(on_failure="revert", **ROLLBACK), node.local()._replace(store=None))
+    attempt = restart_with_fallback.RestartWithFallback(
+        node.parameters(on_failure="revert", **ROLLBACK), node.local()._replace(store=None)
+    )
     assert attempt.run()["failed_at"] == "start" and attempt.file_diffs == []
     assert attempt.result["fallback"] == {"files": None, "succeeded": True, "reason": None}
 
@@ -350,7 +352,7 @@ def test_a_restored_service_does_not_tolerate_strays():
 def test_the_recorded_command_is_started_at_once_and_its_record_is_removed():
     node = RecordedNode("keepalive", ["first"])
     node.watchdogs[0].state = "disabled"
-    node.responses.update({"Original.forget": BROKEN, "Original.configured": Mechanism("unit", "/other.service")})
+    node.responses.update({"Original.forget": BROKEN, "Original.find_mechanism": Mechanism("unit", "/other.service")})
     node.responses["Web.get_json"] = lambda *_: (200, {}, None) if node.elapsed > 4.9 else REFUSED
     node.responses["Original.launch"] = lambda command: (node.sleep(0.12345), simulated.Original(node).launch(command))
     result = node.turn(join_timeout=5.0, **ROLLBACK)

@@ -77,7 +77,7 @@ class Node:
             log.info("%s: no state of an earlier life", path)
             state, last = {}, 0
         try:
-            formats.number(state, STATE_FORMAT)
+            formats.check_version(state, STATE_FORMAT)
         except ValueError as problem:
             raise configuration.ElectionError(f"{path}: {problem}") from None
         incarnation = min(max(int(time.time() * 1000), last + 1), wire.MAX_INTEGER - 1)

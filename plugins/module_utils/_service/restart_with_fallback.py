@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One node's turn in a rolling restart: the restart itself, and the fallback if the node does not rejoin.
+"""Restart one node, and fall back to its previous files if it does not rejoin.
 
 Both run in one call on the node, so a lost connection or an interrupted controller can't leave the node down.
 """
@@ -30,7 +30,7 @@ from .watchdogs import Action, Change
 
 
 class Problem(t.TypedDict, total=False):
-    """The reason why a turn has failed. It is empty after a success."""
+    """The reason why a restart has failed. It is empty after a success."""
 
     msg: str
     failed_at: str
@@ -39,13 +39,13 @@ class Problem(t.TypedDict, total=False):
     log: list[str]
 
 
-class Turn:
+class RestartWithFallback:
     """Runs a restart, and makes sure that the new or the previous orchestrator runs afterwards."""
 
     def __init__(
         self, parameters: ServiceParameters, local: LocalNode, check_mode: bool = False, step: Step | None = None
     ) -> None:
-        """Prepare the turn. `step` restores files between the stop and the start, in place of the option `restore`."""
+        """Prepare the restart. `step` restores files while the node is stopped, in place of the option `restore`."""
         self._parameters, self._local, self._check_mode = parameters, local, check_mode
         generations, options = local.store, parameters["restore"]
         if generations and options is not None:
@@ -55,7 +55,7 @@ class Turn:
         self.file_diffs: list[Diff] = []
 
     def run(self) -> Problem:
-        """Run the turn and fill `result`."""
+        """Run the restart, and the fallback if needed, and fill `result`."""
         restart, result = self._restart, self.result
         problem = self._attempt(restart)
         if isinstance(restart, Restore) and restart.files:
@@ -207,7 +207,7 @@ class Turn:
         return self._restart.voters.health()[0] is not None
 
     def _fallback_step(self) -> Step | None:
-        """Return the step that restores the files from before this turn, or None if they have not changed."""
+        """Return the step that restores the files from before this restart, or None if they have not changed."""
         generations, restart = self._local.store, self._restart
         if generations is None or (isinstance(restart, Restore) and not (restart.files and restart.files["changed"])):
             return None

@@ -9,7 +9,7 @@ import itertools
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.turn import Turn
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart_with_fallback import RestartWithFallback
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Survey
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
 from ansible_collections.ringrift.p2p.tests.safety.fault_matrix import (
@@ -41,7 +41,7 @@ def turn(node, generation=None, fault=None, check_mode=False, **arguments):
         simulated.Store(node).present(generation)
     run = Run(node, fault)
     given = {"expected_generation": generation, "on_failure": "revert", "watchdogs": "pause", **arguments}
-    attempt = Turn(run.parameters(**given), run.local_node(), check_mode)
+    attempt = RestartWithFallback(run.parameters(**given), run.local_node(), check_mode)
     return {**attempt.run(), **attempt.result}
 
 
