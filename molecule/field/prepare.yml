@@ -102,8 +102,8 @@
       register: healed
       failed_when: healed is failed or healed is not finished
 
-    - name: See its orchestrator told in the report
+    - name: Check that the report mentions the healer's orchestrator
       ansible.builtin.assert:
-        that: "'ended an orchestrator that' in lookup('ansible.builtin.file', report ~ '/report.json')"
+        that: "'stopped a stray orchestrator' in lookup('ansible.builtin.file', report ~ '/report.json')"
       vars:
         report: "{{ workers.stdout | regex_search('report=(\\S+)', '\\1') | first }}"
