@@ -174,15 +174,16 @@ class ActionModule(_task_context.RunAction):
         expected = [name for name in run_plan["reachable"] if name not in not_restarted]
         waits = _finalize.waits_for_cluster(run_plan, variables)
         moves_leader = waits and run_plan["moves_leader"]
+        rolls_back = bool(registered(task_vars).get("p2p_rolling_back"))
+        awaited = _finalize.nodes_to_await(run_plan, variables, expected, rolls_back)
         return {
             # A run that was refused before it changed anything needs no second observation.
             "look": registered(task_vars).get("p2p_stopped") is None
             or any(step["changed"] for step in _changes.collect_steps(changed_variables)),
             "restore": _finalize.watchdogs_to_restore(run_plan, variables, lease_held),
             "expected": expected,
-            "awaited": _finalize.nodes_to_await(
-                run_plan, variables, expected, bool(registered(task_vars).get("p2p_rolling_back"))
-            ),
+            "awaited": awaited,
+            "min_connected": min(1, len(awaited)) if rolls_back else len(awaited),
             "wait": waits,
             "followers": [name for name in expected if moves_leader and name != run_plan["leader"]],
             "roll_back": _finalize.files_to_roll_back(run_plan, variables),

@@ -60,13 +60,14 @@ def nodes_to_await(
     """Return the `expected` nodes to wait for: voters, and restarted nodes that have not rejoined yet.
 
     The final check covers the other nodes. If the list is empty, the run only waits for quorum and a leader. A rollback
-    gets all expected nodes and waits until any of them is connected, because a node may return to a state in which it
-    was disconnected.
+    omits the nodes that return to a state in which they were disconnected, and waits for any one of the others.
     """
+    if rolls_back:
+        return [name for name in expected if _waves.has_to_join(run_plan, name)]
     results = {name: node_vars.get("p2p_restarted") or {} for name, node_vars in variables.items()}
     joined = {name for name, result in results.items() if result.get("joined_after") is not None}
     pending = {*run_plan["voters"], *(nodes_to_restart(run_plan) - joined)}
-    return expected if rolls_back else [name for name in expected if name in pending]
+    return [name for name in expected if name in pending]
 
 
 def needs_another_check(state: StateSummary, wait_result: HealthResult) -> bool:

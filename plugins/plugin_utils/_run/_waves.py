@@ -79,17 +79,19 @@ def next_wave(
         "foreseen": sorted(alive) if check_mode else [],
         # Without quorum, a node can't join yet.
         "join_timeout": {
-            name: float(settings["p2p_join_timeout"]) if has_quorum and _has_to_join(run_plan, name) else 0.0
+            name: float(settings["p2p_join_timeout"]) if has_quorum and has_to_join(run_plan, name) else 0.0
             for name in nodes
         },
     }
 
 
 def _before_first_wave(run_plan: RunPlan) -> WaveHistory:
-    state = run_plan["before"]["state"]
+    state, nodes = run_plan["before"]["state"], run_plan["before"]["nodes"]
     # If the leader responds too slowly, no node could prove that it has joined.
-    leader = run_plan["before"]["nodes"].get(state["leader"] or "")
+    leader = nodes.get(state["leader"] or "")
     slow = leader is not None and "SERVICE_SLOW" in leader["findings"]
+    # While Raft elects, a second leader comes and goes, so the agreement that the check saw may end at any time.
+    unstable = any("RAFT_ELECTS" in node["findings"] for node in nodes.values())
     return {
         "nodes": [],
         "rolled": [],
@@ -121,7 +123,7 @@ def _after_wave(
     return leader, agreed, alive
 
 
-def _has_to_join(run_plan: RunPlan, name: str) -> bool:
+def has_to_join(run_plan: RunPlan, name: str) -> bool:
     """Return whether a node has to join the cluster. After a rollback it need not, if it was disconnected then."""
     work = run_plan["nodes"].get(name)
     rollback = work["back"] if work else None

@@ -29,7 +29,7 @@
     leader: "{{ __p2p_judged.leader | default(omit, true) }}"
     window: "{{ p2p_begun.settings.p2p_window }}"
     stable_for: "{{ p2p_begun.settings.p2p_stable_for }}"
-    min_connected: "{{ 1 if p2p_rolling_back | default(false) else omit }}"
+    min_connected: "{{ p2p_end.min_connected }}"
     timeout: "{{ p2p_begun.settings.p2p_timeout }}"
   delegate_to: "{{ __p2p_judged.asked }}"
   become: true

@@ -838,6 +838,14 @@ def test_a_rollback_only_expects_the_earlier_state(observed):
     assert first["join_timeout"] == {"nebius-6": 0.0} and not first["leader_required"]
 
 
+@pytest.mark.parametrize(("situation", "awaited"), [({"connected": False}, []), ({}, ["nebius-6"])])
+def test_a_rollback_does_not_wait_for_a_node_that_was_disconnected_before(observed, situation, awaited):
+    preview = {"previous": "new", "generation": "old", "situation": situation}
+    judgement = judge(observed, previews={**dict.fromkeys(observed, {}), "nebius-6": preview})
+    assert _finalize.nodes_to_await(judgement, {}, ["nebius-6"], True) == awaited
+    assert _finalize.nodes_to_await(judgement, {}, ["nebius-6", "lambda-7"], True) == [*awaited, "lambda-7"]
+
+
 @pytest.mark.parametrize("answered", [True, False])
 def test_a_rollback_only_starts_what_ran_before(observed, answered):
     previews = {"previous": "new", "generation": "old", "situation": {"answered": answered}}
@@ -1038,7 +1046,7 @@ def test_the_cluster_is_observed_again_if_the_last_observation_lacks_connected_n
 
 
 def test_a_run_waits_for_voters_and_for_what_it_has_restarted():
-    judgement = {"waves": [["b"], ["c"]], "voters": ["a", "elsewhere"]}
+    judgement = {"waves": [["b"], ["c"]], "voters": ["a", "elsewhere"], "nodes": {}}
     nodes = ["a", "b", "d"]
     assert _finalize.nodes_to_await(judgement, {}, nodes, False) == ["a", "b"]
     joined = {"b": {"p2p_restarted": {"joined_after": 4.0}}}
