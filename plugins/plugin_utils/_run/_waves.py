@@ -99,7 +99,7 @@ def _before_first_wave(run_plan: RunPlan) -> WaveHistory:
         "past": [],
         "stopped": "",
         "leader": state["leader"],
-        "leader_agreed": state["leader_agreed"] and not slow,
+        "leader_agreed": state["leader_agreed"] and not (slow or unstable),
         "alive": state["quorum"]["alive_ids"],
         "busy_since": None,
     }

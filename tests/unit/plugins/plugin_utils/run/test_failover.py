@@ -131,6 +131,18 @@ def test_raft_is_switched_off_on_the_voters_and_the_mac_is_not_blamed(cluster, e
     assert waits(judgement) and judgement["leader"] == MAC
 
 
+@pytest.mark.parametrize("leader_at_the_check", [MAC, VOTERS[0]])
+def test_restarts_that_switch_raft_off_need_no_agreement_whatever_the_check_saw(cluster, leader_at_the_check):
+    judgement = cluster.with_raft().follow(leader_at_the_check).judge()
+    assert judgement["before"]["state"]["leader_agreed"] == (leader_at_the_check == MAC)
+    wave = None
+    for _number in judgement["waves"]:
+        variables = {name: {"p2p_restarted": {"leader": MAC}} for name in judgement["touched"]}
+        wave = _waves.next_wave(judgement, wave, variables, None, 0.0, healthy.SETTINGS)
+        assert wave["nodes"] and not wave["leader_required"]
+    assert len(wave["past"]) == 3
+
+
 def test_voters_that_are_down_start_without_raft_even_if_quorum_is_lost(cluster):
     test_uncertain_states.down(cluster.with_raft().observed, *VOTERS[:3])
     judgement = cluster.judge()
