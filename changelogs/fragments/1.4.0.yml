@@ -41,6 +41,10 @@ minor_changes:
     Tags - ``stabilize`` accepts ``--tags`` and ``--skip-tags`` with ``locks``, ``seeds``, ``gpu_roles``, ``relays`` and ``restart``.
 bugfixes:
   - >-
+    Leader - a run that switches Raft off no longer stops halfway if Raft elects a second leader after the check.
+  - >-
+    Rollback - a rollback of only nodes that were disconnected before their repair no longer waits for them to connect, and no longer fails.
+  - >-
     Containers - a keeper that runs as a user other than root is now recognized, so a rollback stops it.
   - >-
     Repairs - a node in a crash loop is repaired even if the check sees it just after a start. A node that was skipped for its jobs is no

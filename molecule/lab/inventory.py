@@ -24,6 +24,8 @@ KNOWN_HOSTS = os.path.join(WORK, "known_hosts")
 # A script on each node that connects its standard input and output to the node's SSH server.
 SSH_RELAY = "/usr/local/sbin/lab-ssh-relay"
 SSH_RELAY_SCRIPT = "#!/bin/bash\nexec 3<>/dev/tcp/127.0.0.1/22 || exit\ncat <&0 >&3 2>/dev/null &\nexec cat <&3\n"
+# For this many seconds after its start, a disconnected orchestrator counts as starting.
+JOIN_GRACE = 30
 # The embedded orchestrator beats every second.
 EMBEDDED_SETTINGS = {"orchestrator_source": "embedded", "p2p_window": 10, "p2p_timeout": 180, "p2p_join_timeout": 60}
 # The stand-in's heartbeats may lie 110 of the field's seconds apart.
@@ -125,7 +127,7 @@ def write(known, chosen, only, field=False):
                     if known[name] in chosen or not only
                 ],
                 **(FIELD_SETTINGS if field else EMBEDDED_SETTINGS),
-                "p2p_join_grace": 30,
+                "p2p_join_grace": JOIN_GRACE,
                 # All nodes share the processors of one machine.
                 "p2p_answer_limit": 300,
                 # A cluster of its own: its lease is not that of the operator's other clusters.

@@ -33,8 +33,6 @@ SLOW = "nebius-h100-1"
 MOVED, SAME_ADDRESS = "hetzner-cpu2", "nebius-h100-3"
 STABILIZE = "ansible-playbook ringrift.p2p.stabilize"
 STEPS = 8
-# Seconds, as the lab's settings have them (`p2p_join_grace`).
-GRACE = 30
 
 
 def processes(name, pattern):
@@ -94,7 +92,7 @@ def test_a_slow_worker_with_a_job_is_left_alone(watch):
     before = orchestrators([SLOW]), processes(SLOW, "ringrift-training_jobs")
     assert before[0][SLOW] and before[1]
     # Whoever has just started is given time.
-    time.sleep(GRACE)
+    time.sleep(inventory.JOIN_GRACE)
     done = run(STABILIZE)
     assert done.status == 0 and is_whole(done, 5), done.said[-8000:]
     node = done.report["after"]["nodes"][SLOW]

@@ -20,6 +20,8 @@ import lab
 import topology
 from typed import run
 
+import inventory
+
 NODES = os.environ["LAB_NODES"].split()
 KNOWN = topology.nodes(topology.load())
 VOTERS = [name for name in NODES if KNOWN[name].voter]
@@ -82,6 +84,8 @@ def mechanisms(names):
 @pytest.fixture(scope="module")
 def before():
     """What there was before the first run, while two led."""
+    # Until then, a disconnected node is reported as starting.
+    time.sleep(inventory.JOIN_GRACE)
     deadline = time.monotonic() + 120
     while len(leaders()) != 2:
         assert time.monotonic() < deadline
