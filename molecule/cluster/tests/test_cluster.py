@@ -215,7 +215,11 @@ def test_the_built_collection_works_alone(tmp_path):
     changed = re.findall(r"^(\S+)\s+: ok=\d+\s+changed=(\d+)", run.stdout, re.MULTILINE)
     assert len(changed) >= 22 and {count for _host, count in changed} == {"0"}
     with open(tmp_path / "reports" / "latest" / "report.json", encoding="utf-8") as stream:
-        found = json.load(stream)["after"]["findings"]
+        findings = json.load(stream)["after"]["findings"]
+    # Healthy nodes have kept their original startup, so only the repaired ones are protected.
+    unprotected = {item["node"] for item in findings if item["code"] == "UNPROTECTED"}
+    assert "hetzner-cpu1" in unprotected and unprotected.isdisjoint({"lambda-gh200-2", "vast-30274241"})
+    found = [item for item in findings if item["code"] != "UNPROTECTED"]
     # What waits for a node's next start stays as a finding of low severity, like the contradiction in the lab's own
     # hosts file. A machine that is busy with other labs may block event loops.
     assert [item for item in found if item["severity"] != "low" and item["code"] != "LOOP_BLOCKED"] == []
