@@ -88,6 +88,10 @@ words = [sys.executable, os.path.abspath("ringrift/keeper"), "./start"]
 service = subprocess.Popen(words, env=bare, stdin=standard_input, stdout=log)
 until(lambda: os.path.exists("steps") and starts())
 results = {"jobs": [goes_on()]}
+# A job is only safe from a crash once the adopter has found its pipe, which takes up to a second.
+adopter = int(open(f"/proc/{starts()[0][0]}/stat").read().rpartition(")")[2].split()[1])
+output = os.readlink(f"/proc/{steps()[1]}/fd/1")
+until(lambda: any(os.path.realpath(entry).endswith(output) for entry in os.scandir(f"/proc/{adopter}/fd")))
 open("crash", "w").close()
 until(lambda: len(starts()) == 2)
 results["jobs"].append(goes_on())
