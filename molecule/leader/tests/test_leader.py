@@ -122,7 +122,8 @@ def test_a_limit_does_not_change_the_view_of_the_voters():
             send_signal(name, "CONT")
     assert limited.report["before"]["quorum"] == whole.report["before"]["quorum"], limited.said[-8000:]
     assert limited.report["before"]["quorum"]["alive"] == 3
-    assert "could not be checked directly" not in json.dumps(limited.report)
+    # The frozen voters are outside the limit, but their machines are reachable.
+    assert not findings(limited, "UNREACHABLE")
     relays = re.findall(rf"{VAST}\.relay_(?:primary|secondary): (\S+)", limited.said)
     assert relays and not set(relays) & set(hung), limited.said[-8000:]
 

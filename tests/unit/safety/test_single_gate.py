@@ -28,9 +28,9 @@ MAY_STOP = {
 }
 # The code that leads to such calls, and who may import it.
 IMPORTERS = {
-    SERVICE + "restart": {SERVICE + "restore", SERVICE + "turn"},
-    SERVICE + "restore": {SERVICE + "turn"},
-    SERVICE + "turn": {"modules/orchestrator_service", "module_utils/_undo/program"},
+    SERVICE + "restart": {SERVICE + "restore", SERVICE + "restart_with_fallback"},
+    SERVICE + "restore": {SERVICE + "restart_with_fallback"},
+    SERVICE + "restart_with_fallback": {"modules/orchestrator_service", "module_utils/_undo/program"},
     SERVICE + "systemd": {SERVICE + "local_node"},
     SERVICE + "supervisord": {SERVICE + "local_node"},
     "module_utils/_starts/pausing": {

@@ -65,7 +65,7 @@ class System:
         keeper.os.path = Module(self, os.path)
         monkeypatch.setattr(keeper, "open", self.open, raising=False)
         self.log = keeper.log
-        monkeypatch.setattr(keeper, "log", lambda message: self.logged.append(message))
+        monkeypatch.setattr(keeper, "log", self.logged.append)
 
     def call(self, name, *arguments, **keywords):
         self.calls.append((name, *arguments, *keywords.values()))
@@ -238,7 +238,7 @@ class Probe:
     def recv(self, size):
         assert size > 0
         if isinstance(self.response, Exception):
-            raise self.response
+            raise self.response  # pylint: disable=raising-bad-type
         return self.response
 
     def close(self):

@@ -16,7 +16,8 @@ THREE, FIVE = list("abc"), list("abcde")
 class Cluster:
     """The node `a` and its peers. A round takes `latency` seconds, or its timeout if it includes a node that hangs."""
 
-    def __init__(self, names=THREE, leader="b", refusing="", hanging="", latency=0.0):
+    def __init__(self, names=None, leader="b", refusing="", hanging="", latency=0.0):
+        names = THREE if names is None else names
         self.time, self.names, self.leader, self.latency = START, names, leader, latency
         self.refusing, self.hanging, self.unseen = set(refusing), set(hanging), set()
         self.voter_list, self.forced = names, False

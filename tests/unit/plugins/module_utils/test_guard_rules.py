@@ -12,13 +12,13 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import 
 THREE, FIVE = list("abc"), list("abcde")
 
 
-def views_of(names=FIVE, leader="b", **changes):
+def views_of(names=tuple(FIVE), leader="b", **changes):
     """Return the complete views of a healthy cluster over ten seconds, with changes for single nodes."""
 
     def sample(name, seconds):
         peers = {peer: {"last_heartbeat": 1000.0 + seconds} for peer in names if peer != name}
         role = "leader" if name == leader else "follower"
-        status = {"node_id": name, "role": role, "leader_id": leader, "term": 7, "voter_node_ids": names}
+        status = {"node_id": name, "role": role, "leader_id": leader, "term": 7, "voter_node_ids": list(names)}
         return {"time": seconds, "status": {**status, "peers": peers}, "health": None, "error": None, "clock": None}
 
     healthy = {name: view_from_samples(name, [sample(name, 0.0), sample(name, 10.0)]) for name in names}

@@ -73,7 +73,7 @@ class Cluster:
         self.mac.update(role="follower", roles_seen=["follower"], leader_id=leader, leaders_seen=[leader])
         return self
 
-    def with_raft(self, names=VOTERS):
+    def with_raft(self, names=tuple(VOTERS)):
         for name in names:
             self[name]["orchestrator"].update(engines={"pysyncobj": "0.3.17"}, modes={"raft": "true"})
         return self
