@@ -38,7 +38,7 @@ setup: $(VENV)/.ready ## a virtual environment with the pinned requirements; sta
 $(VENV)/.ready: requirements.txt constraints.txt
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || { echo "Python 3.11 or later is needed; name it: make PYTHON=python3.12 $@" >&2; exit 1; }
 	@test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --requirement requirements.txt --constraint constraints.txt
+	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --requirement requirements.txt --constraint constraints.txt
 	@touch $@
 
 host: setup ## Docker on this machine, installed and started where it is missing (root)
@@ -103,7 +103,7 @@ molecule: setup ## molecule scenarios in the lab; SCENARIOS="default cluster" ch
 	$(LAB) host
 	set -e; for scenario in $(SCENARIOS); do $(BIN)/molecule test --scenario-name $$scenario; done
 
-test: setup ## what a change must pass, in minutes: lint, the quick unit tests, and a cluster broken, repaired and rolled back over SSH
+test: setup ## what a change must pass, in minutes: lint, sanity-quick, the quick unit tests, and a cluster broken, repaired and rolled back over SSH
 	$(LAB) host
 	$(BIN)/python tests/gate/run.py
 

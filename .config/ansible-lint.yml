@@ -12,3 +12,8 @@ exclude_paths:
   - changelogs/
   - playbooks/collections/
   - tests/output/
+  # The playbooks of earlier releases, which must stay as they were.
+  - tests/released/c23ed4a/
+  - tests/released/3074bc2/
+  - tests/released/30be9b4/
+  - tests/released/4a573d14/

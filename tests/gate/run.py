@@ -79,16 +79,17 @@ class Run(NamedTuple):
 
 
 # Each scenario has a lab of its own beside the others.
+IN_EVERY_RUN = (
+    scenario("quick", 1, 4),
+    make("unit-quick", PASSED, 2500)._replace(isolated=True),
+    make("lint", r"Passed: 0 failure")._replace(in_background=True),
+)
 TEST = Run(
-    (
-        scenario("quick", 1, 4),
-        make("unit-quick", PASSED, 2500)._replace(isolated=True),
-        make("lint", r"Passed: 0 failure")._replace(in_background=True),
-    ),
+    (*IN_EVERY_RUN, make("sanity-quick", r"Running sanity test", 20)._replace(in_background=True)),
     (),
     10 * 60,
     # The linters use the processor while the tests wait.
-    at_a_time=3,
+    at_a_time=4,
 )
 # Parts that depend on exact timing run alone. The chaos test is last, because its lab stays up for inspection.
 TEST_ALL = Run(
@@ -106,7 +107,7 @@ TEST_ALL = Run(
         scenario("default", 7, 51),
         scenario("roles", 8, 3),
         scenario("upgrade", 9, 5),
-        *TEST.side_by_side,
+        *IN_EVERY_RUN,
     ),
     (
         make("unit-slow", PASSED, 300)._replace(isolated=True),

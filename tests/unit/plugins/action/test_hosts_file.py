@@ -63,6 +63,7 @@ def backups(path):
     return sorted(path.parent.glob("*.bak"))
 
 
+@pytest.mark.slow
 def test_a_playbook_shows_in_check_mode_what_it_would_do_and_then_does_it(path):
     output = play(path, "--check", "--diff")
     assert (

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 
+import pytest
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 
 ARGUMENTS = {
@@ -24,6 +25,7 @@ ARGUMENTS = {
 }
 
 
+@pytest.mark.slow
 def test_a_manipulated_node_sets_no_variables_on_the_controller(tmp_path):
     """The node's interpreter returns arbitrary output."""
     python = tmp_path / "python"

@@ -142,6 +142,7 @@ LIARS = {
 }
 
 
+@pytest.mark.slow
 def test_manipulated_nodes_set_no_variables_and_do_not_end_the_run(tmp_path: pathlib.Path) -> None:
     (tmp_path / "liar.py").write_text(LIAR)
     (tmp_path / "play.yml").write_text(PLAY)

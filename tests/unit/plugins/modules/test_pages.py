@@ -50,6 +50,7 @@ def test_ansible_doc_shows_every_module():
     ]
 
 
+@pytest.mark.slow
 def test_the_setup_without_a_checkout_works(tmp_path):
     """Its ansible.cfg and inventory file, beside the example's hosts file."""
     text = (ROOT / "docs" / "installing.md").read_text(encoding="utf-8")

@@ -98,7 +98,7 @@ def test_the_page_works_under_its_content_security_policy(make):
     assert not loads and not re.search(r"@import|url\(", page.partition("</style>")[0])
 
 
-@pytest.mark.parametrize(("size", "most"), [(22, 300_000), (1000, 2_000_000)])
+@pytest.mark.parametrize(("size", "most"), [(22, 300_000), pytest.param(1000, 2_000_000, marks=pytest.mark.slow)])
 def test_the_page_stays_small(size, most):
     report = cases.repaired(size, size // 3)
     for number in range(30):
