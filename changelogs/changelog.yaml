@@ -458,6 +458,8 @@ releases:
         An unquoted ``orchestrator_revision`` such as ``1.10`` is rejected. ``ssh_host``
         may be an SSH command with any options. With ``su``, ``~`` in ``ringrift_path``
         is the home folder of the user who logs in.
+      - Leader - a run that switches Raft off no longer stops halfway if Raft elects
+        a second leader after the check.
       - Leaders - a cluster with an unmanaged preferred leader kept a second leader.
         Runs now disable Raft and remove ``RINGRIFT_IS_COORDINATOR`` there too, and
         no longer wait for a leader or a quorum that they can't restore.
@@ -474,6 +476,10 @@ releases:
         their orchestrators and jobs. They are now suspended one node at a time, after
         the quorum and job checks. Voters that respond late restart one at a time,
         and a hung node that has recovered is not restarted.
+      - Rollback - a rollback of only nodes that were disconnected before their repair
+        no longer waits for them to connect, and no longer fails. Jobs are moved out
+        of a unit before its original configuration returns, so that systemd does
+        not kill them.
       - Upgrades - options and secrets that an earlier release added are no longer
         saved as the node's own command, and ``stabilize`` corrects ``/etc/ringrift/command``
         where they were. Containers that an earlier release set up get changed settings.
