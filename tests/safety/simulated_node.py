@@ -238,9 +238,6 @@ class Processes(Part):
     def move_jobs_out_of_units(self, pids):
         return set()
 
-    def move_leftovers_out_of(self, unit):
-        pass
-
     def running_jobs(self, parents):
         visible = [job for job in self.node.jobs if job.parent in (INIT, KEEPER, *parents)]
         return [Job(job.pid, job.pid, "training", job.parent == INIT) for job in visible]

@@ -80,12 +80,6 @@ def move_out_of_units(orchestrators: t.Collection[int]) -> set[str]:
     return units
 
 
-def move_leftovers_out_of(unit: str) -> None:
-    """Move everything that still runs in a stopped unit into a scope. Raises ServiceError."""
-    processes = members() if os.path.isdir("/run/systemd/system") else []
-    move_out_of(unit, [process.pid for process in processes if process.unit == unit])
-
-
 def move_out_of(unit: str, pids: t.Collection[int]) -> None:
     """Move processes from a unit into a scope of their own. Raises ServiceError."""
     if not pids:

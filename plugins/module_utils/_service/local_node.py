@@ -65,9 +65,6 @@ class Processes(t.Protocol):
     def move_jobs_out_of_units(self, orchestrators: t.Collection[int]) -> set[str]:
         """Protect jobs from the stop of their orchestrator's unit."""
 
-    def move_leftovers_out_of(self, unit: str) -> None:
-        """Protect the jobs that have outlived a stop of this unit from its next stop."""
-
     def has_firewall(self) -> bool:
         """Return whether the orchestrator's firewall is active."""
 

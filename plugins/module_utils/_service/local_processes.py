@@ -106,7 +106,6 @@ def generation_of(pid: int) -> str | None:
 start_ticks = procfs.start_ticks
 stop_watchers = keeper.stop_watchers
 move_jobs_out_of_units = job_scopes.move_out_of_units
-move_leftovers_out_of = job_scopes.move_leftovers_out_of
 running_jobs = job_processes.running
 count_running = job_processes.count_running
 

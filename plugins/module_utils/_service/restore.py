@@ -45,17 +45,16 @@ class Restore(Restart):
         # The result of the step, once it has been taken.
         self.files: store.GenerationResult | None = None
         self._must_respond = True
-        self._outside_service = self._to_original = False
+        self._outside_service = False
 
     def run(self) -> None:
         """Check that the files can be restored, then pass the gate."""
         try:
-            preview = self.retrying(lambda: self._step(True))
+            self._must_respond = responded_before(self.retrying(lambda: self._step(True)))
         except NODE_ERRORS as error:
             raise StepFailure(
                 "startup", f"{self.name} is not stopped: its files can't be restored: {error}."
             ) from error
-        self._must_respond, self._to_original = responded_before(preview), preview["generation"] is None
         super().run()
 
     def predict(self, stop: bool, start: bool, reset: bool) -> None:
@@ -73,11 +72,6 @@ class Restore(Restart):
 
     def start(self) -> None:
         """Restore the files and start the orchestrator. Raises Failure."""
-        if self._to_original:
-            # Jobs have outlived the stop because of the drop-in. The original unit may kill its whole cgroup.
-            # If they can't be moved, the node must still start. The job check has already accepted their loss.
-            with contextlib.suppress(*NODE_ERRORS):
-                self.retrying(lambda: self.processes.move_leftovers_out_of(f"{self.parameters['name']}.service"))
         try:
             files = self.retrying(lambda: self._step(False))
         except NODE_ERRORS as error:

@@ -229,23 +229,6 @@ def test_a_failed_rollback_is_reapplied():
     assert result["fallback"]["files"] == files("first", None) and node.serving.generation == "first"
 
 
-@pytest.mark.parametrize("response", [None, BROKEN])
-def test_jobs_leave_the_unit_before_its_original_files_return(response):
-    node = RecordedNode(generations=["first"])
-    if response:
-        node.responses["Processes.move_leftovers_out_of"] = response
-    part(node.turn(restore={"generation": "first", "run": None}), failed_at=None)
-    order = node.order("Manager.stop", "Processes.move_leftovers_out_of", "Store.rolled_back")
-    assert [*dict.fromkeys(order[1:])] == ["Manager.stop", "Processes.move_leftovers_out_of", "Store.rolled_back"]
-    assert node.arguments("Processes.move_leftovers_out_of")[0] == ("ringrift-p2p.service",)
-
-
-def test_jobs_stay_in_the_unit_if_a_rollback_keeps_the_drop_in():
-    node = RecordedNode(generations=["first", "second"])
-    part(node.turn(restore={"generation": "second", "run": None}), failed_at=None)
-    assert not node.times("Processes.move_leftovers_out_of")
-
-
 def test_a_rollback_that_has_changed_no_files_reapplies_none():
     node = RecordedNode(generations=["first"])
     node.responses["Manager.start"] = lambda: node.start_service() if node.elapsed > 3 else None
