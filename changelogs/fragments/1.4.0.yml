@@ -44,7 +44,6 @@ bugfixes:
     Leader - a run that switches Raft off no longer stops halfway if Raft elects a second leader after the check.
   - >-
     Rollback - a rollback of only nodes that were disconnected before their repair no longer waits for them to connect, and no longer fails.
-    Jobs are moved out of a unit before its original configuration returns, so that systemd does not kill them.
   - >-
     Containers - a keeper that runs as a user other than root is now recognized, so a rollback stops it.
   - >-

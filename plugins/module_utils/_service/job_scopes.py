@@ -12,7 +12,7 @@ from __future__ import annotations
 import os
 import typing as t
 
-from .._node import procfs
+from .._node import command, procfs
 from .._starts.systemctl import properties
 from .manager import ServiceError, command_error, output_of, run
 
@@ -36,13 +36,17 @@ class Member(t.NamedTuple):
     pid: int
     ppid: int
     unit: str | None
+    # Whether it is the keeper or one of its adopters.
+    is_keeper: bool = False
 
 
 def members() -> list[Member]:
     """Return all processes of this node with their units."""
     processes = (procfs.process(pid) for pid in procfs.pids())
     return [
-        Member(process.pid, process.ppid, procfs.unit_of(procfs.parse_cgroup(process.cgroup)))
+        Member(
+            process.pid, process.ppid, procfs.unit_of(procfs.parse_cgroup(process.cgroup)), command.is_keeper(process)
+        )
         for process in processes
         if process
     ]
@@ -53,10 +57,16 @@ def processes_at_risk(
 ) -> list[int]:
     """Return the processes that a stop of the unit kills, other than its main process and the orchestrators.
 
-    The list is empty if no orchestrator is the unit's main process or its child, as when cron has started them.
+    The list is empty unless an orchestrator is the unit's main process, its child, or the child of its adopter. So it
+    is empty if cron has started them.
     """
+    processes = list(processes)
     inside = [process for process in processes if process.unit == unit]
-    if not any(main_pid in (process.pid, process.ppid) for process in inside if process.pid in orchestrators):
+    # An earlier call may have moved the adopter out of the unit.
+    parents = {main_pid, *(process.pid for process in processes if process.is_keeper and process.ppid == main_pid)}
+    if not any(
+        process.pid == main_pid or process.ppid in parents for process in inside if process.pid in orchestrators
+    ):
         return []
     return [process.pid for process in inside if process.pid not in orchestrators and process.pid != main_pid]
 

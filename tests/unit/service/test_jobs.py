@@ -32,6 +32,20 @@ def test_processes_that_end_with_a_unit_are_found(main_pid, found):
     assert processes_at_risk([ORCHESTRATOR], main_pid, UNIT, KNOWN) == found
 
 
+@pytest.mark.parametrize(
+    ("middle", "found"),
+    [
+        (Member(20, SHELL, UNIT, is_keeper=True), [20, CHILD, ORPHAN]),
+        (Member(20, SHELL, "run-1.scope", is_keeper=True), [CHILD, ORPHAN]),
+        (Member(20, SHELL, UNIT), []),
+    ],
+    ids=["an adopter", "an adopter that was moved", "a fork of cron"],
+)
+def test_jobs_under_the_keeper_are_found_once_a_rollback_has_removed_the_drop_in(middle, found):
+    processes = [Member(SHELL, 1, UNIT, middle.is_keeper), middle, Member(ORCHESTRATOR, 20, UNIT), *KNOWN[2:]]
+    assert processes_at_risk([ORCHESTRATOR], SHELL, UNIT, iter(processes)) == found
+
+
 class Busy(World):
     """The node `a` runs a training job, in a unit that would end it."""
 
