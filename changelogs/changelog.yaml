@@ -477,9 +477,7 @@ releases:
         the quorum and job checks. Voters that respond late restart one at a time,
         and a hung node that has recovered is not restarted.
       - Rollback - a rollback of only nodes that were disconnected before their repair
-        no longer waits for them to connect, and no longer fails. Jobs are moved out
-        of a unit before its original configuration returns, so that systemd does
-        not kill them.
+        no longer waits for them to connect, and no longer fails.
       - Upgrades - options and secrets that an earlier release added are no longer
         saved as the node's own command, and ``stabilize`` corrects ``/etc/ringrift/command``
         where they were. Containers that an earlier release set up get changed settings.
