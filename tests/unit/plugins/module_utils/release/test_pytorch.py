@@ -16,6 +16,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import installed, pytorch
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _packages
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 # These are the aarch64 builds on PyPI and on PyTorch's own index. On PyPI, only the last one has CUDA.
 PYPI, OWN = ("2.9.1", "2.10.0", "2.13.0"), ("2.9.1+cu128", "2.10.0+cu128")
@@ -100,7 +101,8 @@ def test_the_printed_command_works_in_an_environment_without_pip(node: Node, tmp
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path / "venv"], check=True)
     python, files = str(tmp_path / "venv/bin/python"), Files("/")
     installer = installed.installer(files, installed.engine_versions(files, str(tmp_path), python, None))
-    observation = {"orchestrator": {"interpreter": python, "installer": {**installer, "uv": None, "owner": "root"}}}
+    software = {"interpreter": python, "installer": {**installer, "uv": None, "owner": "root"}}
+    observation = partial.observation({"orchestrator": software})
     command = _packages.install_command(observation, pytorch.matching_build("2.9.1+cpu", "aarch64", []))
     argv = shlex.split(shlex.split(command)[-1].replace(pytorch.INDEX, node.own))
     subprocess.run(argv, check=True, env={"PATH": os.environ["PATH"], "PIP_CONFIG_FILE": "/dev/null"})
