@@ -11,14 +11,15 @@ skipped for lack of privileges.
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 import subprocess
 import sys
 import time
+import typing as t
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
 LOGS = ROOT / ".work" / "gate"
@@ -36,7 +37,7 @@ NICE = ("nice", "-n", "19")
 MAY_LACK = ("chromium", "ssh-keygen", "Java", "localedef")
 
 
-class Part(NamedTuple):
+class Part(t.NamedTuple):
     """One part of the gate: its make target, and the minimum that its log must show.
 
     `proof` is a pattern. The sum of the numbers that it captures, or else the number of matches, must be at least
@@ -50,18 +51,20 @@ class Part(NamedTuple):
     isolated: bool = False
     # A part that does not depend on timing runs with the lowest priority.
     in_background: bool = False
+    # It gets a lab that no other running part uses.
+    needs_lab: bool = False
 
 
 def make(name: str, proof: str, least: int = 1, *words: str) -> Part:
     return Part(name, ("make", "--no-print-directory", *(words or (name,))), proof, least)
 
 
-def scenario(name: str, lab: int, least: int) -> Part:
-    """Return a molecule scenario that uses the lab with this number."""
-    return make(f"molecule {name}", PASSED, least, "molecule", f"SCENARIOS={name}", f"RINGRIFT_LAB={lab}")
+def scenario(name: str, least: int) -> Part:
+    """Return a molecule scenario."""
+    return make(f"molecule {name}", PASSED, least, "molecule", f"SCENARIOS={name}")._replace(needs_lab=True)
 
 
-class Run(NamedTuple):
+class Run(t.NamedTuple):
     """The parts of one call: some run in parallel, the longest first, and then the others run one at a time.
 
     The summary warns if the total time exceeds `limit` seconds, which assumes two cores.
@@ -78,9 +81,8 @@ class Run(NamedTuple):
         return (*self.side_by_side, *self.alone)
 
 
-# Each scenario has a lab of its own beside the others.
 IN_EVERY_RUN = (
-    scenario("quick", 1, 4),
+    scenario("quick", 4),
     make("unit-quick", PASSED, 2500)._replace(isolated=True),
     make("lint", r"Passed: 0 failure")._replace(in_background=True),
 )
@@ -91,35 +93,46 @@ TEST = Run(
     # The linters use the processor while the tests wait.
     at_a_time=4,
 )
-# Parts that depend on exact timing run alone. The chaos test is last, because its lab stays up for inspection.
+# The slow unit tests use both cores. The chaos test is last, because its lab stays up for inspection.
 TEST_ALL = Run(
     (
-        # It finishes long before `quick`, the last scenario, which uses the same lab.
-        scenario("one_run", 1, 7),
-        scenario("field", 2, 11),
-        scenario("cluster", 3, 12),
-        scenario("sources", 4, 3),
+        scenario("field", 11),
+        scenario("leader", 12),
+        scenario("one_run", 7),
+        scenario("upgrade", 5),
+        scenario("voters_field", 3),
         make("sanity", r"Running sanity test", 20),
-        scenario("nat", 5, 6),
+        scenario("sources", 3),
+        scenario("rotation", 2),
+        scenario("voters", 5),
+        scenario("cluster", 12),
         make("matrix-short", r"ansible-core \S+ +passed", 2)._replace(isolated=True),
+        scenario("lost_voters", 3),
+        scenario("roles", 3),
+        scenario("nat", 6),
+        scenario("seeds", 6),
         make("faults", PASSED, 20000),
-        scenario("seeds", 6, 6),
-        scenario("default", 7, 51),
-        scenario("roles", 8, 3),
-        scenario("upgrade", 9, 5),
+        scenario("default", 51),
         *IN_EVERY_RUN,
     ),
-    (
-        make("unit-slow", PASSED, 300)._replace(isolated=True),
-        scenario("voters", 1, 5),
-        scenario("voters_field", 1, 3),
-        scenario("lost_voters", 1, 3),
-        scenario("rotation", 1, 2),
-        scenario("leader", 1, 12),
-        make("chaos-short", r"Without a majority \| 0 s \|"),
-    ),
-    90 * 60,
+    (make("unit-slow", PASSED, 300)._replace(isolated=True), make("chaos-short", r"Without a majority \| 0 s \|")),
+    150 * 60,
 )
+# The numbers of the labs that are not in use. The last one that was freed is used first.
+FREE_LABS = list(range(9, 0, -1))
+
+
+@contextlib.contextmanager
+def lab_arguments(part: Part) -> t.Iterator[list[str]]:
+    """Reserve a lab for a part that needs one, and yield the arguments of make that select it."""
+    if not part.needs_lab:
+        yield []
+        return
+    number = FREE_LABS.pop()
+    try:
+        yield [f"RINGRIFT_LAB={number}"]
+    finally:
+        FREE_LABS.append(number)
 
 
 def shortcoming(part: Part, status: int, log: str) -> str | None:
@@ -143,9 +156,9 @@ def run(part: Part) -> tuple[bool, float]:
     """Run one part. Return whether it passed, and how many seconds it took."""
     log = log_of(part)
     begun = time.monotonic()
-    with open(log, "wb") as stream:
+    with open(log, "wb") as stream, lab_arguments(part) as lab:
         status = subprocess.run(
-            [*(NICE if part.in_background else ()), *(ISOLATE if part.isolated else ()), *part.command],
+            [*(NICE if part.in_background else ()), *(ISOLATE if part.isolated else ()), *part.command, *lab],
             cwd=ROOT,
             stdin=subprocess.DEVNULL,
             stdout=stream,

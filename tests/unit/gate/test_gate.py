@@ -64,6 +64,15 @@ def test_every_part_is_a_target_of_the_makefile():
     assert not [name for name in targets if f"\n{name}: " not in text]
 
 
+def test_scenarios_that_run_at_the_same_time_get_different_labs():
+    scenario = gate.scenario("quick", 1)
+    with gate.lab_arguments(scenario) as first:
+        with gate.lab_arguments(scenario) as second, gate.lab_arguments(gate.make("lint", "")) as none:
+            assert (first, second, none) == (["RINGRIFT_LAB=1"], ["RINGRIFT_LAB=2"], [])
+        with gate.lab_arguments(scenario) as third:
+            assert third == second
+
+
 def test_all_scenarios_are_run_by_test_all():
     """A new one must not be forgotten."""
     there = {path.parent.name for path in (TESTS.parent / "molecule").glob("*/molecule.yml")}
