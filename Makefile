@@ -103,7 +103,7 @@ molecule: setup ## molecule scenarios in the lab; SCENARIOS="default cluster" ch
 	$(LAB) host
 	set -e; for scenario in $(SCENARIOS); do $(BIN)/molecule test --scenario-name $$scenario; done
 
-test: setup ## what a change must pass, in minutes: lint, sanity-quick, the quick unit tests, and a cluster broken, repaired and rolled back over SSH
+test: setup ## what a change must pass, in minutes: lint, the quick unit tests, and a cluster broken, repaired and rolled back over SSH
 	$(LAB) host
 	$(BIN)/python tests/gate/run.py
 
