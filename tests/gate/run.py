@@ -65,7 +65,7 @@ def scenario(name: str, least: int) -> Part:
 
 
 class Run(t.NamedTuple):
-    """The parts of one call: some run in parallel, the longest first, and then the others run one at a time.
+    """The parts of one call: some run in parallel, the long ones first, and then the others run one at a time.
 
     The summary warns if the total time exceeds `limit` seconds, which assumes two cores.
     """
@@ -96,10 +96,10 @@ TEST = Run(
 # The slow unit tests use both cores. The chaos test is last, because its lab stays up for inspection.
 TEST_ALL = Run(
     (
-        scenario("field", 11),
         scenario("leader", 12),
-        scenario("one_run", 7),
         scenario("upgrade", 5),
+        scenario("field", 11),
+        scenario("one_run", 7),
         scenario("voters_field", 3),
         make("sanity", r"Running sanity test", 20),
         scenario("sources", 3),
