@@ -235,7 +235,7 @@ class Processes(Part):
             self.node.kill(self._find(stray.pid))
         return {"pid": stray.pid, "started_by": "a watchdog", "ended": True, "error": None}
 
-    def move_jobs_out_of_units(self, pids):
+    def move_jobs_out_of_units(self, pids, service):
         return set()
 
     def running_jobs(self, parents):

@@ -52,29 +52,51 @@ def members() -> list[Member]:
     ]
 
 
-def processes_at_risk(
-    orchestrators: t.Collection[int], main_pid: int, unit: str, processes: t.Iterable[Member]
-) -> list[int]:
-    """Return the processes that a stop of the unit kills, other than its main process and the orchestrators.
+def stops_with(orchestrators: t.Collection[int], main_pid: int, processes: t.Collection[Member]) -> bool:
+    """Return whether a unit with this main process stops when the orchestrators exit.
 
-    The list is empty unless an orchestrator is the unit's main process, its child, or the child of its adopter. So it
-    is empty if cron has started them.
+    It does if an orchestrator is its main process, the child of that, or the child of its adopter. It does not if cron
+    has started them.
     """
-    processes = list(processes)
-    inside = [process for process in processes if process.unit == unit]
     # An earlier call may have moved the adopter out of the unit.
     parents = {main_pid, *(process.pid for process in processes if process.is_keeper and process.ppid == main_pid)}
-    if not any(
-        process.pid == main_pid or process.ppid in parents for process in inside if process.pid in orchestrators
-    ):
+    return any(
+        process.pid == main_pid or process.ppid in parents for process in processes if process.pid in orchestrators
+    )
+
+
+def launchers(orchestrators: t.Collection[int], main_pid: int, processes: t.Iterable[Member]) -> set[int]:
+    """Return the shells and supervisors between a unit's main process and the orchestrators."""
+    by_pid = {process.pid: process for process in processes}
+    ancestors: set[int] = set()
+    for pid in orchestrators:
+        while pid != main_pid and pid in by_pid and pid not in ancestors:
+            ancestors.add(pid)
+            pid = by_pid[pid].ppid
+    return {pid for pid in ancestors if pid not in orchestrators and not by_pid[pid].is_keeper}
+
+
+def processes_at_risk(
+    orchestrators: t.Collection[int], main_pid: int, unit: str, processes: t.Iterable[Member], is_service: bool = False
+) -> list[int]:
+    """Return the processes that would be killed with the unit, other than those that are meant to stop.
+
+    The orchestrator's service is always stopped, however it has started the orchestrator. Any other unit only stops
+    as a consequence. Launchers stay in the unit, because one that survived would start the orchestrator again.
+    """
+    processes = list(processes)
+    in_unit = [process.pid for process in processes if process.unit == unit]
+    stopped = [pid for pid in in_unit if pid in orchestrators]
+    if not (is_service or stops_with(stopped, main_pid, processes)):
         return []
-    return [process.pid for process in inside if process.pid not in orchestrators and process.pid != main_pid]
+    staying = {main_pid, *stopped, *launchers(stopped, main_pid, processes)}
+    return [pid for pid in in_unit if pid not in staying]
 
 
-def move_out_of_units(orchestrators: t.Collection[int]) -> set[str]:
-    """Move all processes that would be killed with these orchestrators into a scope. Raises ServiceError.
+def move_out_of_units(orchestrators: t.Collection[int], service: str) -> set[str]:
+    """Move all processes that would be killed with these orchestrators or the service into a scope.
 
-    Return the orchestrators' units, which can now be stopped safely.
+    Return the orchestrators' units, which can now be stopped safely. Raises ServiceError.
     """
     processes = members() if os.path.isdir("/run/systemd/system") else []
     units = {
@@ -86,7 +108,8 @@ def move_out_of_units(orchestrators: t.Collection[int]) -> set[str]:
         settings = properties(output_of(run, ["systemctl", "show", unit, "--property=MainPID,KillMode"], 30.0))
         if settings.get("KillMode") not in CGROUP_KILL_MODES:
             continue
-        move_out_of(unit, processes_at_risk(orchestrators, int(settings.get("MainPID") or 0), unit, processes))
+        main_pid = int(settings.get("MainPID") or 0)
+        move_out_of(unit, processes_at_risk(orchestrators, main_pid, unit, processes, unit == f"{service}.service"))
     return units
 
 

@@ -62,7 +62,7 @@ class Processes(t.Protocol):
     def count_running(self, jobs: t.Iterable[Job]) -> int:
         """Return how many of these jobs still run."""
 
-    def move_jobs_out_of_units(self, orchestrators: t.Collection[int]) -> set[str]:
+    def move_jobs_out_of_units(self, orchestrators: t.Collection[int], service: str) -> set[str]:
         """Protect jobs from the stop of their orchestrator's unit."""
 
     def has_firewall(self) -> bool:

@@ -378,14 +378,11 @@ class Restart:
 
     def protect_jobs(self, state: ServiceState, orchestrators: t.Sequence[local_processes.Orchestrator]) -> None:
         """Move jobs out of units whose stop would kill them. Raises Failure if that isn't possible."""
-        jobs = self.result["jobs"]
+        jobs, service = self.result["jobs"], self.parameters["name"]
+        pids = [process.pid for process in orchestrators]
         try:
-            safe_units = self.retrying(
-                lambda: self.processes.move_jobs_out_of_units([process.pid for process in orchestrators])
-            )
-            detail = (
-                "" if not jobs or not state.ends_jobs or f"{self.parameters['name']}.service" in safe_units else "."
-            )
+            safe_units = self.retrying(lambda: self.processes.move_jobs_out_of_units(pids, service))
+            detail = "" if not jobs or not state.ends_jobs or f"{service}.service" in safe_units else "."
         except NODE_ERRORS as error:
             detail = f", and they can't be moved out of it: {error}."
         if detail:

@@ -101,7 +101,7 @@ class World:
     def capture(self, pid):
         return None
 
-    def move_jobs_out_of_units(self, pids):
+    def move_jobs_out_of_units(self, pids, service):
         return set()
 
     def running_jobs(self, pids):

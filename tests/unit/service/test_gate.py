@@ -78,7 +78,7 @@ def test_a_restart_makes_its_changes_in_order_and_reports_them():
         *("Manager.prepare", "Manager.find_successor", "Manager.enable", "Manager.start"),
     ]
     assert node.arguments("Manager.stop") == [(8.0,)] and node.arguments("Web.try_connect") == [("127.0.0.1:8770", 1.0)]
-    assert node.arguments("Processes.move_jobs_out_of_units") == [([100],)]
+    assert node.arguments("Processes.move_jobs_out_of_units") == [([100], "ringrift-p2p")]
     assert node.arguments("Watchdogs.pause") == [(Survey([], []), "manual")]
     part(result, before={"pid": 100, "state": "active", "generation": None}, changed=True, touched=True, left=False)
     part(result, after={"pid": 101, "state": "active", "generation": "first"}, killed=False, guard_age=None)

@@ -46,6 +46,26 @@ def test_jobs_under_the_keeper_are_found_once_a_rollback_has_removed_the_drop_in
     assert processes_at_risk([ORCHESTRATOR], SHELL, UNIT, iter(processes)) == found
 
 
+SUPERVISOR = 20
+
+
+@pytest.mark.parametrize(
+    ("main_pid", "launchers"),
+    [
+        (SHELL, [Member(SHELL, 1, UNIT), Member(SUPERVISOR, SHELL, UNIT)]),
+        (SHELL, [Member(SHELL, 1, UNIT), Member(21, SHELL, UNIT), Member(SUPERVISOR, 21, UNIT)]),
+        (SHELL, [Member(SHELL, 1, UNIT), Member(SUPERVISOR, 1, UNIT)]),
+        (0, [Member(SUPERVISOR, 1, UNIT)]),
+    ],
+    ids=["shell and supervisor", "a longer chain", "a detached supervisor", "a unit without a main process"],
+)
+def test_jobs_leave_the_service_however_it_has_started_the_orchestrator(main_pid, launchers):
+    """The launchers stay, so that the stop ends them. Another unit with the same processes is not stopped."""
+    processes = [Member(1, 0, "init.scope"), *launchers, Member(ORCHESTRATOR, SUPERVISOR, UNIT), *KNOWN[2:]]
+    assert processes_at_risk([ORCHESTRATOR], main_pid, UNIT, processes, is_service=True) == [CHILD, ORPHAN]
+    assert processes_at_risk([ORCHESTRATOR], main_pid, UNIT, processes) == []
+
+
 class Busy(World):
     """The node `a` runs a training job, in a unit that would end it."""
 
@@ -60,7 +80,7 @@ class Busy(World):
     def state(self):
         return super().state()._replace(ends_jobs=True)
 
-    def move_jobs_out_of_units(self, pids):
+    def move_jobs_out_of_units(self, pids, service):
         return self.spared if "stop" not in self.asked else set()
 
 
