@@ -63,7 +63,7 @@ lint: setup ## ruff, mypy, import-linter, ansible-lint (profile production) and 
 sanity: setup ## ansible-test sanity on a copy of the work tree, without ignores
 	$(BIN)/python tests/sanity/run.py
 
-sanity-quick: setup ## ansible-test sanity with one Python, and with pylint only on plugins and roles
+sanity-quick: setup ## ansible-test sanity with one Python; import, pep8 and pylint only on the latest changes
 	$(BIN)/python tests/sanity/run.py --quick
 
 unit: setup ## unit tests, several at a time: many of them wait for real processes
@@ -103,7 +103,7 @@ molecule: setup ## molecule scenarios in the lab; SCENARIOS="default cluster" ch
 	$(LAB) host
 	set -e; for scenario in $(SCENARIOS); do $(BIN)/molecule test --scenario-name $$scenario; done
 
-test: setup ## what a change must pass, in minutes: lint, the quick unit tests, and a cluster broken, repaired and rolled back over SSH
+test: setup ## what a change must pass, in minutes: lint, the quick sanity and unit tests, and a cluster broken, repaired and rolled back over SSH
 	$(LAB) host
 	$(BIN)/python tests/gate/run.py
 

@@ -87,11 +87,11 @@ IN_EVERY_RUN = (
     make("lint", r"Passed: 0 failure")._replace(in_background=True),
 )
 TEST = Run(
-    IN_EVERY_RUN,
+    (*IN_EVERY_RUN, make("sanity-quick", r"Running sanity test", 20)._replace(in_background=True)),
     (),
     10 * 60,
     # The linters use the processor while the tests wait.
-    at_a_time=3,
+    at_a_time=4,
 )
 # The slow unit tests use both cores. The chaos test is last, because its lab stays up for inspection.
 TEST_ALL = Run(

@@ -32,14 +32,35 @@ words = [word for word in sys.argv[1:] if word not in ("--no-setuptools", "--no-
 sys.exit(subprocess.call([sys.executable, "-m", "pip", "install", *words]))
 '''
 
-
-# The full run takes nine minutes of CPU time. The quick one uses one Python, limits pylint to the code that is shipped,
-# and leaves ansible-doc to `make lint`, where antsibull-docs loads the same documentation.
 ONE_PYTHON = ("--python", f"{sys.version_info.major}.{sys.version_info.minor}")
-QUICK_RUNS = (
-    (*ONE_PYTHON, "--skip-test", "pylint", "--skip-test", "ansible-doc"),
-    (*ONE_PYTHON, "--test", "pylint", "plugins/", "roles/"),
-)
+# These tests take nearly all of the CPU time of a full run, in proportion to the number of files.
+SLOW_TESTS = ("import", "pep8", "pylint")
+RECENT_FILES = 20
+
+
+def recent_python_files(root, count):
+    """Return all Python files with uncommitted changes, then the most recently committed ones, up to `count` in all."""
+
+    def listed(*words):
+        output = subprocess.check_output(["git", *words, "--", "*.py"], cwd=root, text=True)
+        return [name for name in output.split("\0") if name and (root / name).is_file()]
+
+    uncommitted = listed("diff", "-z", "--name-only", "HEAD") + listed(
+        "ls-files", "-z", "--others", "--exclude-standard"
+    )
+    committed = listed("log", "-z", "--name-only", "--no-renames", "--format=")
+    return list(dict.fromkeys(uncommitted + committed))[: max(count, len(uncommitted))]
+
+
+def quick_runs(recent_files):
+    """Return the arguments of the quick runs: the slow tests on the recent files, and the others on all files.
+
+    ansible-doc is left to `make lint`, where antsibull-docs loads the same documentation.
+    """
+    return [
+        [*ONE_PYTHON, *(f"--skip-test={name}" for name in (*SLOW_TESTS, "ansible-doc"))],
+        [*ONE_PYTHON, *(f"--test={name}" for name in SLOW_TESTS), *recent_files],
+    ]
 
 
 def copy_work_tree():
@@ -110,7 +131,7 @@ def main(words):
         *(["--color", "no"] if not sys.stdout.isatty() else []),
     ]
     environment = {**os.environ, "PATH": search_path()}
-    runs = QUICK_RUNS if words == ["--quick"] else [words]
+    runs = quick_runs(recent_python_files(ROOT, RECENT_FILES)) if words == ["--quick"] else [words]
     return max(subprocess.run([*command, *run], cwd=COPY, env=environment, check=False).returncode for run in runs)
 
 
