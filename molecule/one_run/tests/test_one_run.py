@@ -27,6 +27,7 @@ KNOWN = topology.nodes(topology.load())
 VOTERS = [name for name in NODES if KNOWN[name].voter]
 COORDINATOR = os.environ["LAB_FIELD_COORDINATORS"]
 NEVER_STARTS = os.environ["LAB_FIELD_NEVER_STARTS"]
+RAFT_LEADER = max(VOTERS)
 HEALTHY = "nebius-h100-1"
 # Its orchestrator is down, a training goes on there.
 DOWN_WITH_A_JOB = "lambda-gh200-5"
@@ -35,6 +36,7 @@ GONE = {"hetzner-cpu2", "nebius-h100-3"}
 WORKING = {*NODES} - {NEVER_STARTS}
 FAULTS = {
     ("LEADER_DISAGREEMENT", None),
+    ("RAFT_ELECTS", RAFT_LEADER),
     ("SERVICE_DOWN", NEVER_STARTS),
     ("SERVICE_DOWN", DOWN_WITH_A_JOB),
     ("NOT_CONNECTED", "lambda-gh200-9"),
@@ -97,6 +99,14 @@ def before():
     }
 
 
+@pytest.fixture
+def steady_second_leader():
+    """Keep Raft's leader visible. Otherwise it comes and goes, and a check may fall into a gap."""
+    containers.execute(RAFT_LEADER, "touch", "/run/fieldlike-steady-raft")
+    yield
+    containers.execute(RAFT_LEADER, "rm", "/run/fieldlike-steady-raft")
+
+
 def assert_whole(done, connected):
     """The run ended well, exactly these nodes are connected, and the coordinator leads."""
     assert done.status == 0, done.said[-8000:]
@@ -105,7 +115,7 @@ def assert_whole(done, connected):
     assert after["leader"] == COORDINATOR and after["leader_agreed"], done.said[-8000:]
 
 
-def test_a_preview_ends_soon_and_names_every_fault(before):
+def test_a_preview_ends_soon_and_names_every_fault(before, steady_second_leader):
     done = run("ansible-playbook playbooks/stabilize.yml --check --diff")
     assert done.status == 0, done.said[-8000:]
     found = {(finding["code"], finding["node"]) for finding in done.report["after"]["findings"]}

@@ -15,6 +15,8 @@ FIRST_LOOK = 60.0
 LOOK = 30.0
 # Raft's leader calls itself leader in two of three such spans.
 FLICKER = 45.0
+# While this file exists, Raft's leader calls itself leader all the time.
+STEADY_RAFT_FILE = "/run/fieldlike-steady-raft"
 # Until repairs deal with it: a start spares jobs, and nobody remembers that it was the coordinator.
 KIND = bool(os.environ.get("RINGRIFT_FIELDLIKE_KIND"))
 
@@ -83,4 +85,5 @@ class Leadership:
         # The last in the alphabet, for nothing makes it the coordinator. Its word does not reach its own node always.
         there = sorted(raft.intersection(self.members))
         majority = len(there) > len(self.members) // 2
-        return majority and there[-1] == self.node_id and now // (FLICKER * self.scale) % 3 > 0
+        is_visible = now // (FLICKER * self.scale) % 3 > 0 or os.path.exists(STEADY_RAFT_FILE)
+        return majority and there[-1] == self.node_id and is_visible
