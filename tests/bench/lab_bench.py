@@ -24,7 +24,7 @@ ROOT = Path(__file__).resolve().parents[2]
 LAB = [sys.executable, str(ROOT / "molecule" / "lab" / "lab.py")]
 INVENTORY = ROOT / ".work" / f"lab{os.environ.get('RINGRIFT_LAB', '')}" / "inventory" / "p2p.yml"
 WINDOW = 2
-BOUND = 1.6
+BOUND = 1.5
 
 
 def ansible(*words: str) -> float:
