@@ -458,8 +458,9 @@ releases:
         An unquoted ``orchestrator_revision`` such as ``1.10`` is rejected. ``ssh_host``
         may be an SSH command with any options. With ``su``, ``~`` in ``ringrift_path``
         is the home folder of the user who logs in.
-      - Jobs - the stop of a unit with ``KillMode=control-group`` no longer kills
-        jobs if a wrapper or a supervisor has started the orchestrator.
+      - Jobs - stopping the orchestrator's own service no longer kills jobs if the
+        service has ``KillMode=control-group`` and starts the orchestrator through
+        a wrapper or a supervisor.
       - Leader - a run that switches Raft off no longer stops halfway if Raft elects
         a second leader after the check.
       - Leaders - a cluster with an unmanaged preferred leader kept a second leader.

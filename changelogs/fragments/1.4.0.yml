@@ -72,7 +72,8 @@ bugfixes:
     Leaders - a cluster with an unmanaged preferred leader kept a second leader. Runs now disable Raft and remove
     ``RINGRIFT_IS_COORDINATOR`` there too, and no longer wait for a leader or a quorum that they can't restore.
   - >-
-    Jobs - the stop of a unit with ``KillMode=control-group`` no longer kills jobs if a wrapper or a supervisor has started the orchestrator.
+    Jobs - stopping the orchestrator's own service no longer kills jobs if the service has ``KillMode=control-group`` and starts the
+    orchestrator through a wrapper or a supervisor.
   - >-
     Node files - a slow ``systemctl`` no longer makes a run overwrite the node's own unit. A power cut can no longer leave empty files, or a
     unit without its programs.
