@@ -30,7 +30,7 @@ sys.path.insert(0, str(ROOT / "playbooks" / "collections"))
 from ansible_collections.ringrift.p2p.tests.pages import measured
 
 # No benchmarks themselves.
-HELPERS = ("run", "fake_nodes", "orchestrator_figures")
+HELPERS = ("run", "check_run", "fake_nodes", "orchestrator_figures")
 # Written by this program and others that measure; not what is measured.
 WRITTEN = ("docs/measured.md", "tests/pages/figures")
 
