@@ -1,5 +1,7 @@
 ---
 # Shows what is wrong with the cluster. Changes nothing.
+# The role's stages have no argument specification, because the first stage validates all settings. `rolespec_validate: false` keeps Ansible from
+# copying the specification of `main` for every import.
 - name: Check the inventory
   hosts: localhost
   strategy: linear
@@ -10,6 +12,7 @@
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: preflight
+        rolespec_validate: false
 
 - name: Observe and diagnose
   hosts: p2p
@@ -22,10 +25,12 @@
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: observe
+        rolespec_validate: false
     - name: Diagnose
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: judge
+        rolespec_validate: false
 
 - name: Report
   hosts: p2p
@@ -38,3 +43,4 @@
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: report
+        rolespec_validate: false

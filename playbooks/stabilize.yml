@@ -1,6 +1,8 @@
 ---
 # Diagnoses and repairs the cluster. Only changes nodes that need it.
 # --tags locks, seeds, gpu_roles or relays makes only these repairs, and --skip-tags restart restarts nothing.
+# The role's stages have no argument specification, because the first stage validates all settings. `rolespec_validate: false` keeps Ansible from
+# copying the specification of `main` for every import.
 - name: Check the inventory
   hosts: localhost
   strategy: linear
@@ -14,6 +16,7 @@
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: preflight
+        rolespec_validate: false
 
 - name: Observe
   hosts: p2p
@@ -27,6 +30,7 @@
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: observe
+        rolespec_validate: false
 
 - name: Start workers during the heartbeat wait
   hosts: p2p
@@ -43,6 +47,7 @@
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: early_start
+        rolespec_validate: false
 
 - name: Identify the leader
   hosts: p2p
@@ -61,11 +66,13 @@
           ansible.builtin.import_role:
             name: ringrift.p2p.p2p
             tasks_from: watch_leaders
+            rolespec_validate: false
       rescue:
         - name: End the run with a report
           ansible.builtin.import_role:
             name: ringrift.p2p.p2p
             tasks_from: ended
+            rolespec_validate: false
 
 - name: Preview the rollback
   hosts: p2p
@@ -81,6 +88,7 @@
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: preview_rollback
+        rolespec_validate: false
 
 - name: Diagnose
   hosts: p2p
@@ -92,6 +100,7 @@
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: judge
+        rolespec_validate: false
 
 - name: Repair
   hosts: p2p
@@ -113,11 +122,13 @@
           ansible.builtin.import_role:
             name: ringrift.p2p.p2p
             tasks_from: repair
+            rolespec_validate: false
       rescue:
         - name: End the run with a report
           ansible.builtin.import_role:
             name: ringrift.p2p.p2p
             tasks_from: ended
+            rolespec_validate: false
 
 - name: Restart
   hosts: p2p
@@ -139,11 +150,13 @@
           ansible.builtin.import_role:
             name: ringrift.p2p.p2p
             tasks_from: restart
+            rolespec_validate: false
       rescue:
         - name: End the run with a report
           ansible.builtin.import_role:
             name: ringrift.p2p.p2p
             tasks_from: ended
+            rolespec_validate: false
 
 - name: Verify
   hosts: p2p
@@ -161,11 +174,13 @@
           ansible.builtin.import_role:
             name: ringrift.p2p.p2p
             tasks_from: verify
+            rolespec_validate: false
       rescue:
         - name: End the run with a report
           ansible.builtin.import_role:
             name: ringrift.p2p.p2p
             tasks_from: ended
+            rolespec_validate: false
 
 - name: Report
   hosts: p2p
@@ -177,3 +192,4 @@
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: report
+        rolespec_validate: false

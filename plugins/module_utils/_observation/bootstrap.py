@@ -48,6 +48,8 @@ def main(arguments: "dict[str, object]") -> None:
     """Print the observation. `code` is the packed source from `_node_code`; the others are options of `node_info`."""
     # Garbage collection would be wasted, because nearly every object is needed until the observation is complete.
     gc.set_threshold(100_000)
+    # The probes only use plain HTTP. This entry keeps `http.client` from loading the TLS library.
+    sys.modules["ssl"] = None  # type: ignore[assignment]
     sys.meta_path.insert(0, MemoryImporter(json.loads(zlib.decompress(base64.b64decode(str(arguments["code"]))))))
     from ringrift_node._observation import probe_runner  # type: ignore[import-not-found]
 

@@ -33,6 +33,16 @@ field_types = functools.cache(t.get_type_hints)
 OBSERVATION_FIELDS = field_types(Observation)
 
 
+def _resolve_records(hints: t.Iterable[t.Any]) -> None:
+    """Fill the cache of `field_types` with every TypedDict that these hints contain."""
+    for hint in hints:
+        _resolve_records(field_types(hint).values() if t.is_typeddict(hint) else t.get_args(hint))
+
+
+# Ansible forks a process for each node after it has imported this module. Each would have to fill its own cache.
+_resolve_records(OBSERVATION_FIELDS.values())
+
+
 class _Validator:
     """A validator for one observation, which also limits its total size."""
 

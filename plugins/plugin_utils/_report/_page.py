@@ -51,6 +51,8 @@ def _template(name: str) -> jinja2.Template:
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,
         lstrip_blocks=True,
+        # A run renders each template once, so optimizing it would cost more time than it saves.
+        optimized=False,
     )
     environment.filters.update(names=_text.join_names, duration=_text.format_duration, verbatim=_Verbatim)
     return environment.get_template(name)
