@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import operation
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import job_scopes, operation
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_scopes import Member, processes_at_risk
 from ansible_collections.ringrift.p2p.tests.unit.service.test_act import Starting, World, restart
@@ -64,6 +64,27 @@ def test_jobs_leave_the_service_however_it_has_started_the_orchestrator(main_pid
     processes = [Member(1, 0, "init.scope"), *launchers, Member(ORCHESTRATOR, SUPERVISOR, UNIT), *KNOWN[2:]]
     assert processes_at_risk([ORCHESTRATOR], main_pid, UNIT, processes, is_service=True) == [CHILD, ORPHAN]
     assert processes_at_risk([ORCHESTRATOR], main_pid, UNIT, processes) == []
+
+
+@pytest.mark.parametrize(
+    ("service", "kill_mode", "moved"),
+    [
+        ("ringrift-p2p", "control-group", [CHILD, ORPHAN]),
+        ("ringrift-p2p", "mixed", [CHILD, ORPHAN]),
+        ("ringrift-p2p", "process", []),
+        ("another-name", "control-group", []),
+    ],
+)
+def test_the_service_is_recognized_by_its_name(monkeypatch, service, kill_mode, moved):
+    launchers = [Member(SHELL, 1, UNIT), Member(SUPERVISOR, SHELL, UNIT)]
+    processes = [*launchers, Member(ORCHESTRATOR, SUPERVISOR, UNIT), *KNOWN[2:]]
+    requested = []
+    monkeypatch.setattr(job_scopes.os.path, "isdir", lambda path: path == "/run/systemd/system")
+    monkeypatch.setattr(job_scopes, "members", lambda: processes)
+    monkeypatch.setattr(job_scopes, "output_of", lambda *_arguments: f"MainPID={SHELL}\nKillMode={kill_mode}\n")
+    monkeypatch.setattr(job_scopes, "move_out_of", lambda _unit, pids: requested.extend(pids))
+    assert job_scopes.move_out_of_units([ORCHESTRATOR], service) == {UNIT}
+    assert requested == moved
 
 
 class Busy(World):
