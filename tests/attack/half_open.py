@@ -114,8 +114,11 @@ def main() -> int:
     parser.add_argument("--bound", type=float, default=1.0, help="seconds that the 99th percentile must stay below")
     options = parser.parse_args()
     sys.path.append(os.path.join(REPOSITORY, "tests", "unit", "orchestrator"))
+    sys.path.insert(0, os.path.join(REPOSITORY, "playbooks", "collections"))
+    from ansible_collections.ringrift.p2p.tests.unit.isolation import own_network
     from real_cluster import Cluster
 
+    own_network()
     names = ["v1", "v2", "v3"]
     with tempfile.TemporaryDirectory() as folder, Cluster(folder, names, names) as cluster:
         # As the unit gives it.

@@ -28,6 +28,7 @@ ROOT = HERE.parents[1]
 sys.path.insert(0, str(ROOT / "playbooks" / "collections"))
 
 from ansible_collections.ringrift.p2p.tests.pages import measured
+from ansible_collections.ringrift.p2p.tests.unit import isolation
 
 # No benchmarks themselves.
 HELPERS = ("run", "check_run", "fake_nodes", "orchestrator_figures")
@@ -110,7 +111,16 @@ def measurement(result: Result, path: Path, where: str, what: str, day: str) -> 
 def measure(name: str, path: Path) -> Result:
     """Runs one benchmark; its output is shown as well."""
     print(f"== {name}", flush=True)
-    done = subprocess.run([sys.executable, str(path)], stdout=subprocess.PIPE, text=True, check=False, cwd=ROOT)
+    # These benchmarks start orchestrators, which must not see this machine's processes or listen on its network.
+    isolated = name.startswith("orchestrator_")
+    done = subprocess.run(
+        [*(isolation.isolated() if isolated else ()), sys.executable, str(path)],
+        stdout=subprocess.PIPE,
+        text=True,
+        check=False,
+        cwd=ROOT,
+        preexec_fn=isolation.own_network if isolated else None,
+    )
     print(done.stdout, flush=True)
     figures = objects(done.stdout)
     return Result(name, done.returncode or int(not figures), figures)
