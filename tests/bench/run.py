@@ -111,16 +111,10 @@ def measurement(result: Result, path: Path, where: str, what: str, day: str) -> 
 def measure(name: str, path: Path) -> Result:
     """Runs one benchmark; its output is shown as well."""
     print(f"== {name}", flush=True)
-    # These benchmarks start orchestrators, which must not see this machine's processes or listen on its network.
-    isolated = name.startswith("orchestrator_")
-    done = subprocess.run(
-        [*(isolation.isolated() if isolated else ()), sys.executable, str(path)],
-        stdout=subprocess.PIPE,
-        text=True,
-        check=False,
-        cwd=ROOT,
-        preexec_fn=isolation.own_network if isolated else None,
-    )
+    # As in the unit tests, orchestrators only use loopback, and get their own network if the user may create one.
+    prepare = isolation.own_network if name.startswith("orchestrator_") else None
+    argv = [sys.executable, str(path)]
+    done = subprocess.run(argv, stdout=subprocess.PIPE, text=True, check=False, cwd=ROOT, preexec_fn=prepare)
     print(done.stdout, flush=True)
     figures = objects(done.stdout)
     return Result(name, done.returncode or int(not figures), figures)
