@@ -4,7 +4,7 @@
 """What reading and editing a big hosts file costs, against Ansible's own inventory plugin `yaml` and against the bare
 parser.
 
-Run from the checkout: ``python tests/bench/inventory_bench.py [--hosts 10000] [--large 100000] [--runs 3]``. Every
+Run from the checkout: ``python tests/bench/inventory_bench.py [--hosts 10000] [--large 20000] [--runs 3]``. Every
 measurement is a process of its own;
 medians of the runs, taken in turns. Prints one JSON line a case, and exits 1 if a bound is not kept. Seconds and MiB.
 """
@@ -22,6 +22,8 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+# How many times as long a host may take in the large file as in the small one.
+GROWTH_BOUND = 1.2
 
 COMPOSE = "import sys, yaml; yaml.compose(open(sys.argv[1], encoding='utf-8').read(), Loader=yaml.CSafeLoader)"
 EDIT = """\
@@ -132,7 +134,8 @@ def report(case, bound, value, **figures):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--hosts", type=int, default=10000)
-    parser.add_argument("--large", type=int, default=100000)
+    # A hosts file may have at most 64 MiB, which is about 97,000 of these hosts.
+    parser.add_argument("--large", type=int, default=20000)
     parser.add_argument("--runs", type=int, default=3)
     options = parser.parse_args()
     kept = []
@@ -171,7 +174,7 @@ def main():
         kept.append(
             report(
                 f"graph of {options.large} hosts, times that of {options.hosts}",
-                12.0,
+                round(GROWTH_BOUND * options.large / options.hosts, 2),
                 large["large"][0] / large["hosts"][0],
                 seconds=large["large"][0],
                 mib=large["large"][1],
