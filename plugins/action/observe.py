@@ -14,13 +14,13 @@ from ansible.module_utils.parsing.convert_bool import boolean
 
 from ..module_utils._observation import bootstrap
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
-from ..plugin_utils._node_files import _node_code, _paths
+from ..plugin_utils._node_files import _observation_code, _paths
 from ..plugin_utils._run import _probe_plan, _task_context
 from . import node_info
 
 # The code that is sent to nodes. Ansible loads this plugin once, before it forks a process for each node.
 PROGRAM = b"#!/usr/bin/python3\n" + pathlib.Path(bootstrap.__file__).read_bytes()
-CODE = _node_code.for_observation()
+CODE = _observation_code.packed()
 
 
 class ActionModule(node_info.ActionModule):

@@ -45,7 +45,7 @@ class MemoryImporter:
 
 
 def main(arguments: "dict[str, object]") -> None:
-    """Print the observation. `code` is the packed source from `_node_code`; the others are options of `node_info`."""
+    """Print the observation. `code` comes from `_observation_code`; the other arguments are options of `node_info`."""
     # Garbage collection would be wasted, because nearly every object is needed until the observation is complete.
     gc.set_threshold(100_000)
     # The probes only use plain HTTP. This entry keeps `http.client` from loading the TLS library.

@@ -9,13 +9,10 @@ always produce the same bytes.
 
 from __future__ import annotations
 
-import base64
 import functools
 import io
-import json
 import typing as t
 import zipfile
-import zlib
 from pathlib import Path
 
 PACKAGE = "ringrift_node"
@@ -53,16 +50,11 @@ def lock_guard() -> bytes:
 @functools.lru_cache(maxsize=None)
 def undo() -> bytes:
     """Return the zip archive `/etc/ringrift/undo.pyz`, which rolls back without a controller. Raises OSError."""
-    return _archive("_undo", _all_sources(), zipfile.ZIP_DEFLATED)
+    return _archive("_undo", all_sources(), zipfile.ZIP_DEFLATED)
 
 
-def for_observation() -> str:
-    """Return the sources that `_observation/bootstrap.py` imports, as compressed JSON in base64. Raises OSError."""
-    texts = {path: content.decode("utf-8") for path, content in _all_sources().items()}
-    return base64.b64encode(zlib.compress(json.dumps(texts).encode("ascii"))).decode("ascii")
-
-
-def _all_sources() -> dict[str, bytes]:
+def all_sources() -> dict[str, bytes]:
+    """Return all files of the Python package `ringrift_node`. Raises OSError."""
     return _sources(*(path.name for path in _MODULE_UTILS.glob("_[!_]*") if path.name != "_released"))
 
 
