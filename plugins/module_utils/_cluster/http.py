@@ -23,7 +23,6 @@ import socket
 import threading
 import time
 import typing as t
-from concurrent.futures import ThreadPoolExecutor
 
 from .._node import files, secrets
 from .._node.address import join_host_port, kind, split_host_port
@@ -293,6 +292,8 @@ def sample_node(addresses: t.Sequence[str], timeout: float, now: t.Callable[[], 
 
 def sample_round(endpoints: Endpoints, timeout: float, now: t.Callable[[], float] = time.monotonic) -> SampleRound:
     """Sample all nodes in parallel."""
+    from concurrent.futures import ThreadPoolExecutor  # Imported here, because observing a node does not need it.
+
     with ThreadPoolExecutor(32) as pool:
         responses = pool.map(lambda addresses: sample_node(addresses, timeout, now), endpoints.values())
         return {"time": now(), "nodes": dict(zip(endpoints, responses))}

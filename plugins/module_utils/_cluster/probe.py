@@ -7,10 +7,9 @@ from __future__ import annotations
 
 import time
 import typing as t
-from concurrent.futures import ThreadPoolExecutor
 
 from .._node import address
-from . import http
+from . import http, parallel
 from . import view as views
 from .heartbeats import MAX_CLOCK_SKEW, HeartbeatTracker
 from .view import LEADER_STABLE_SECONDS, Json, Leadership, PeerStatus, Sample, View, leadership_of
@@ -353,7 +352,8 @@ def probe_candidates(
 
 def _try_all(candidates: t.Sequence[str], timeout: float) -> dict[str, tuple[CandidateResult, float | None]]:
     deadline = time.monotonic() + timeout
-    with ThreadPoolExecutor(MAXIMUM_THREADS) as pool:
-        # A candidate whose turn comes after the deadline counts as timed out.
-        results = pool.map(lambda candidate: probe_candidate(candidate, deadline - time.monotonic()), candidates)
-        return dict(zip(candidates, results))
+    # A candidate whose turn comes after the deadline counts as timed out.
+    results = parallel.map_in_threads(
+        lambda candidate: probe_candidate(candidate, deadline - time.monotonic()), candidates, MAXIMUM_THREADS
+    )
+    return dict(zip(candidates, results))
