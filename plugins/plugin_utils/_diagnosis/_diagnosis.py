@@ -162,6 +162,8 @@ class _Diagnosis:
             node["failed_probes"] = _status.failed_probes(self.observed[name])
         if name in self.observed and self.observed[name]["service"]["keeps_jobs"]:
             node["keeps_jobs"] = True
+        if name in self.observed and self.observed[name]["orchestrator"]["kind"] == "embedded":
+            node["embedded"] = True
         protected = _protection.is_protected(self.active[name]) if name in self.active else None
         if protected is not None:
             node["protected"] = protected

@@ -18,7 +18,11 @@ def count(snapshot: ClusterSnapshot) -> tuple[int, int]:
 def lines(snapshot: ClusterSnapshot) -> list[str]:
     """Return the count, and the protected nodes whose jobs a restart would still kill. Empty if nothing is known."""
     protected, total = count(snapshot)
-    pending = [name for name, node in snapshot["nodes"].items() if node.get("protected") and not node.get("keeps_jobs")]
+    pending = [
+        name
+        for name, node in snapshot["nodes"].items()
+        if node.get("protected") and not node.get("keeps_jobs") and not node.get("embedded")
+    ]
     jobs = (
         [f"jobs on {_text.join_names(pending, 4)} are only protected after the next start of the orchestrator"]
         if pending

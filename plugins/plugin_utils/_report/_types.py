@@ -49,6 +49,7 @@ class NodeSummary(t.TypedDict):
     failed_probes: t.NotRequired[t.Annotated[list[str], "probes without a result; missing: the node was not checked"]]
     protected: t.NotRequired[t.Annotated[bool, "it recovers from a crash and a hang by itself; missing: unknown"]]
     keeps_jobs: t.NotRequired[t.Annotated[bool, "training jobs survive a restart by a run"]]
+    embedded: t.NotRequired[t.Annotated[bool, "it has the embedded orchestrator, which starts no jobs"]]
     gpus: t.NotRequired[t.Annotated[GpuCount, "missing: it has none, or nothing is known"]]
 
 

@@ -116,6 +116,14 @@ def test_reports_count_protected_nodes_and_diagnose_recommends_protect(observed)
     assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.protect"
 
 
+def test_the_embedded_orchestrator_has_no_jobs_that_wait_for_protection(observed):
+    seen = observed[own.WORKER]["observation"]
+    seen["protection"] = WATCHED
+    seen["orchestrator"]["kind"] = "embedded"
+    text = "\n".join(_console.report_lines(report_of(judge(observed), diagnose_only=True)))
+    assert "protected 1 of" in text and "only protected after" not in text
+
+
 @pytest.mark.parametrize(("age", "reported"), [(600, True), (90_000, False)])
 def test_a_recent_hang_is_reported_with_its_cause(observed, age, reported):
     seen = observed[own.WORKER]["observation"]
