@@ -310,7 +310,7 @@ CATALOGUE: dict[str, CatalogueEntry] = {
     ),
     "COORDINATOR_ENV": CatalogueEntry(
         "medium",
-        "RINGRIFT_IS_COORDINATOR is not set on exactly the right node",
+        "RINGRIFT_IS_COORDINATOR is set on the wrong node, or missing on the leader",
         "`stabilize` sets the variable on the node that should lead, and removes it from all others.",
         "It is set in a file that runs do not change. The evidence shows where.",
         repair=STAGE_CONFIGURE,

@@ -43,7 +43,7 @@ STAGES = {
     "Identify the leader": Stage("observing", ""),
     "Preview the rollback": Stage("previewing the rollback", ""),
     "Diagnose": Stage("evaluating", ""),
-    "Repair": Stage("repairing", "repaired"),
+    "Repair": Stage("configuring", "configured"),
     "Restart": Stage("restarting", "restarted"),
     "Reset the previous results": Stage("starting over", ""),
     "Prepare": Stage("preparing", ""),
@@ -82,6 +82,8 @@ class WaveProgress(t.NamedTuple):
 
 # Changes that can't be reverted or that touch the operator's own work. They are printed first and in full.
 PROMINENT_CHANGES = (KILLED_JOBS, EDITED_SOURCE)
+# Without their paths, these kinds of change would seem to describe the node itself.
+KIND_LABELS = {"reset": "reset stale locks", "moved into quarantine": "moved stale locks into quarantine"}
 
 
 class Progress:
@@ -290,9 +292,9 @@ def change_lines(report: Report) -> list[str]:
     for kind, changes_by_node in _report.change_groups(others):
         node, changes = next(iter(changes_by_node.items()))
         if len(changes_by_node) > 1:
-            lines.append(f"{kind}: {_describe_nodes(list(changes_by_node))}")
+            lines.append(f"{KIND_LABELS.get(kind, kind)}: {_describe_nodes(list(changes_by_node))}")
         elif len(changes) > 2:
-            lines.append(f"{kind}: {len(changes)} changes on {node}")
+            lines.append(f"{KIND_LABELS.get(kind, kind)}: {len(changes)} changes on {node}")
         else:
             lines += [f"{node}: {_text.one_line(change)}" for change in changes]
     return [*(f"{', '.join(nodes)}: {change}" for nodes, change in prominent), *shortened(lines, "changes")]

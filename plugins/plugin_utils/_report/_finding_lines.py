@@ -42,7 +42,7 @@ def lines(
     notes = []
     if groups[limit:]:
         codes = _text.join_names(list(dict.fromkeys(group["code"] for group in groups[limit:])), 4)
-        notes.append(f"The report has {_text.pluralize(len(groups) - limit, 'more finding')}: {codes}.")
+        notes.append(f"The report has more findings: {codes}.")
     above = [finding for finding in snapshot["findings"] if identity(finding) in printed]
     if above and set(printed) == set(map(identity, above)):
         notes.append("The findings printed above are still open.")

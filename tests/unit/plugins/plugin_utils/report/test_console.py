@@ -189,7 +189,17 @@ def test_severe_findings_are_all_printed_and_only_minor_ones_are_left_to_the_rep
     severe = [code for code, entry in _findings.CATALOGUE.items() if entry.severity in ("critical", "high")]
     lines = finding_lines([_findings.make(code) for code in [*severe, "ZOMBIES", "CLOCK_SKEW"]])
     assert {line.split()[-1] for line in lines[:-1]} == set(severe)
-    assert lines[-1] == "The report has 2 more findings: CLOCK_SKEW, ZOMBIES."
+    assert lines[-1] == "The report has more findings: CLOCK_SKEW, ZOMBIES."
+
+
+@pytest.mark.parametrize(
+    ("change", "label"),
+    [("reset", "reset stale locks"), ("moved into quarantine:", "moved stale locks into quarantine")],
+)
+def test_changes_to_locks_on_several_nodes_name_the_locks(change, label):
+    changes = {node: [f"{change} /tmp/p2p.pid: PID 7 does not exist"] for node in ("a", "b")}
+    lines = _console.report_lines({**cases.repaired(), "changes": changes})
+    assert f"done     {label}: 2 nodes (a, b)" in lines
 
 
 def test_a_finding_that_was_printed_is_repeated_only_if_it_got_worse():
