@@ -32,7 +32,7 @@ SMALL = (*VOTERS, "lambda-gh200-2", "vast-30274241")
 # The last line of a run, for scripts.
 LAST = re.compile(r"^p2p: .*\bchanged=(\d+) ")
 WHAT_NEXT = f"""\
-The nodes go on running. To look at them yourself, and to remove them:
+The nodes keep running. To look at them yourself, and to remove them:
   . .venv/bin/activate
   ansible-playbook ringrift.p2p.diagnose -i {os.path.relpath(CONFIGURATION, ROOT)}
   make demo-down"""
@@ -87,18 +87,18 @@ def main():
     print(lab.show(lab.state()))
     title("What is wrong")
     timed(times, "diagnosis", play, "diagnose.yml", os.path.join(reports, "diagnosis"))
-    title("Stabilise")
-    timed(times, "first stabilisation", play, "stabilize.yml", reports)
-    title("Stabilise once more")
-    changed = timed(times, "second stabilisation", play, "stabilize.yml", os.path.join(reports, "second"))
+    title("Repair")
+    timed(times, "repair", play, "stabilize.yml", reports)
+    title("A second run, which should change nothing")
+    changed = timed(times, "second run", play, "stabilize.yml", os.path.join(reports, "second"))
     title("The end")
     judged = lab.wait(len(names), 60)
     print(lab.show(judged))
     for name, seconds in times.items():
         print(f"{name:24} {seconds:6.0f} s")
     print(
-        f"before: {len(names) - len(disconnected)} of {len(names)} nodes; the report of the repair: "
-        f"{os.path.relpath(reports)}/latest/report.md"
+        f"Connected nodes: {len(names) - len(disconnected)} before the repair, {judged['connected']} after it. "
+        f"Report: {os.path.relpath(reports)}/latest/report.html"
     )
     print(f"\n{WHAT_NEXT}")
     if changed:
