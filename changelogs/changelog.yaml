@@ -520,7 +520,8 @@ releases:
         and as the statistic ``p2p_summary``. The summary line ends with the new keys
         ``quorum_status``, ``unknown_nodes``, ``unknown_gpus`` and ``protected``.
         Many messages were reworded; finding codes are unchanged. In ``report.json``,
-        a finding may have the new keys ``cause`` and ``problem``.
+        a finding may have the new keys ``cause`` and ``problem``, and a node the
+        new key ``embedded``.
       - Tags - ``stabilize`` accepts ``--tags`` and ``--skip-tags`` with ``locks``,
         ``seeds``, ``gpu_roles``, ``relays`` and ``restart``.
       release_summary: A repair no longer stops a healthy orchestrator or a job through
@@ -538,4 +539,4 @@ releases:
         over when it hangs or exits'
       name: orchestrator_watch
       namespace: ''
-    release_date: '2026-12-26'
+    release_date: '2026-12-27'
