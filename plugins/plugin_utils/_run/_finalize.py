@@ -8,6 +8,7 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
 
 from ...module_utils._cluster.view import StateSummary
@@ -133,7 +134,11 @@ def files_to_roll_back(run_plan: RunPlan, variables: t.Mapping[str, RunVariables
 
 def evaluation_error(run_plan: RunPlan) -> list[str]:
     """Return a list with the reason why the evaluation failed, or an empty list if it succeeded."""
-    return [f"the run was stopped: {' '.join(str(run_plan.get('msg')).split())}"] if run_plan.get("failed") else []
+    if not run_plan.get("failed"):
+        return []
+    # Each line of the message is a separate error, so a line without closing punctuation needs a separator.
+    errors = re.sub(r"(?<=[^\s.:;,])\s*\n", "; ", str(run_plan.get("msg")).strip())
+    return [f"the run was stopped: {' '.join(errors.split())}"]
 
 
 def describe_skipped_nodes(run_plan: RunPlan) -> list[str]:

@@ -1021,6 +1021,13 @@ def test_a_node_that_was_not_stopped_yet_is_not_reported_as_restarted():
     assert any("b: it became unreachable" in line for line in _finalize.run_problems(judgement_for(), variables))
 
 
+def test_several_errors_of_an_evaluation_stay_apart_on_one_line():
+    failed = {"failed": True, "msg": "Refused:\na is not lost \n\nb is not lost.\nc is missing\n"}
+    assert _finalize.evaluation_error(failed) == [
+        "the run was stopped: Refused: a is not lost; b is not lost. c is missing"
+    ]
+
+
 def test_a_run_without_the_lease_restores_nothing():
     # A rollback of a node without managed files needs no lease, and restores disabled watchdogs.
     judgement = judgement_for(lease=False, touched=["w"], left_paused=[])
