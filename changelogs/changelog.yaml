@@ -469,6 +469,8 @@ releases:
       - Node files - a slow ``systemctl`` no longer makes a run overwrite the node's
         own unit. A power cut can no longer leave empty files, or a unit without its
         programs.
+      - Output - after a ``rotate`` that was stopped, ``next`` prints ``rotate`` instead
+        of ``stabilize``.
       - Repairs - a node in a crash loop is repaired even if the check sees it just
         after a start. A node that was skipped for its jobs is no longer reported
         as repaired while its orchestrator still runs with a coordinator flag from

@@ -41,6 +41,8 @@ minor_changes:
     Tags - ``stabilize`` accepts ``--tags`` and ``--skip-tags`` with ``locks``, ``seeds``, ``gpu_roles``, ``relays`` and ``restart``.
 bugfixes:
   - >-
+    Output - after a ``rotate`` that was stopped, ``next`` prints ``rotate`` instead of ``stabilize``.
+  - >-
     Leader - a run that switches Raft off no longer stops halfway if Raft elects a second leader after the check.
   - >-
     Rollback - a rollback of only nodes that were disconnected before their repair no longer waits for them to connect, and no longer fails.

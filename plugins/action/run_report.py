@@ -97,6 +97,7 @@ class ActionModule(_task_context.ControllerAction):
             "plan_moved": bool(judgement.get("moved")),
             "recovers": recovers,
             "protects": bool(task_vars.get("p2p_protecting")),
+            "rotates": bool(setup["settings"]["p2p_rotation"]),
             "refused": bool(judgement["refused"] and judgement["before"]["problems"]) and not judgement["touched"],
             "other_run": (task_vars.get("p2p_lease") or {}).get("other_run") or "",
             # For the command that the operator should run next.
@@ -104,6 +105,7 @@ class ActionModule(_task_context.ControllerAction):
             "leader": setup["settings"]["p2p_leader"] or "",
             "gone": ",".join(setup["settings"]["p2p_gone"]),
             "given": _task_context.inventory_options(),
+            "tag_options": _task_context.tag_options(task_vars),
             "hosts_file": {"backup": backup, "digest": edited["digest"]} if backup else None,
         }
 

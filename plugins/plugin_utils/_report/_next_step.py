@@ -105,6 +105,9 @@ def _choose_step(report: Report) -> NextStep:
         return NextStep(
             "Some nodes are still starting. Check again in a few minutes", rerun_command({**run, "diagnose_only": True})
         )
+    # A repeat with the same tags would leave the same work undone.
+    if run.get("tag_options") and not report["stopped"]:
+        return NextStep("To finish the remaining work, run without the tags", rerun_command({**run, "tag_options": []}))
     return NextStep("Fix the problems above, then run this again to finish the remaining work", rerun_command(run))
 
 
@@ -195,10 +198,12 @@ def rerun_command(run: ReportedRun) -> str:
         "rollback": run["rollback"],
         "recover": run.get("recovers"),
         "protect": run.get("protects"),
+        "rotate": run.get("rotates"),
     }
     playbook = next((playbook for playbook, applies in kinds.items() if applies), "stabilize")
     arguments = ["ansible-playbook", f"ringrift.p2p.{playbook}"]
     arguments += ["-l", run["limit"]] if run["limit"] else []
+    arguments += run.get("tag_options", []) if playbook == "stabilize" else []
     options = {
         "p2p_plan": run.get("plan"),
         "p2p_survivors": run.get("survivors"),

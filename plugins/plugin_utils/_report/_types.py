@@ -75,6 +75,7 @@ class ReportedRun(RunInfo):
     plan_moved: t.NotRequired[t.Annotated[bool, "the preconditions of its saved plan had changed"]]
     protects: t.NotRequired[bool]
     recovers: t.NotRequired[bool]
+    rotates: t.NotRequired[bool]
     refused: t.NotRequired[t.Annotated[bool, "the run can work on none of the nodes that need it; `problems` says why"]]
     other_run: t.NotRequired[t.Annotated[str, "the other run that held the leases and blocked this one"]]
     # Options for the command that the operator should run next.
@@ -82,6 +83,7 @@ class ReportedRun(RunInfo):
     gone: t.NotRequired[str]
     leader: t.NotRequired[str]
     given: t.NotRequired[str]
+    tag_options: t.NotRequired[list[str]]
     hosts_file: t.NotRequired[t.Annotated[dict[str, str] | None, "its backup and its digest, for a rollback"]]
     lasting: t.NotRequired[t.Annotated[list[str], "the nodes with changes that a rollback would undo"]]
 

@@ -53,6 +53,15 @@ def chosen_repairs(run_tags: t.Collection[str], skip_tags: t.Collection[str]) ->
     return [name for name in requested or [repair.value for repair in RepairKind] if name not in skipped]
 
 
+def as_options(run_tags: t.Collection[str], skip_tags: t.Collection[str]) -> list[str]:
+    """Return the command-line options that select the same repairs, without the tags of the operator's playbook."""
+    options = []
+    for option, tags in (("--tags", () if "all" in run_tags else run_tags), ("--skip-tags", skip_tags)):
+        names = [repair.value for repair in RepairKind if repair is not RepairKind.OTHER and repair.value in tags]
+        options += [option, ",".join(names)] if names else []
+    return options
+
+
 def _repair_of_key(key: str) -> RepairKind:
     """Return the repair that corrects this key of a host's entry."""
     if key in ("role", "training_enabled"):

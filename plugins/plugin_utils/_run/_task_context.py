@@ -343,6 +343,11 @@ def inventory_options() -> str:
     return shlex.join(word for pair in options for word in pair)
 
 
+def tag_options(task_vars: Variables) -> list[str]:
+    """Return this run's `--tags` and `--skip-tags` options, for commands that the operator may copy."""
+    return _tags.as_options(task_vars.get("ansible_run_tags") or (), task_vars.get("ansible_skip_tags") or ())
+
+
 def host_variables(task_vars: Variables, hosts: t.Iterable[str]) -> dict[str, RunVariables]:
     """Return the variables of each host, including its registered results. Templates are not rendered."""
     hostvars = task_vars["hostvars"]

@@ -44,6 +44,11 @@ def test_tags_decide_whether_a_restart_is_planned(nodes, options, restarts):
     assert ("orchestrator_service" in {module for _address, module in nodes.remote()}) == restarts
 
 
+def test_the_next_command_of_a_preview_has_the_same_tags(nodes):
+    done = nodes.run("playbook", "ringrift.p2p.stabilize", "--check", "--skip-tags", "locks,my_own")
+    assert "ansible-playbook ringrift.p2p.stabilize --skip-tags locks " in done["output"], done["output"]
+
+
 def test_other_tags_run_nothing(nodes):
     assert nodes.run("playbook", "ringrift.p2p.stabilize", "--tags", "my_own")["status"] == 0
     assert nodes.remote() == []

@@ -1,0 +1,65 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A command that repeats a run has that run's playbook and tags."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _tags
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+
+PLAYBOOK = "ansible-playbook ringrift.p2p."
+NO_RESTART = ["--skip-tags", "restart"]
+
+
+def next_command(stopped=(), **run):
+    report = cases.diagnosed()
+    report["run"].update({"diagnose_only": False, **run})
+    report["stopped"] = list(stopped)
+    return _next_step.next_step(report).command
+
+
+def unfinished(stopped, **run):
+    """Return the next step of a run that left work undone, but no serious finding."""
+    report = cases.healthy()
+    report["run"].update(run)
+    report.update(reached=False, stopped=stopped)
+    return _next_step.next_step(report)
+
+
+@pytest.mark.parametrize("run", [{"check_mode": True}, {"refused": True}, {"other_run": "another run"}])
+def test_a_repeat_does_not_restart_what_the_tags_have_excluded(run):
+    assert next_command(tag_options=NO_RESTART, **run) == f"{PLAYBOOK}stabilize --skip-tags restart"
+
+
+def test_a_run_that_was_stopped_is_repeated_with_its_tags():
+    assert unfinished(["an error"], tag_options=NO_RESTART).command == f"{PLAYBOOK}stabilize --skip-tags restart"
+
+
+def test_the_tags_are_only_dropped_with_a_sentence_that_says_so():
+    step = unfinished([], tag_options=NO_RESTART)
+    assert step.command == f"{PLAYBOOK}stabilize" and "without the tags" in step.why
+
+
+def test_a_playbook_that_refuses_tags_is_repeated_without_them():
+    assert next_command(refused=True, rollback=True, tag_options=["--tags", "locks"]) == f"{PLAYBOOK}rollback"
+
+
+def test_a_stopped_rotation_is_continued_with_rotate():
+    assert unfinished(["an error"], rotates=True).command == f"{PLAYBOOK}rotate"
+
+
+@pytest.mark.parametrize(
+    ("tags", "skipped", "options"),
+    [
+        (["all"], [], ""),
+        (["all", "locks"], [], ""),
+        (["seeds", "my_own", "locks"], [], "--tags locks,seeds"),
+        (["all"], ["restart", "other"], "--skip-tags restart"),
+        (["relays"], ["restart"], "--tags relays --skip-tags restart"),
+    ],
+)
+def test_only_tags_that_select_repairs_are_repeated(tags, skipped, options):
+    assert _tags.as_options(tags, skipped) == options.split()
