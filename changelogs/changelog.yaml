@@ -482,7 +482,8 @@ releases:
         the quorum and job checks. Voters that respond late restart one at a time,
         and a hung node that has recovered is not restarted.
       - Rollback - a rollback of only nodes that were disconnected before their repair
-        no longer waits for them to connect, and no longer fails.
+        no longer waits for them to connect, and no longer fails. A rollback that
+        switches Raft on again does not wait for a single leader.
       - Upgrades - options and secrets that an earlier release added are no longer
         saved as the node's own command, and ``stabilize`` corrects ``/etc/ringrift/command``
         where they were. Containers that an earlier release set up get changed settings.

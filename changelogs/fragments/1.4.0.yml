@@ -46,6 +46,7 @@ bugfixes:
     Leader - a run that switches Raft off no longer stops halfway if Raft elects a second leader after the check.
   - >-
     Rollback - a rollback of only nodes that were disconnected before their repair no longer waits for them to connect, and no longer fails.
+    A rollback that switches Raft on again does not wait for a single leader.
   - >-
     Containers - a keeper that runs as a user other than root is now recognized, so a rollback stops it.
   - >-

@@ -8,7 +8,7 @@ from __future__ import annotations
 import typing as t
 
 from .._base import _text
-from .._diagnosis._types import Diagnosis
+from .._diagnosis._types import Diagnosis, DiagnosisSummary
 
 # The cluster has no single leader until the nodes with these findings are repaired.
 LEADER_CAUSE_CODES = ("RAFT_ELECTS", "LEADER_ASTRAY", "LEADER_FORCED", "COORDINATOR_ENV")
@@ -44,3 +44,12 @@ def unresolved_problems(diagnosis: Diagnosis, needed: t.Sequence[str], restarted
     if skipped and not sentences:
         sentences.append(f"A single leader requires a restart of {_text.join_names(skipped, 6)}, which this run skips")
     return list(dict.fromkeys(sentences))
+
+
+def has_lasting_agreement(diagnosis: Diagnosis | DiagnosisSummary) -> bool:
+    """Return whether the nodes agree on a leader, and can be expected to keep agreeing.
+
+    While Raft elects, a second leader comes and goes, so the agreement that a check saw may end at any time.
+    """
+    raft_elects = any("RAFT_ELECTS" in node["findings"] for node in diagnosis["nodes"].values())
+    return diagnosis["state"]["leader_agreed"] and not raft_elects

@@ -17,6 +17,7 @@ from .._base._settings import Settings
 from .._base._task_results import failure_of
 from .._plan import _wave_order
 from .._report._run_types import RestartRecord, RunPlan
+from . import _leader_forecast
 from ._types import RunVariables, Wave, WaveHistory
 
 # If a restart fails at one of these steps, the node was not stopped.
@@ -90,8 +91,6 @@ def _before_first_wave(run_plan: RunPlan) -> WaveHistory:
     # If the leader responds too slowly, no node could prove that it has joined.
     leader = nodes.get(state["leader"] or "")
     slow = leader is not None and "SERVICE_SLOW" in leader["findings"]
-    # While Raft elects, a second leader comes and goes, so the agreement that the check saw may end at any time.
-    unstable = any("RAFT_ELECTS" in node["findings"] for node in nodes.values())
     return {
         "nodes": [],
         "rolled": [],
@@ -99,7 +98,7 @@ def _before_first_wave(run_plan: RunPlan) -> WaveHistory:
         "past": [],
         "stopped": "",
         "leader": state["leader"],
-        "leader_agreed": state["leader_agreed"] and not (slow or unstable),
+        "leader_agreed": _leader_forecast.has_lasting_agreement(run_plan["before"]) and not slow,
         "alive": state["quorum"]["alive_ids"],
         "busy_since": None,
     }

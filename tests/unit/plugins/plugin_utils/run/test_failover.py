@@ -143,6 +143,13 @@ def test_restarts_that_switch_raft_off_need_no_agreement_whatever_the_check_saw(
     assert len(wave["past"]) == 3
 
 
+@pytest.mark.parametrize("leader_at_the_check", [MAC, VOTERS[0]])
+def test_a_rollback_that_switches_raft_on_needs_no_agreement_whatever_the_check_saw(cluster, leader_at_the_check):
+    repair = cluster.with_raft().follow(leader_at_the_check).judge()
+    stored = [repair["nodes"][name]["situation"] for name in nodes_with(repair, "RAFT_ELECTS")]
+    assert [situation["leader_agreed"] for situation in stored] == [False] * 3
+
+
 def test_voters_that_are_down_start_without_raft_even_if_quorum_is_lost(cluster):
     test_uncertain_states.down(cluster.with_raft().observed, *VOTERS[:3])
     judgement = cluster.judge()
