@@ -66,10 +66,10 @@ def check_coordinator(
     matters = is_upstream(observation) or host["discrete_gpu"]
     if not declared or not matters or _may_coordinate(host, plan, cluster):
         return []
-    evidence = [
-        f"{setting['location']}:{setting['line'] or 0} sets {COORDINATOR_VARIABLE}={setting['value']}"
-        for setting in declared
-    ]
+    evidence = []
+    for setting in declared:
+        line = f":{setting['line']}" if setting["line"] else ""
+        evidence.append(f"{setting['location']}{line} sets {COORDINATOR_VARIABLE}={setting['value']}")
     return [_findings.make("COORDINATOR_ENV", node, evidence)]
 
 

@@ -29,6 +29,12 @@ def test_a_coordinator_variable_on_a_gpu_node_is_reported_with_its_location():
     assert ".env.local:3" in result["findings"][0]["evidence"][0] and result["work"]["configure"] == ["gpu1"]
 
 
+def test_a_coordinator_variable_in_a_process_has_no_line_number():
+    places = [{"location": "environment of pid 35", "line": None, "value": "true", "effective": True}]
+    result = diagnose({"gpu1": observation("gpu1", coordinator_environment=places)})
+    assert result["findings"][0]["evidence"] == ["environment of pid 35 sets RINGRIFT_IS_COORDINATOR=true"]
+
+
 def test_ringrifts_software_needs_the_switch_on_the_coordinator_only():
     field = {"kind": "field"}
     places = [{"location": "/etc/ringrift/node.conf", "line": 1, "value": "true", "effective": True}]
