@@ -158,6 +158,8 @@ def given(tmp_path_factory):
             "FOLDER": str(folder / "software" / "ai-service"),
             "VAULT": str(folder / "vault.yml"),
             "ID": "latest",
+            # The simulated nodes have their own inventory.
+            "-i .work/lab/inventory/p2p.yml": "",
             "playbooks": str(ROOT / "playbooks"),
             # The reader's own address.
             "p2p_notify=true": f"p2p_notify={server.address}",
