@@ -93,7 +93,7 @@ def test_the_traffic_holds_no_secret_and_no_captured_request_counts_again(tmp_pa
         attempts = (attempts * (1 + 10000 // len(attempts)))[:10000]
         with ThreadPoolExecutor(8) as pool:
             statuses = list(pool.map(lambda attempt: send_raw(*attempt), attempts))
-        assert statuses.count(401) == 10000
+        assert {status: statuses.count(status) for status in set(statuses)} == {401: 10000}
         assert sum(cluster.counter(name, "replayed") for name in names) > 1000
         # A node that starts anew has forgotten what it saw; what was said to its former life is worth nothing.
         cluster.kill("worker")
