@@ -36,7 +36,8 @@ minor_changes:
     Output - the first line states the most severe fact, long lines wrap, and each finding is printed once. The result also appears with
     other stdout callbacks, and as the statistic ``p2p_summary``. The summary line ends with the new keys ``quorum_status``,
     ``unknown_nodes``, ``unknown_gpus`` and ``protected``. Many messages were reworded; finding codes are unchanged. In ``report.json``,
-    a finding may have the new keys ``cause`` and ``problem``, and a node the new key ``embedded``.
+    a finding may have the new keys ``cause`` and ``problem``, a node the new key ``embedded``, and the run the new keys ``rotates`` and
+    ``tag_options``.
   - >-
     Tags - ``stabilize`` accepts ``--tags`` and ``--skip-tags`` with ``locks``, ``seeds``, ``gpu_roles``, ``relays`` and ``restart``.
 bugfixes:
