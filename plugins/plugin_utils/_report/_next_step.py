@@ -50,7 +50,7 @@ def _choose_step(report: Report) -> NextStep:
     """Return the step for the first condition that holds. The most urgent conditions come first."""
     run, after, findings = report["run"], report["after"], _OpenFindings(report)
     if run.get("plan_moved"):
-        return NextStep("Make a new plan", "ansible-playbook ringrift.p2p.plan")
+        return NextStep("Make a new plan", shlex.join(_command("plan", run)))
     if run.get("other_run"):
         return NextStep(f"Wait for {run['other_run']} to finish, then run this again", rerun_command(run))
     outage = findings.outage()
@@ -58,7 +58,10 @@ def _choose_step(report: Report) -> NextStep:
         return _manual_step(outage)
     if report["reached"]:
         if not after["leader_agreed"] and not run["rollback"]:
-            return NextStep("Repair the other workers, then the voters (see docs/operating.md)", _catalogue.STABILIZE)
+            return NextStep(
+                "Repair the other workers, then the voters (see docs/operating.md)",
+                shlex.join(_command("stabilize", {**run, "limit": ""})),
+            )
         if findings.has("NOT_STARTED"):
             return findings.step_of("NOT_STARTED")
         if after["connected"] < after["expected"]:
@@ -201,9 +204,7 @@ def rerun_command(run: ReportedRun) -> str:
         "rotate": run.get("rotates"),
     }
     playbook = next((playbook for playbook, applies in kinds.items() if applies), "stabilize")
-    arguments = ["ansible-playbook", f"ringrift.p2p.{playbook}"]
-    arguments += ["-l", run["limit"]] if run["limit"] else []
-    arguments += run.get("tag_options", []) if playbook == "stabilize" else []
+    arguments = _command(playbook, run)
     options = {
         "p2p_plan": run.get("plan"),
         "p2p_survivors": run.get("survivors"),
@@ -213,3 +214,10 @@ def rerun_command(run: ReportedRun) -> str:
     for name, value in options.items():
         arguments += ["-e", f"{name}={value}"] if value else []
     return shlex.join(arguments)
+
+
+def _command(playbook: str, run: ReportedRun) -> list[str]:
+    """Return the arguments that run a playbook on the same nodes, and with the same choice of repairs."""
+    arguments = ["ansible-playbook", f"ringrift.p2p.{playbook}"]
+    arguments += ["-l", run["limit"]] if run["limit"] else []
+    return arguments + (run.get("tag_options", []) if playbook in ("stabilize", "plan") else [])

@@ -47,6 +47,18 @@ def test_a_playbook_that_refuses_tags_is_repeated_without_them():
     assert next_command(refused=True, rollback=True, tag_options=["--tags", "locks"]) == f"{PLAYBOOK}rollback"
 
 
+def test_a_new_plan_is_for_the_same_nodes_and_repairs():
+    command = next_command(plan_moved=True, plan="plan.json", limit="vast", tag_options=NO_RESTART)
+    assert command == f"{PLAYBOOK}plan -l vast --skip-tags restart"
+
+
+def test_the_other_workers_get_the_same_repairs():
+    report = cases.healthy()
+    report["run"].update(limit="vast", tag_options=NO_RESTART)
+    report["after"]["leader_agreed"] = False
+    assert _next_step.next_step(report).command == f"{PLAYBOOK}stabilize --skip-tags restart"
+
+
 def test_a_stopped_rotation_is_continued_with_rotate():
     assert unfinished(["an error"], rotates=True).command == f"{PLAYBOOK}rotate"
 
