@@ -57,14 +57,14 @@ def seen_enough(capture):
 
 
 def send_raw(port, request):
-    """The status line's code of an answer to these very bytes, 0 where there is none."""
+    """Send these bytes. Return the status of the response, or the reason why there is none."""
     try:
         with socket.create_connection(("127.0.0.1", port), LIMIT) as connection:
             connection.sendall(request)
             answer = connection.recv(64)
-    except OSError:
-        return 0
-    return int(answer.split(b" ")[1]) if answer.startswith(b"HTTP/") else 0
+    except OSError as error:
+        return repr(error)
+    return int(answer.split(b" ")[1]) if answer.startswith(b"HTTP/") else f"no response: {answer!r}"
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="capturing packets needs root")
