@@ -93,7 +93,8 @@ TEST = Run(
     # The linters use the processor while the tests wait.
     at_a_time=4,
 )
-# The slow unit tests use both cores. The chaos test is last, because its lab stays up for inspection.
+# Some parts run alone. In `voters`, a single slow response of a voter counts as lost quorum, so no other lab may delay
+# it. The slow unit tests use both cores. The chaos test is last, because its lab stays up for inspection.
 TEST_ALL = Run(
     (
         scenario("leader", 12),
@@ -104,7 +105,6 @@ TEST_ALL = Run(
         make("sanity", r"Running sanity test", 20),
         scenario("sources", 3),
         scenario("rotation", 2),
-        scenario("voters", 5),
         scenario("cluster", 12),
         make("matrix-short", r"ansible-core \S+ +passed", 2)._replace(isolated=True),
         scenario("lost_voters", 3),
@@ -115,7 +115,11 @@ TEST_ALL = Run(
         scenario("default", 51),
         *IN_EVERY_RUN,
     ),
-    (make("unit-slow", PASSED, 300)._replace(isolated=True), make("chaos-short", r"Without a majority \| 0 s \|")),
+    (
+        scenario("voters", 5),
+        make("unit-slow", PASSED, 300)._replace(isolated=True),
+        make("chaos-short", r"Without a majority \| 0 s \|"),
+    ),
     150 * 60,
 )
 # The numbers of the labs that are not in use. The last one that was freed is used first.
