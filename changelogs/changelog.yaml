@@ -525,8 +525,8 @@ releases:
         Many messages were reworded; finding codes are unchanged. In ``report.json``,
         a finding may have the new keys ``cause`` and ``problem``, a node the new
         key ``embedded``, and the run the new keys ``rotates`` and ``tag_options``.
-      - Tags - ``stabilize`` accepts ``--tags`` and ``--skip-tags`` with ``locks``,
-        ``seeds``, ``gpu_roles``, ``relays`` and ``restart``.
+      - Tags - ``stabilize``, ``plan`` and ``diagnose`` accept ``--tags`` and ``--skip-tags``
+        with ``locks``, ``seeds``, ``gpu_roles``, ``relays`` and ``restart``.
       release_summary: A repair no longer stops a healthy orchestrator or a job through
         its watchdog. A cluster that is led by an unmanaged machine gets one leader,
         and one command replaces a dead leader. The new playbook ``protect`` lets

@@ -13,6 +13,9 @@
         name: ringrift.p2p.p2p
         tasks_from: preflight
         rolespec_validate: false
+      # As in stabilize.yml, the tags choose the repairs to plan, and skip no task.
+      tags: &repairs
+        - "{{ ['locks', 'seeds', 'gpu_roles', 'relays', 'restart'] | reject('in', ansible_skip_tags | default([])) | list }}"
 
 - name: Observe and diagnose
   hosts: p2p
@@ -26,11 +29,13 @@
         name: ringrift.p2p.p2p
         tasks_from: observe
         rolespec_validate: false
+      tags: *repairs
     - name: Diagnose
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: judge
         rolespec_validate: false
+      tags: *repairs
 
 - name: Report
   hosts: p2p
@@ -44,3 +49,4 @@
         name: ringrift.p2p.p2p
         tasks_from: report
         rolespec_validate: false
+      tags: *repairs

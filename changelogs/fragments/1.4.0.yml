@@ -39,7 +39,8 @@ minor_changes:
     a finding may have the new keys ``cause`` and ``problem``, a node the new key ``embedded``, and the run the new keys ``rotates`` and
     ``tag_options``.
   - >-
-    Tags - ``stabilize`` accepts ``--tags`` and ``--skip-tags`` with ``locks``, ``seeds``, ``gpu_roles``, ``relays`` and ``restart``.
+    Tags - ``stabilize``, ``plan`` and ``diagnose`` accept ``--tags`` and ``--skip-tags`` with ``locks``, ``seeds``, ``gpu_roles``, ``relays`` and
+    ``restart``.
 bugfixes:
   - >-
     Output - after a ``rotate`` that was stopped, ``next`` prints ``rotate`` instead of ``stabilize``.

@@ -49,6 +49,14 @@ def test_the_next_command_of_a_preview_has_the_same_tags(nodes):
     assert "ansible-playbook ringrift.p2p.stabilize --skip-tags locks " in done["output"], done["output"]
 
 
+@pytest.mark.parametrize("playbook", ["plan", "diagnose"])
+@pytest.mark.parametrize("options", ["--tags restart", "--skip-tags locks"])
+def test_a_read_only_playbook_runs_with_tags_and_proposes_the_same_ones(nodes, playbook, options):
+    done = nodes.run("playbook", f"ringrift.p2p.{playbook}", *options.split())
+    assert "RESTART_PENDING" in done["output"], done["output"]
+    assert f"ansible-playbook ringrift.p2p.stabilize {options} " in done["output"], done["output"]
+
+
 def test_other_tags_run_nothing(nodes):
     assert nodes.run("playbook", "ringrift.p2p.stabilize", "--tags", "my_own")["status"] == 0
     assert nodes.remote() == []
