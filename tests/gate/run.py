@@ -32,7 +32,8 @@ FAILURE = re.compile(r"^[│ ]*((?:E  |FAILED |ERROR |fatal: |msg: |stderr: ).+)
 SHOWN_FAILURES = 12
 # Gives a part its own PID namespace.
 ISOLATE = ("unshare", "--pid", "--fork", "--kill-child", "--mount-proc")
-NICE = ("nice", "-n", "19")
+# Beside a busy process, this niceness leaves a quarter of a core. A niceness of 19 leaves 1.5%, which stalls a linter.
+NICE = ("nice", "-n", "5")
 # Tests may be skipped if these tools are missing, because other tests cover the same behaviour.
 MAY_LACK = ("chromium", "ssh-keygen", "Java", "localedef")
 
@@ -49,7 +50,7 @@ class Part(t.NamedTuple):
     proof: str
     least: int = 1
     isolated: bool = False
-    # A part that does not depend on timing runs with the lowest priority.
+    # A part that does not depend on timing runs with a lower priority.
     in_background: bool = False
     # It gets a lab that no other running part uses.
     needs_lab: bool = False

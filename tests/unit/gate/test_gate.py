@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import importlib.util
+import os
 import pathlib
 import subprocess
 import sys
@@ -71,6 +72,16 @@ def test_scenarios_that_run_at_the_same_time_get_different_labs():
             assert (first, second, none) == (["RINGRIFT_LAB=1"], ["RINGRIFT_LAB=2"], [])
         with gate.lab_arguments(scenario) as third:
             assert third == second
+
+
+def test_a_background_part_yields_to_the_tests_but_is_not_starved(tmp_path, monkeypatch):
+    """Linux divides a process's share of a busy core by 1.25 for each step of niceness."""
+    monkeypatch.setattr(gate, "LOGS", tmp_path)
+    part = gate.Part("niceness", (sys.executable, "-c", "import os; print(os.nice(0))"), r"\d", in_background=True)
+    passed, _seconds = gate.run(part)
+    assert passed
+    own = os.nice(0)
+    assert min(own + 1, 19) <= int(gate.log_of(part).read_text(encoding="utf-8")) <= own + 5
 
 
 def test_all_scenarios_are_run_by_test_all():
