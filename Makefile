@@ -129,7 +129,7 @@ images: ## screenshots of the report folders BEFORE (default: the sample) and AF
 bench: setup ## benchmarks, some in the lab (root); an hour, writes docs/measured.md
 	$(BIN)/python tests/bench/run.py
 
-chaos: setup ## faults injected into the lab while it is being stabilised; about two hours, writes docs/measured.md
+chaos: setup ## faults injected into the lab while it is being stabilised; up to two hours, writes docs/measured.md
 	$(LAB) host
 	$(BIN)/python tests/chaos/chaos.py
 
