@@ -38,19 +38,7 @@ class ChangedFile(t.TypedDict):
     action: path_states.ChangeKind
 
 
-class _RequiredResultKeys(t.TypedDict):
-    changed: bool
-    generation: str | None
-    previous: str | None
-    files: list[ChangedFile]
-    done: list[str]
-    daemon_reload: bool
-    diff: list[Diff]
-
-
-class GenerationResult(_RequiredResultKeys, total=False):
-    """The result of the module `node_config`. Most optional keys are only present after a rollback."""
-
+class OptionalResultKeys(t.TypedDict, total=False):
     situation: Situation | None
     # These are the digests of the changed files that a service manager may read (see `service_digests`).
     service_files: dict[str, str]
@@ -60,6 +48,18 @@ class GenerationResult(_RequiredResultKeys, total=False):
     restores: RestoredSettings
     # This is a later run than that of the current files, whose own files were withdrawn.
     reverted_run: str
+
+
+class GenerationResult(OptionalResultKeys):
+    """The result of the module `node_config`. Most optional keys are only present after a rollback."""
+
+    changed: bool
+    generation: str | None
+    previous: str | None
+    files: list[ChangedFile]
+    done: list[str]
+    daemon_reload: bool
+    diff: list[Diff]
 
 
 class Store:

@@ -176,8 +176,8 @@ class Fallback(_FallbackResult):
     reason: str | None
 
 
-class ServiceResult(t.TypedDict):
-    """The result of the module `orchestrator_service`, which documents it."""
+class ServiceResult(t.TypedDict, total=False):
+    """The result of the module `orchestrator_service`, which documents it. On the node, it has all keys."""
 
     changed: bool
     done: list[str]

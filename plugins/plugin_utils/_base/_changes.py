@@ -33,14 +33,17 @@ class TaskFailure(t.NamedTuple):
     command: str | None = None
 
 
-class RunInfo(t.TypedDict):
-    """The identity of a run: who started it, where, when and on which input."""
-
+class RunIdentity(t.TypedDict):
     id: str
     started: str
-    finished: str
     user: str
     controller: str
+
+
+class RunInfo(RunIdentity):
+    """The identity of a run: who started it, where, when and on which input."""
+
+    finished: str
     revision: t.Annotated[str, "digest of the hosts file"]
     limit: str
     check_mode: bool

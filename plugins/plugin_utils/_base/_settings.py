@@ -30,6 +30,7 @@ class PinnedSeed(t.TypedDict, total=False):
     """An entry of `p2p_pinned_seeds`, as the operator wrote it."""
 
     address: str
+    # The host behind the address, if the operator has specified it.
     node: str | None
 
 

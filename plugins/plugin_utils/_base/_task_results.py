@@ -13,19 +13,9 @@ import typing as t
 from ...module_utils._cluster.lease import LeaseAction
 from ...module_utils._cluster.pause import Pause
 from ...module_utils._cluster.view import NodeState
-from ...module_utils._generation import history
-from ...module_utils._generation.restored_state import RestoredSettings
-from ...module_utils._generation.store import ChangedFile
+from ...module_utils._generation.store import ChangedFile, OptionalResultKeys
 from ...module_utils._observation.schema import Observation
-from ...module_utils._service.operation import (
-    Fallback,
-    GuardResult,
-    OrchestratorStatus,
-    ProcessIdentity,
-    RestartStep,
-    RestoredFiles,
-    WatchdogChange,
-)
+from ...module_utils._service.operation import RestartStep, ServiceResult
 
 # The controller adds two steps after a restart: its process has not stayed up, or could not be checked.
 FailedStep = t.Literal[RestartStep, "exit", "confirmation"]
@@ -71,44 +61,19 @@ class HealthResult(TaskResult, total=False):
     nodes: dict[str, NodeState]
 
 
-class RestartResult(TaskResult, total=False):
+class RestartResult(TaskResult, ServiceResult, total=False):
     """The result of `orchestrator_service`."""
 
-    guard: GuardResult
     failed_at: FailedStep
-    touched: bool
-    recovered: bool
-    left: bool
-    left_reason: str | None
-    left_cause: str | None
     failed_cause: str
-    waited: float | None
-    stopped_after: float | None
-    started_after: float | None
-    joined_after: float | None
-    leader: str | None
-    before: OrchestratorStatus | None
-    after: OrchestratorStatus | None
-    process: ProcessIdentity | None
-    watchdogs: list[WatchdogChange]
-    restored: RestoredFiles | None
-    fallback: Fallback | None
 
 
-class ConfigResult(TaskResult, total=False):
+class ConfigResult(TaskResult, OptionalResultKeys, total=False):
     """The result of `node_config`."""
 
     generation: str | None
     previous: str | None
     files: list[ChangedFile]
-    service_files: dict[str, str]
-    situation: history.Situation | None
-    # The oldest and the newest run that a rollback undoes.
-    runs: list[str]
-    written_at: float
-    restores: RestoredSettings
-    # A run that is newer than the current files, and whose own files were withdrawn.
-    reverted_run: str
 
 
 class LeaseResult(TaskResult, total=False):

@@ -27,7 +27,7 @@ from .._hosts_file._values import RELAY_KEYS
 from .._observation import _facts, _presence
 from . import _leader_succession, _reachability, _relays, _seeds, _tailscale_addresses
 from ._reachability import AddressStatus
-from ._types import ClusterPlan, SeedPin
+from ._types import ClusterPlan
 
 DEFAULT_SEEDS_MINIMUM = 3
 # A node keeps its seeds if the live ones among them belong to this many providers.
@@ -49,28 +49,13 @@ class PlanError(ValueError):
 
 
 class PlanOptions(t.TypedDict, total=False):
-    """The options of the plan. `_Settings` describes them, and `validate_options` has the defaults."""
+    """The options of the plan. `validate_options` has the defaults."""
 
     pinned_seeds: t.Sequence[PinnedSeed]
     seeds_minimum: int
     seeds_count: int
-    relay_capacity: int | None
-    add_relays: bool
-    touch: t.Collection[str]
-    away: t.Collection[str]
-    working: t.Collection[str]
-    limited: bool
-    unresponsive: t.Collection[str]
-
-
-class _Settings(t.NamedTuple):
-    """The validated options, with their defaults."""
-
-    pins: list[SeedPin]
-    seeds_minimum: int
-    seeds_count: int
     # How many clients a relay serves.
-    relay_capacity: int
+    relay_capacity: int | None
     add_relays: bool
     # Nodes that the run may change. None means all.
     touch: t.Collection[str] | None
@@ -84,10 +69,10 @@ class _Settings(t.NamedTuple):
     unresponsive: t.Collection[str]
 
 
-def validate_options(settings: PlanOptions) -> _Settings:
+def validate_options(settings: PlanOptions) -> PlanOptions:
     """Validate the options and apply their defaults. Their types are already correct. Raises PlanError."""
     errors: list[str] = []
-    pins: list[SeedPin] = []
+    pins: list[PinnedSeed] = []
     for index, seed in enumerate(settings.get("pinned_seeds") or ()):
         try:
             address = join_host_port(*split_host_port(str(seed.get("address"))))
@@ -105,18 +90,12 @@ def validate_options(settings: PlanOptions) -> _Settings:
             errors.append(f"{name}: expected a whole number from 1 to {maximum}, not {value!r}")
     if errors:
         raise PlanError(errors)
-    return _Settings(
-        pins=pins,
-        seeds_minimum=settings.get("seeds_minimum", min(DEFAULT_SEEDS_MINIMUM, count)),
-        seeds_count=count,
-        relay_capacity=capacity or _relays.DEFAULT_CAPACITY,
-        add_relays=settings.get("add_relays", False),
-        touch=settings.get("touch"),
-        away=frozenset(settings.get("away", ())),
-        working=settings.get("working", ()),
-        limited=settings.get("limited", False),
-        unresponsive=settings.get("unresponsive", ()),
-    )
+    defaults: PlanOptions = {
+        "seeds_minimum": min(DEFAULT_SEEDS_MINIMUM, count),
+        "add_relays": False,
+        "unresponsive": (),
+    }
+    return {**defaults, **settings, "pinned_seeds": pins, "seeds_count": count, "away": {*settings.get("away", ())}}
 
 
 def plan(
@@ -129,7 +108,7 @@ def plan(
 class _Planner:
     """The computation of the plan. Each part uses the parts before it."""
 
-    def __init__(self, cluster: Cluster, observations: t.Mapping[str, Observation], settings: _Settings) -> None:
+    def __init__(self, cluster: Cluster, observations: t.Mapping[str, Observation], settings: PlanOptions) -> None:
         self.cluster, self.settings = cluster, settings
         self.members = {name: host for name, host in cluster["hosts"].items() if host["belongs"]}
         self.declared_coordinators = cluster["declared_coordinators"]
@@ -140,12 +119,13 @@ class _Planner:
         self.current_coordinators = sorted(
             name for name in self.observations if _facts.coordinator_settings(observations[name])
         )
-        self.working = set(settings.working)
-        self.changeable: t.Collection[str] = self.members if settings.touch is None else set(settings.touch)
+        self.working = set(settings.get("working", ()))
+        touch = settings.get("touch")
+        self.changeable: t.Collection[str] = self.members if touch is None else set(touch)
         # A pinned address with a node's name only counts in clusters that have this node.
-        self.pins = [pin for pin in settings.pins if pin["node"] in (None, *cluster["hosts"])]
+        self.pins = [pin for pin in settings["pinned_seeds"] if pin["node"] in (None, *cluster["hosts"])]
         self.reach = _reachability.Reachability(
-            self.members, self.observations, settings.away, self.working, settings.unresponsive
+            self.members, self.observations, settings["away"], self.working, settings["unresponsive"]
         )
         self.ranked = _seeds.ranked_hosts(self.members, self.reach.blocked)
         self.seeds = {
@@ -155,16 +135,15 @@ class _Planner:
                 cluster["hosts"],
                 self.ranked,
                 self.pins,
-                settings.seeds_count,
-                settings.seeds_minimum,
+                settings["seeds_count"],
+                settings["seeds_minimum"],
             )
             for node_class in _reachability.NODE_CLASSES
         }
         self.kept_lists = self._kept_lists()
         may_change = [name for name in self.members if name in self.changeable and not self._keeps_relays(name)]
-        self.relays = _relays.RelayPlan(
-            self.reach, settings.relay_capacity, settings.add_relays, may_change, self.kept_lists
-        )
+        capacity = settings.get("relay_capacity") or _relays.DEFAULT_CAPACITY
+        self.relays = _relays.RelayPlan(self.reach, capacity, settings["add_relays"], may_change, self.kept_lists)
         self.edits = self._edits()
         self.views = _presence.responding_views(self.observations)
         views = (observation["view"] for observation in self.observations.values())
@@ -194,7 +173,7 @@ class _Planner:
 
     def _kept_lists(self) -> dict[str, PeerLists]:
         """Return the seed and relay lists of working nodes that are good enough to keep."""
-        minimum = min(self.settings.seeds_minimum, len(self.members) - 1)
+        minimum = min(self.settings["seeds_minimum"], len(self.members) - 1)
         kept = {}
         for name in sorted(self.working & self.observations.keys()):
             lists = _lists_in_use(self.observations[name])
@@ -205,7 +184,7 @@ class _Planner:
     def _keeps_relays(self, name: str) -> bool:
         """Return whether a node keeps its relays: it works with them, and none has been unreachable for long."""
         relays = set(self.members[name]["relays"])
-        all_available = all(relay in self.working or relay in self.settings.away for relay in relays)
+        all_available = all(relay in self.working or relay in self.settings["away"] for relay in relays)
         are_usable = all_available and not relays.isdisjoint(self.working)
         return name in self.working and len(relays) > 1 and are_usable
 
@@ -231,7 +210,7 @@ class _Planner:
             self.cluster["gpu_edits"],
             self.relays.edits(),
             {name: {"nat_blocked": True} for name in blocked if not hosts[name]["nat_blocked"]},
-            {name: {"relay_capable": True} for name in self.relays.added if self.settings.add_relays},
+            {name: {"relay_capable": True} for name in self.relays.added if self.settings["add_relays"]},
             _tailscale_addresses.missing_address_edits(hosts, self.observations),
         ]
         for correction in corrections:
@@ -290,7 +269,11 @@ class _Planner:
             leads = not self.is_upstream or self._can_lead(preferred) or self._may_lead_now(preferred)
             return [preferred] if leads else self.current_coordinators or [preferred]
         unobserved = self._unobserved_leader() if self.is_upstream else None
-        if self.is_upstream and not {*self.current_coordinators} & {*voters} and (unobserved or self.settings.limited):
+        if (
+            self.is_upstream
+            and not {*self.current_coordinators} & {*voters}
+            and (unobserved or self.settings.get("limited"))
+        ):
             # The coordinator may be a node that could not be observed. With a new one, there would be two leaders.
             return [unobserved] if unobserved else []
         return voters
@@ -335,7 +318,6 @@ class _Planner:
         assigned = self.relays.assignments.get(name, [])
         relay_peers = self.relays.addresses(name)
         voters, entry = self.cluster["voters"], host["entry"] | self.edits.get(name, {})
-        advertised = self._advertised(host, entry, self._coordinators_for(name))
         return {
             "class": node_class,
             "peers": self._peers(name, host, relay_peers),
@@ -343,14 +325,11 @@ class _Planner:
             "relays": list(assigned),
             "force_relay": bool(assigned),
             "nat_blocked": name in self.reach.blocked or host["gateway_only"],
-            "prefer_public": advertised["prefer_public"],
-            "advertise_host": advertised["advertise_host"],
-            "advertise_port": advertised["advertise_port"],
+            **self._advertised(host, entry, self._coordinators_for(name)),
             "coordinator": name == self.coordinator,
             "voters": voters if name in voters or name == self.coordinator else [],
             "kept": self.kept_lists.get(name),
             "seeds_refused": self.seeds[node_class].refused,
-            "hosts_digest": advertised["hosts_digest"],
             "before_overlay": self._before_tailscale(host, entry, self._coordinators_for(name)),
             "before_failover": self._before_failover(host, entry),
             "without_raft": False,
@@ -425,7 +404,7 @@ class _Planner:
         other_seeds = [
             address for address in peers if address not in relay_peers and self.reach.owner(address) not in assigned
         ]
-        return (relay_peers + other_seeds)[: self.settings.seeds_count]
+        return (relay_peers + other_seeds)[: self.settings["seeds_count"]]
 
     def _hosts_digest(self, entry: t.Mapping[str, object], coordinators: list[str]) -> str:
         """Return the digest of the parts of the hosts file that matter to the node's process."""

@@ -14,9 +14,10 @@ from ...module_utils._node.address import is_tailscale
 from .._base import _text
 from .._base._host import Host, ProviderName
 from .._base._node_plan import NodeClass
+from .._base._settings import PinnedSeed
 from . import _reachability
 from ._reachability import AddressStatus
-from ._types import ExcludedSeed, ExclusionCause, SeedPin, Seeds
+from ._types import ExcludedSeed, ExclusionCause, Seeds
 
 # The orchestrator tries at most this many addresses in a round.
 MAX_SEEDS = 6
@@ -69,7 +70,7 @@ class SeedPlan:
         reach: _reachability.Reachability,
         all_hosts: t.Mapping[str, Host],
         ranked: t.Sequence[Host],
-        pins: t.Sequence[SeedPin],
+        pins: t.Sequence[PinnedSeed],
         count: int,
         minimum: int,
     ) -> None:
@@ -114,7 +115,7 @@ class SeedPlan:
     def _leave_out(self, address: str, cause: ExclusionCause, reason: str, tried_by: t.Sequence[str] = ()) -> None:
         self.left_out.append({"address": address, "cause": cause, "reason": reason, "tried_by": list(tried_by)})
 
-    def _usable_pin(self, pin: SeedPin, all_hosts: t.Mapping[str, Host]) -> list[Seed]:
+    def _usable_pin(self, pin: PinnedSeed, all_hosts: t.Mapping[str, Host]) -> list[Seed]:
         """Return the pinned seed in a list, which is empty if the seed can't be used."""
         address = pin["address"]
         node = self._reach.owner(address) or pin["node"]
@@ -209,7 +210,7 @@ def ranked_hosts(hosts: t.Mapping[str, Host], blocked: t.Container[str]) -> list
     return sorted((host for host in hosts.values() if unfit_reason(host, blocked) is None), key=rank)
 
 
-def addresses_to_probe(ranked: t.Sequence[Host], pins: t.Sequence[SeedPin]) -> list[str]:
+def addresses_to_probe(ranked: t.Sequence[Host], pins: t.Sequence[PinnedSeed]) -> list[str]:
     """Return the addresses that every node probes before seeds are written: the pinned ones and the best hosts'."""
     chosen: list[Host] = []
     for host in ranked:

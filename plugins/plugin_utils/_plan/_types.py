@@ -13,14 +13,6 @@ from .._hosts_file._hosts_edit import Edits
 ExclusionCause = t.Literal["unreached", "not_member", "unfit", "overlay_only", "surplus"]
 
 
-class SeedPin(t.TypedDict):
-    """A seed that the operator has set in `p2p_pinned_seeds`."""
-
-    address: str
-    # The host behind the address, if the operator has specified it.
-    node: str | None
-
-
 class ExcludedSeed(t.TypedDict):
     """An address that can't be a seed."""
 

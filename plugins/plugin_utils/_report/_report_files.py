@@ -15,7 +15,7 @@ from ...module_utils._node import files, formats
 from .._base import _changes
 from .._base._settings import ReportSettings
 from . import _headline, _history, _next_step, _page, _report, _screen
-from ._types import EarlierReport, EarlierRun, HostsFileBackup, Report, SavedPlan
+from ._types import EarlierReport, HostsFileBackup, Report, ReportedRun, SavedPlan
 
 # How many folders to try, because the newest ones may belong to unfinished runs.
 MAX_FOLDERS_TRIED = 10
@@ -109,7 +109,7 @@ def runs_with_changes(directory: str, before: str, run: str = "") -> list[Changi
             "id": info["id"],
             "rollback": bool(info.get("rollback")),
             "nodes": nodes,
-            "hosts_file": info.get("hosts_file"),
+            "hosts_file": t.cast("HostsFileBackup | None", info.get("hosts_file")),
             "kind": _kind_of(info),
             "reverted": [name for name in written if name not in nodes],
             "undoes": info.get("undoes", ""),
@@ -119,7 +119,7 @@ def runs_with_changes(directory: str, before: str, run: str = "") -> list[Changi
     return runs
 
 
-def _kind_of(run: EarlierRun) -> str:
+def _kind_of(run: ReportedRun) -> str:
     """Return what a run was for. Earlier releases only recorded the playbook and its options."""
     kinds = {
         "change of leader": run.get("leader"),

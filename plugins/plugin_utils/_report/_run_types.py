@@ -13,6 +13,7 @@ from ...module_utils._generation.restored_state import HostsFileRequest
 from ...module_utils._generation.store import WritableBy
 from ...module_utils._generation.untested import UntestedOptions
 from ...module_utils._service.operation import ServiceControl
+from .._base._changes import RunIdentity
 from .._base._host import HostSummary
 from .._base._node_plan import NodePlan
 from .._base._settings import Settings
@@ -49,13 +50,6 @@ class ProbePlan(t.TypedDict):
     others: dict[str, list[str]]
     askers: list[str]
     in_maintenance: list[str]
-
-
-class RunIdentity(t.TypedDict):
-    id: str
-    started: str
-    user: str
-    controller: str
 
 
 class RunSetup(ProbePlan):
@@ -296,10 +290,7 @@ class OptionalPart(t.TypedDict, total=False):
     plan_lines: list[str]
 
 
-class RunPlan(VotersPart, WorkPart, HostsFilePart, LeaderPart, OptionalPart):
-    """The result of evaluating the whole cluster: the findings, and the work that a run does about them."""
-
-    before: DiagnosisSummary
+class RequiredPart(VotersPart, WorkPart, LeaderPart):
     # The digest of the hosts file.
     digest: str
     cluster: ClusterSummary
@@ -321,6 +312,12 @@ class RunPlan(VotersPart, WorkPart, HostsFilePart, LeaderPart, OptionalPart):
     nodes: dict[str, NodeWork]
     # Whether there has to be an agreed leader after each restart.
     expects_leader: bool
+
+
+class RunPlan(RequiredPart, HostsFilePart, OptionalPart):
+    """The result of evaluating the whole cluster: the findings, and the work that a run does about them."""
+
+    before: DiagnosisSummary
 
 
 class RestartRecord(t.TypedDict):

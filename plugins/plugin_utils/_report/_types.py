@@ -289,43 +289,5 @@ class HostsFileBackup(t.TypedDict):
     digest: str
 
 
-class EarlierRecord(t.TypedDict, total=False):
-    since: str
-    first_seen: str
-    present: bool
-
-
-class EarlierHistory(t.TypedDict, total=False):
-    findings: dict[str, EarlierRecord]
-    activity: object
-
-
-class EarlierSnapshot(t.TypedDict, total=False):
-    nodes: dict[str, NodeSummary]
-    findings: list[ReportedFinding]
-
-
-class EarlierRun(t.TypedDict, total=False):
-    id: str
-    finished: str
-    check_mode: bool
-    rollback: bool
-    diagnose_only: bool
-    hosts_file: HostsFileBackup | None
-    lasting: list[str]
-    kind: str
-    undoes: str
-    leader: str
-    protects: bool
-    recovers: bool
-    rotates: bool
-
-
-class EarlierReport(t.TypedDict, total=False):
-    """The parts of an earlier `report.json` that runs read. Any release may have written it, so all are optional."""
-
-    run: EarlierRun
-    after: EarlierSnapshot
-    changes: dict[str, list[str]]
-    restarts: list[ReportedRestart]
-    history: EarlierHistory
+# An earlier `report.json`. Any release may have written it, so its readers must treat all keys as optional.
+EarlierReport = Report

@@ -18,7 +18,7 @@ from .._findings._catalogue import Trait
 from .._node_files import _cluster_secrets, _firewall
 from .._observation import _facts, _failure_detector, _status
 from .._plan import _wave_order
-from .._report._run_types import HostsFilePart, LeaderPart, OptionalPart, RunPlan, VotersPart, WorkPart
+from .._report._run_types import HostsFilePart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
 from .._report._types import SavedPlan
 from . import _housekeeping, _inputs, _leader_change, _leader_rollback, _node_work, _work_limits
 from ._chosen_work import ChosenWork
@@ -228,24 +228,4 @@ def failed_run_plan(
             name: {"connected": statuses[name] == "ok", "status": statuses[name], "findings": []} for name in expected
         },
     }
-    no_options: OptionalPart = {}
-    return {
-        **no_options,
-        **empty_record(LeaderPart),
-        **empty_record(VotersPart),
-        **empty_record(WorkPart),
-        **_no_file_changes(),
-        "before": summarize(diagnosis),
-        "digest": "",
-        "cluster": {"hosts": {}, "voters": []},
-        "plan": {"relays": {"assignments": {}}},
-        "is_degraded": False,
-        "act": False,
-        "has_quorum": False,
-        "confirmed_firewalls": {},
-        "refused": {},
-        "outdated_nodes": [],
-        "makes_secrets": False,
-        "nodes": {},
-        "expects_leader": False,
-    }
+    return {**OptionalPart(), **empty_record(RequiredPart), **_no_file_changes(), "before": summarize(diagnosis)}
