@@ -8,6 +8,7 @@ This module is pure, except that it reads the collection's roles.
 
 from __future__ import annotations
 
+import dataclasses
 import functools
 import json
 import typing as t
@@ -61,36 +62,31 @@ IDENTITY_PREFIX, CONTAINER_IDENTITY_PREFIX = "4-", "5-"
 RELEASE_ERRORS = (_bundle.BundleError, _source_tree.SourceError)
 
 
+@dataclasses.dataclass(eq=False, repr=False)
 class DesiredNode:
     """The desired state of a node with RingRift's orchestrator. `_node_kinds` lists the other kinds."""
+
+    name: str
+    settings: NodeSettings
+    # Its part of the cluster plan.
+    plan: NodePlan
+    observation: Observation
+    hosts_content: str
+    # The release that `_source_release` has made if `source` is `git` or `local`.
+    deployment: PackedRelease | None = None
+    # All files are written, even if those on the node could be kept.
+    rewrite: bool = False
 
     embedded = False
     # The file with the managed variables.
     variables_path = original_command.SETTINGS
 
-    def __init__(
-        self,
-        name: str,
-        settings: NodeSettings,
-        plan: NodePlan,
-        observation: Observation,
-        hosts_content: str,
-        deployment: PackedRelease | None = None,
-        rewrite: bool = False,
-    ) -> None:
-        """Prepare the node.
-
-        `plan` is its part of the cluster plan. `deployment` is the release that `_source_release` has made if `source`
-        is `git` or `local`. With `rewrite`, all files are written, even if those on the node could be kept.
-        """
-        self.name, self.plan, self.observation = name, plan, observation
-        self.hosts_content, self.rewrite = hosts_content, rewrite
+    def __post_init__(self) -> None:
+        settings, observation = self.settings, self.observation
         node_python = observation["python"]
-        if rewrite and settings["python"] == node_python["in_use"]:
+        if self.rewrite and settings["python"] == node_python["in_use"]:
             # New files use the stable path of the interpreter, instead of the one in the old files.
-            settings = t.cast(NodeSettings, {**settings, "python": node_python["executable"]})
-        self.settings = settings
-        self.deployment = deployment
+            settings = self.settings = t.cast(NodeSettings, {**settings, "python": node_python["executable"]})
         self.software = observation["orchestrator"]
         self.systemd = settings["service_manager"] == "systemd"
         self.identity_prefix = IDENTITY_PREFIX if self.systemd else CONTAINER_IDENTITY_PREFIX
@@ -291,11 +287,14 @@ class DesiredNode:
         return {_paths.TOKEN: self.settings["cluster_token"]}
 
     def _rendered(self) -> list[FileEntry]:
+        return _rendering.files(self._layout(), self.observation)
+
+    def _layout(self) -> _rendering.Layout:
         start, environment, command = self.start(), self.environment(), None
         if not self.embedded:
             overridden = sorted({*managed_options.option_names(start["arguments"]), *environment})
             command = _original_command.command(self.settings, self.observation, self.original_startup, overridden)
-        layout = _rendering.Layout(
+        return _rendering.Layout(
             name=self.name,
             settings=self.settings,
             plan=self.plan,
@@ -313,7 +312,6 @@ class DesiredNode:
             has_keeper=self.has_keeper,
             has_firewall=self.has_firewall,
         )
-        return _rendering.files(layout, self.observation)
 
     def _links(self) -> list[FileEntry]:
         unit = _drop_in.persistent_unit(self.observation) if self.keeps_unit else None
@@ -383,7 +381,7 @@ class DesiredNode:
     def files_are_current(self) -> bool:
         """Whether the files on the node can be kept, because they have the desired effect and are unmodified."""
         return self._has_desired_effect() or any(
-            self._with_plan({**self.plan, **before})._has_desired_effect()
+            dataclasses.replace(self, plan={**self.plan, **before}, rewrite=False)._has_desired_effect()
             for before in (*self.plan["before_overlay"], *self.plan["before_failover"])
         )
 
@@ -404,17 +402,7 @@ class DesiredNode:
             return False
         if release and release != self.software["release"]:
             return False
-        desired = _earlier_release.DesiredProcess(
-            name=self.name,
-            settings=self.settings,
-            plan=self.plan,
-            arguments=self.start()["arguments"],
-            secrets=self.secrets(),
-            embedded=self.embedded,
-            has_firewall=self.has_firewall,
-            has_secret_variables=bool(self.secret_environment),
-        )
-        return not _earlier_release.differences(desired, self.observation)
+        return not _earlier_release.differences(self._layout(), self.secrets(), self.observation)
 
     def _files_changed(self, written: t.Mapping[str, str | None]) -> bool:
         """Return whether files differ from what was `written`, or have modes that are too permissive."""
@@ -505,12 +493,7 @@ class DesiredNode:
 
     def rewritten(self, plan: NodePlan) -> DesiredNode:
         """Return a copy with this plan that writes all files, for a node that is restarted anyway."""
-        return self._with_plan({**plan, "coordinator": self.plan["coordinator"]}, rewrite=True)
-
-    def _with_plan(self, plan: NodePlan, rewrite: bool = False) -> DesiredNode:
-        return type(self)(
-            self.name, self.settings, plan, self.observation, self.hosts_content, self.deployment, rewrite
-        )
+        return dataclasses.replace(self, plan={**plan, "coordinator": self.plan["coordinator"]}, rewrite=True)
 
     @functools.cached_property
     def generation(self) -> Generation:

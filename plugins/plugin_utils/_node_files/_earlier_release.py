@@ -9,39 +9,22 @@ the hosts file and the plan require. Everything else is kept until the node is r
 
 from __future__ import annotations
 
-import typing as t
-
 from ...module_utils._generation import entries
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node import firewall
 from ...module_utils._observation.schema import Observation
 from ...module_utils._starts import invocation, managed_options
 from ...module_utils._starts.environment_files import is_true
-from .._base._node_plan import NodePlan
 from .._observation import _failure_detector
 from .._observation._facts import file_digest, has_file, process_age, reported_voters
 from . import _original_startup, _paths, _requested_options, _saved_command
-from ._types import NodeSettings
+from ._rendering import Layout
 
 # These options must always match. The others only matter if the operator has changed them, because earlier releases had
 # different defaults.
 ALWAYS_COMPARED = ("node_id", "port", "source")
 # A process that has run for this many seconds has survived its start.
 STARTUP_SECONDS = 60.0
-
-
-class DesiredProcess(t.NamedTuple):
-    """What the running process is compared with."""
-
-    name: str
-    settings: NodeSettings
-    plan: NodePlan
-    # The arguments that the start script adds, and the files that hold secrets.
-    arguments: list[str]
-    secrets: list[FileEntry]
-    embedded: bool
-    has_firewall: bool
-    has_secret_variables: bool
 
 
 def runs_with(generation: str | None, observation: Observation) -> bool:
@@ -52,18 +35,18 @@ def runs_with(generation: str | None, observation: Observation) -> bool:
     return observation["running"]["generation"] == generation and not has_crashed
 
 
-def differences(desired: DesiredProcess, observation: Observation) -> list[str]:
-    """Return the options in which the running process differs from the desired state."""
+def differences(desired: Layout, secrets: list[FileEntry], observation: Observation) -> list[str]:
+    """Return the options in which the running process differs from the desired files and `secrets`."""
     relevant = {*desired.settings["asked"], *ALWAYS_COMPARED}
     startup_options = [
         name for name, differs in _startup_differences(desired, observation).items() if differs and name in relevant
     ]
     return startup_options + [
-        name for name, differs in _configuration_differences(desired, observation).items() if differs
+        name for name, differs in _configuration_differences(desired, secrets, observation).items() if differs
     ]
 
 
-def _startup_differences(desired: DesiredProcess, observation: Observation) -> dict[str, bool]:
+def _startup_differences(desired: Layout, observation: Observation) -> dict[str, bool]:
     """Return for each option that affects how the process is started whether it differs."""
     settings, running, unit = desired.settings, observation["running"], observation["written"]["unit"]
     options = invocation.parse_options(running["argv"])
@@ -96,7 +79,7 @@ def _written_files(observation: Observation) -> list[str]:
     return [path for path, digest in observation["written"]["files"].items() if digest]
 
 
-def _has_removed_arguments(desired: DesiredProcess, observation: Observation) -> bool:
+def _has_removed_arguments(desired: Layout, observation: Observation) -> bool:
     """Return whether the process has an extra argument that the operator has removed since."""
     parts = _saved_command.running_parts(observation)
     planned = {*managed_options.PLANNED_OPTIONS, _original_startup.ADVERTISE_PORT, "--no-zombie-check"}
@@ -108,18 +91,18 @@ def _has_removed_arguments(desired: DesiredProcess, observation: Observation) ->
     )
 
 
-def _advertised_port_differs(desired: DesiredProcess, observation: Observation) -> bool:
+def _advertised_port_differs(desired: Layout, observation: Observation) -> bool:
     """Return whether the port that the collection advertises for the process has been changed, added or removed."""
     running = observation["running"]
     current, planned = (
         [word for word in map(str, words) if word.startswith(f"{_original_startup.ADVERTISE_PORT}=")]
-        for words in (running["argv"], desired.arguments)
+        for words in (running["argv"], desired.start["arguments"])
     )
     # The first releases, whose generations have no prefix, did not always pass the port. That alone is not a change.
     return current != planned and bool(current or "-" in (running["generation"] or ""))
 
 
-def _configuration_differences(desired: DesiredProcess, observation: Observation) -> dict[str, bool]:
+def _configuration_differences(desired: Layout, secrets: list[FileEntry], observation: Observation) -> dict[str, bool]:
     """Return for each of the process's arguments, variables and files whether it differs."""
     settings = desired.settings
     running = observation["running"]
@@ -139,7 +122,7 @@ def _configuration_differences(desired: DesiredProcess, observation: Observation
         "firewall": desired.has_firewall != has_file(observation, firewall.RULES_FILE),
         "secrets": any(
             file_digest(observation, entry["path"]) != entries.digest(entries.content_of(entry))
-            for entry in desired.secrets
+            for entry in secrets
             # The first release did not keep secret variables in a separate file.
             if "secret" in entry or (entry["environment"] and has_file(observation, entry["path"]))
         ),

@@ -7,13 +7,11 @@ from __future__ import annotations
 
 import functools
 
-from ...module_utils._observation.schema import Observation
+from ...module_utils._node.records import empty_record
 from ...module_utils._release.installed import SCRIPT
-from .._base._node_plan import NodePlan
 from .._observation._facts import file_digest
 from . import _bundle, _desired_state, _original_startup, _paths, _rendering
-from ._source_tree import PackedRelease
-from ._types import NodeSettings, ProcessDependencies, ReleaseArguments, StartOptions
+from ._types import OriginalStartupSummary, ProcessDependencies, ReleaseArguments, StartOptions
 
 # Most nodes have the same Python and machine.
 _plan_bundle = functools.lru_cache(maxsize=None)(_bundle.plan)
@@ -25,22 +23,12 @@ class EmbeddedNode(_desired_state.DesiredNode):
     embedded = True
     variables_path = _paths.NODE_CONF
 
-    def __init__(
-        self,
-        name: str,
-        settings: NodeSettings,
-        plan: NodePlan,
-        observation: Observation,
-        hosts_content: str,
-        deployment: PackedRelease | None = None,
-        rewrite: bool = False,
-    ) -> None:
-        """Prepare the node. The parameters are those of `DesiredNode`."""
-        super().__init__(name, settings, plan, observation, hosts_content, deployment, rewrite)
-        self.bundled = _plan_bundle("embedded", observation["python"]["version"], observation["machine"])
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        self.bundled = _plan_bundle("embedded", self.observation["python"]["version"], self.observation["machine"])
         # systemd reads the secret variables as root.
-        self.secret_owner = "root" if self.systemd else settings["user"]
-        self.original_startup = _original_startup.empty_startup()
+        self.secret_owner = "root" if self.systemd else self.settings["user"]
+        self.original_startup = empty_record(OriginalStartupSummary)
 
     def start(self) -> StartOptions:
         """Return the folder, script and arguments with which the installed release starts."""

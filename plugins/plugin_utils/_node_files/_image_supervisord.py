@@ -15,10 +15,8 @@ import shlex
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._observation.schema import Observation, StartMechanism
 from ...module_utils._service.operation import ServiceControl
-from .._base._node_plan import NodePlan
 from . import _desired_state, _paths
-from ._source_tree import PackedRelease
-from ._types import Generation, NodeSettings
+from ._types import Generation
 
 _ENABLED_PROGRAM = """\
 [program:{name}]
@@ -46,26 +44,16 @@ def programs(observation: Observation) -> list[StartMechanism]:
 class ImageNode(_desired_state.DesiredNode):
     """The desired state of a node whose orchestrator is a program of its image's supervisord."""
 
-    def __init__(
-        self,
-        name: str,
-        settings: NodeSettings,
-        plan: NodePlan,
-        observation: Observation,
-        hosts_content: str,
-        deployment: PackedRelease | None = None,
-        rewrite: bool = False,
-    ) -> None:
-        """Prepare the node. The parameters are those of `DesiredNode`."""
+    def __post_init__(self) -> None:
         # If an earlier release has replaced the program with a managed startup, it stays replaced.
         is_replaced = any(
             mechanism["location"] in (_paths.SUPERVISORD, _paths.ON_START) and mechanism["active"]
-            for mechanism in observation["start_mechanisms"]
+            for mechanism in self.observation["start_mechanisms"]
         )
         self.uses_program = not self.embedded and not is_replaced
         if self.uses_program:
-            settings = {**settings, "on_start_hooks": []}
-        super().__init__(name, settings, plan, observation, hosts_content, deployment, rewrite)
+            self.settings = {**self.settings, "on_start_hooks": []}
+        super().__post_init__()
 
     def service(self) -> ServiceControl:
         """Return how the service is controlled, which is through the image's supervisord if its program is used."""

@@ -116,7 +116,7 @@ def arguments(
         _NO_ZOMBIE_CHECK,
         *([_original_startup.ADVERTISE_PORT] if _saved_command.has_saved_port(observation) else []),
     }
-    options = {*original["options"] - managed_options, *(str(word).partition("=")[0] for word in extra_args)}
+    options = {*set(original["options"]) - managed_options, *(str(word).partition("=")[0] for word in extra_args)}
     return [*_original_startup.planned_arguments(options, advertise_port, can_check), *extra_args]
 
 

@@ -51,25 +51,13 @@ def read_original_startup(observation: Observation) -> OriginalStartupSummary:
     return {
         "environment": dict(environment),
         # The port that the collection adds is a single argument; see `planned_arguments`.
-        "options": {
+        "options": [
             argument.partition("=")[0] for argument in arguments if not argument.startswith(f"{ADVERTISE_PORT}=")
-        },
+        ],
         "user": current["user"],
         "directory": current["directory"],
         "ringrift_path": current["ringrift_path"],
         "unit_settings": _unit_settings(primary) if primary else [],
-    }
-
-
-def empty_startup() -> OriginalStartupSummary:
-    """Return the startup configuration of a node that keeps nothing of what ran there before."""
-    return {
-        "environment": {},
-        "options": set(),
-        "user": None,
-        "directory": None,
-        "ringrift_path": None,
-        "unit_settings": [],
     }
 
 

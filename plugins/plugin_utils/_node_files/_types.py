@@ -37,7 +37,7 @@ class OriginalStartupSummary(t.TypedDict):
     """The parts of a node's original startup that affect what is added. The command itself stays on the node."""
 
     environment: dict[str, str]
-    options: set[str]
+    options: list[str]
     user: str | None
     directory: str | None
     ringrift_path: str | None
