@@ -94,7 +94,10 @@ class ActionModule(_task_context.ControllerAction):
         survivors = judgement["voters"] if backup else setup["settings"]["p2p_survivors"]
         options, secret_options = _task_context.typed_options()
         return {
-            **setup["run"],
+            "id": setup["run"]["id"],
+            "started": setup["run"]["started"],
+            "user": setup["run"]["user"],
+            "controller": setup["run"]["controller"],
             "finished": datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
             "revision": judgement["digest"],
             "limit": str(task_vars.get("ansible_limit") or ""),

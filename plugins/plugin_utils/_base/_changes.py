@@ -33,17 +33,14 @@ class TaskFailure(t.NamedTuple):
     command: str | None = None
 
 
-class RunIdentity(t.TypedDict):
-    id: str
-    started: str
-    user: str
-    controller: str
-
-
-class RunInfo(RunIdentity):
+class RunInfo(t.TypedDict):
     """The identity of a run: who started it, where, when and on which input."""
 
+    id: str
+    started: str
     finished: str
+    user: str
+    controller: str
     revision: t.Annotated[str, "digest of the hosts file"]
     limit: str
     check_mode: bool

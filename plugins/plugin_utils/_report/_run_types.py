@@ -13,7 +13,6 @@ from ...module_utils._generation.restored_state import HostsFileRequest
 from ...module_utils._generation.store import WritableBy
 from ...module_utils._generation.untested import UntestedOptions
 from ...module_utils._service.operation import ServiceControl
-from .._base._changes import RunIdentity
 from .._base._host import HostSummary
 from .._base._node_plan import NodePlan
 from .._base._settings import Settings
@@ -50,6 +49,13 @@ class ProbePlan(t.TypedDict):
     others: dict[str, list[str]]
     askers: list[str]
     in_maintenance: list[str]
+
+
+class RunIdentity(t.TypedDict):
+    id: str
+    started: str
+    user: str
+    controller: str
 
 
 class RunSetup(ProbePlan):
