@@ -29,6 +29,13 @@ attributes:
     platforms: posix
 """
 
+    LINUX = r"""
+options: {}
+attributes:
+  platform:
+    platforms: linux
+"""
+
     INFO_MODULE = r"""
 options: {}
 attributes:

@@ -14,10 +14,8 @@ description:
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
+  - ringrift.p2p.attributes.linux
   - ringrift.p2p.attributes
-attributes:
-  platform:
-    platforms: linux
 notes:
   - When to use it. Never directly; the playbooks call it.
   - What it may destroy. Nothing; it only reads.

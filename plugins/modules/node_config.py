@@ -26,13 +26,8 @@ author:
 extends_documentation_fragment:
   - ringrift.p2p.attributes
 attributes:
-  check_mode:
-    support: full
   diff_mode:
-    support: full
     details: The content of secrets is left out, and values of other files that look like secrets are masked.
-  idempotent:
-    support: full
 notes:
   - When to use it. To write files that belong together, so that they can be rolled back together. Usually the role
     P(ringrift.p2p.orchestrator#role) does that.

@@ -26,7 +26,6 @@ extends_documentation_fragment:
   - ringrift.p2p.attributes
 attributes:
   check_mode:
-    support: full
     details: Nothing is collected.
   diff_mode:
     support: none

@@ -23,13 +23,10 @@ extends_documentation_fragment:
   - ringrift.p2p.attributes
 attributes:
   check_mode:
-    support: full
     details: Returns the release, but builds no archive.
   diff_mode:
     support: N/A
     details: The archive only contains copies of files.
-  idempotent:
-    support: full
 notes:
   - When to use it. To build the archive before a run, for example because the controller will be offline then.
   - What it may destroy. Nothing; it only adds files to its cache on the controller.

@@ -23,17 +23,11 @@ extends_documentation_fragment:
   - ringrift.p2p.attributes
 attributes:
   check_mode:
-    support: full
     details:
       - The commit is fetched into a temporary folder, not into the repository.
   diff_mode:
-    support: full
     details:
       - Shows the old and the new revision, and the number of commits between them.
-  idempotent:
-    support: full
-  platform:
-    platforms: posix
 notes:
   - When to use it. Before you update a node's code. Usually the role P(ringrift.p2p.orchestrator#role) does that, with
     C(orchestrator_update).

@@ -19,10 +19,8 @@ description:
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
+  - ringrift.p2p.attributes.linux
   - ringrift.p2p.attributes
-attributes:
-  platform:
-    platforms: linux
 notes:
   - When to use it. If more than one orchestrator runs on a node. The module doesn't ask the other voters, so first make
     sure that the cluster can do without the node.

@@ -35,11 +35,8 @@ extends_documentation_fragment:
   - ringrift.p2p.attributes
 attributes:
   check_mode:
-    support: full
     details: The other voters are asked in check mode too. Nothing changes on the node, and the task doesn't wait for
       jobs. Voters in O(foreseen) count as alive.
-  diff_mode:
-    support: full
   idempotent:
     support: partial
     details: O(state=restarted) always restarts. Use O(state=started) with O(expected_generation) to restart only if the

@@ -18,12 +18,11 @@ description:
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
+  - ringrift.p2p.attributes.linux
   - ringrift.p2p.attributes
 attributes:
   diff_mode:
     support: none
-  platform:
-    platforms: linux
 notes:
   - When to use it. Never directly; C(ringrift.p2p.protect) calls it.
   - What it may destroy. Nothing. Later, the watcher kills an orchestrator that has not responded for minutes.

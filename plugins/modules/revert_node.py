@@ -13,10 +13,8 @@ description:
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
+  - ringrift.p2p.attributes.linux
   - ringrift.p2p.attributes
-attributes:
-  platform:
-    platforms: linux
 notes:
   - When to use it. Never directly; the playbooks call it.
   - What it may destroy. The same as M(ringrift.p2p.restart_node).

@@ -26,10 +26,8 @@ description:
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
+  - ringrift.p2p.attributes.linux
   - ringrift.p2p.attributes
-attributes:
-  platform:
-    platforms: linux
 notes:
   - When to use it. To keep cron jobs, watchdogs and supervisors from restarting an orchestrator, while you work on a
     node (V(paused)) or permanently (V(disabled)).

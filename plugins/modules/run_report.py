@@ -30,7 +30,6 @@ extends_documentation_fragment:
   - ringrift.p2p.attributes
 attributes:
   check_mode:
-    support: full
     details: Only the report is written. It says that it is from check mode.
   diff_mode:
     support: none

@@ -20,10 +20,8 @@ description:
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
+  - ringrift.p2p.attributes.linux
   - ringrift.p2p.attributes
-attributes:
-  platform:
-    platforms: linux
 notes:
   - When to use it. If an orchestrator doesn't start because of an old lock.
   - What it may destroy. Nothing; old files are kept in O(quarantine_dir). But with O(accept_foreign), it may free the

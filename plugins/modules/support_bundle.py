@@ -23,12 +23,8 @@ description:
 extends_documentation_fragment:
   - ringrift.p2p.attributes
 attributes:
-  check_mode:
-    support: full
   diff_mode:
     support: none
-  idempotent:
-    support: full
 notes:
   - When to use it. To send the files of a run to somebody who is helping you debug it.
   - What it may destroy. An earlier archive of the same run.
