@@ -39,7 +39,7 @@ class ActionModule(_task_context.RunAction):
 
     def _needs_notify_option(self, task_vars: Variables) -> bool:
         """Return whether the check must be told to use the webhook file. Raises ValueError if it could alert nobody."""
-        typed = {"p2p_notify", "p2p_heartbeat_url"} & _command_line.typed_variables()
+        typed = {"p2p_notify", "p2p_heartbeat_url"} & _command_line.typed_variables().keys()
         if typed and (task_vars.get("p2p_heartbeat_url") or "://" in str(task_vars.get("p2p_notify"))):
             raise ValueError(
                 f"A URL must not be part of a scheduled command. Set {' and '.join(sorted(typed))} in group_vars."

@@ -28,6 +28,7 @@ from ..plugin_utils._run import (
     _waves,
 )
 from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
 
 
 class ActionModule(_task_context.RunAction):
@@ -53,7 +54,7 @@ class ActionModule(_task_context.RunAction):
         )
         return {"changed": False, **decisions[arguments["what"]]()}
 
-    def _unheard(self, state: RunState, task_vars: Variables) -> ActionResult:
+    def _unheard(self, state: RunState, task_vars: Variables) -> FollowUpChecks:
         """Decide which follow-up checks are needed after the nodes have been checked."""
         setup, observed = state.setup, self._observed(state)
         views = self._views(setup, observed)
@@ -75,7 +76,7 @@ class ActionModule(_task_context.RunAction):
         return {
             "open": bool(voters or heartbeat_wait or leader_in_doubt),
             "voters": voters,
-            "watch": heartbeat_wait or {},
+            "watch": heartbeat_wait or t.cast(HeartbeatWait, {}),
             "start_early": repair_follows and _early_start.is_worthwhile(setup, observed, heartbeat_wait),
         }
 

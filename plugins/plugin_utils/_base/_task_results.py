@@ -49,7 +49,6 @@ class ObserveResult(TaskResult, total=False):
 
     observation: Observation
     observation_invalid: str
-    outside_run: bool
 
 
 class HealthResult(TaskResult, total=False):

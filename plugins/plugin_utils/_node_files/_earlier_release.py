@@ -75,10 +75,6 @@ def _startup_differences(desired: Layout, observation: Observation) -> dict[str,
     }
 
 
-def _written_files(observation: Observation) -> list[str]:
-    return [path for path, digest in observation["written"]["files"].items() if digest]
-
-
 def _has_removed_arguments(desired: Layout, observation: Observation) -> bool:
     """Return whether the process has an extra argument that the operator has removed since."""
     parts = _saved_command.running_parts(observation)
@@ -113,7 +109,7 @@ def _configuration_differences(desired: Layout, secrets: list[FileEntry], observ
     return {
         "extra_args": not set(arguments) <= set(running["argv"]) or _has_removed_arguments(desired, observation),
         "advertise_port": _advertised_port_differs(desired, observation),
-        "secret_environment": not keeps_secrets_file and _paths.SECRETS in _written_files(observation),
+        "secret_environment": not keeps_secrets_file and bool(observation["written"]["files"].get(_paths.SECRETS)),
         # Nodes only report variables with these prefixes.
         "environment": any(environment.get(name, value) != value for name, value in variables.items())
         or any(name.startswith(("RINGRIFT_", "P2P_")) and name not in environment for name in variables),

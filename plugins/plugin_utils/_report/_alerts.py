@@ -13,6 +13,7 @@ import typing as t
 from .._base import _text
 from .._findings import _catalogue
 from .._findings._catalogue import Code, Trait
+from .._observation import _validation
 from . import _console, _gpus, _headline, _history, _last_day, _next_step, _resolution, _snapshot
 from ._resolution import CHECK_FAILED, NO_NODE_REACHED, QUORUM_LOST
 from ._types import Report
@@ -86,31 +87,9 @@ def parse_state(data: object) -> AlertState:
     empty: AlertState = {"format": FORMAT, "at": 0.0, "channel": "", "told": [], "looks": [], "quiet": []}
     if not isinstance(data, dict) or data.get("format") != FORMAT:
         return empty
-    recent_checks, witnesses = data.get("looks"), data.get("witnesses", {})
-    valid = (
-        isinstance(data.get("at"), (int, float))
-        and isinstance(data.get("summarized", 0.0), (int, float))
-        and isinstance(data.get("channel"), str)
-        and isinstance(recent_checks, list)
-        and isinstance(witnesses, dict)
-        and all(
-            map(_is_string_list, [data.get("told"), data.get("quiet"), data.get("undelivered", []), *recent_checks])
-        )
-        and all(map(_is_string_list, witnesses.values()))
-        and _are_times(data.get("appeared", {}))
-    )
-    return t.cast(AlertState, {key: data[key] for key in AlertState.__annotations__ if key in data}) if valid else empty
-
-
-def _is_string_list(items: object) -> bool:
-    return isinstance(items, list) and all(isinstance(item, str) for item in items)
-
-
-def _are_times(times: object) -> bool:
-    return isinstance(times, dict) and all(
-        isinstance(moments, list) and all(isinstance(moment, (int, float)) for moment in moments)
-        for moments in times.values()
-    )
+    optional = {"witnesses": {}, "undelivered": [], "summarized": 0.0, "appeared": {}}
+    valid = _validation.checked({**optional, **data}, AlertState)
+    return t.cast(AlertState, {key: data[key] for key in valid if key in data}) if valid else empty
 
 
 def known_problems(state: AlertState) -> list[str]:

@@ -153,7 +153,7 @@ def _facts_of_run(report: Report) -> t.Iterator[Fact]:
 
 
 def _without_severe_facts(report: Report) -> str:
-    remaining = len(_report.open_findings(report))
+    remaining = len(_report.counted_findings(report["after"]))
     if not report["reached"]:
         return "All nodes are connected, but the cluster needs repairs."
     if not remaining:

@@ -76,9 +76,10 @@ def _outages(checks: t.Sequence[PastCheck], complete: bool) -> list[str]:
     """Describe each outage from the first check that saw it to the first that did not. Equal ones share a line."""
     times: dict[str, list[str]] = {}
     for is_outage, group in itertools.groupby(enumerate(checks), key=lambda pair: _is_outage(pair[1])):
-        numbers, series = zip(*group)
+        numbers = [number for number, _check in group]
         if is_outage:
-            end = _clock(checks[numbers[-1] + 1]["time"]) if numbers[-1] + 1 < len(checks) else "now"
+            series, later = checks[numbers[0] : numbers[-1] + 1], checks[numbers[-1] + 1 :]
+            end = _clock(later[0]["time"]) if later else "now"
             times.setdefault(_describe(series), []).append(f"{_clock(series[0]['time'])} to {end}")
     if complete:
         return [f"{', '.join(spans)}: {what}" for what, spans in times.items()]

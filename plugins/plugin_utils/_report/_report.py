@@ -228,7 +228,7 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
         "started": started,
         "connected": report["after"]["connected"],
         "expected": report["after"]["expected"],
-        "findings": len(open_findings(report)),
+        "findings": len(counted_findings(report["after"])),
         "changed": len(report["changes"]),
         "reached": report["reached"],
     }
@@ -246,11 +246,6 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
 def counted_findings(snapshot: ClusterSnapshot) -> list[ReportedFinding]:
     """Return the findings that every count is about: all except muted and informational ones."""
     return [finding for finding in snapshot["findings"] if not finding.get("muted") and finding["severity"] != "info"]
-
-
-def open_findings(report: Report) -> list[ReportedFinding]:
-    """Return the counted findings that remain after a run."""
-    return counted_findings(report["after"])
 
 
 class FindingGroup(t.TypedDict):
@@ -372,7 +367,7 @@ def summary_line(report: Report, path: str | None = None) -> str:
     protected, protection_known = _protection.count(after)
     return (
         f"p2p: connected={after['connected']}/{after['expected']} quorum={quorum['alive']}/{quorum['voters']}"
-        f" tolerance={after['tolerance']} leader={leader} findings={len(open_findings(report))}"
+        f" tolerance={after['tolerance']} leader={leader} findings={len(counted_findings(after))}"
         f" changed={changed} gpus={gpus['ready']}/{gpus['total']} report={path or 'none'}"
         f" quorum_status={_snapshot.quorum_status(after)} unknown_nodes={len(after.get('unknown', ()))}"
         f" unknown_gpus={gpus.get('unknown', 0)} protected={protected}/{protection_known}"

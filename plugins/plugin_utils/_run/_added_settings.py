@@ -31,7 +31,7 @@ Renderer = t.Callable[[t.Any], t.Any]
 
 def typed_for_collection() -> set[str]:
     """Return the variables that are typed after -e, if only playbooks of this collection can read them."""
-    return _command_line.typed_variables() if _command_line.runs_only_this_collection() else set()
+    return set(_command_line.typed_variables()) if _command_line.runs_only_this_collection() else set()
 
 
 def may_be_own_variable(name: str, option: OptionSpec) -> bool:

@@ -28,7 +28,7 @@ _NOT_REPEATED = (*_REPORTED_SEPARATELY, "p2p_force_restart", "p2p_notify", "p2p_
 _FREE_TEXT = ("orchestrator_environment", "orchestrator_extra_args", "orchestrator_hosts_content")
 
 
-def _playbook_names() -> list[str | None]:
+def playbook_names() -> list[str | None]:
     """Return the name of each playbook on the command line, or None for one that is not this collection's."""
     names: list[str | None] = []
     for argument in context.CLIARGS.get("args") or ():
@@ -42,31 +42,16 @@ def _playbook_names() -> list[str | None]:
 
 def runs_changing_playbook() -> bool:
     """Return whether the command line names a playbook of this collection that changes the cluster."""
-    return any(name and name not in _READ_ONLY_PLAYBOOKS for name in _playbook_names())
+    return any(name and name not in _READ_ONLY_PLAYBOOKS for name in playbook_names())
 
 
 def runs_only_this_collection() -> bool:
     """Return whether the command line has no playbook of the operator, for which its options could be meant."""
-    return all(_playbook_names())
+    return all(playbook_names())
 
 
-def typed_variables() -> set[str]:
-    """Return the names of the variables that are written out after -e, and not read from a file."""
-    names: set[str] = set()
-    for text in context.CLIARGS.get("extra_vars") or ():
-        if text.startswith("{"):
-            with contextlib.suppress(yaml.YAMLError):
-                names.update(t.cast(dict[str, object], yaml.safe_load(text)))
-        elif not text.startswith("@"):
-            names.update(parse_kv(text))
-    return names
-
-
-def typed_options(secret_names: t.Container[str]) -> tuple[list[str], list[str]]:
-    """Return the collection's variables that are typed after -e, as options for a repetition of the run.
-
-    The second list has the names of those that are left out, because they may contain secrets.
-    """
+def typed_variables() -> dict[str, object]:
+    """Return the variables that are written out after -e, and not read from a file."""
     values: dict[str, object] = {}
     for text in context.CLIARGS.get("extra_vars") or ():
         if text.startswith("{"):
@@ -74,8 +59,16 @@ def typed_options(secret_names: t.Container[str]) -> tuple[list[str], list[str]]
                 values.update(yaml.safe_load(text))
         elif not text.startswith("@"):
             values.update(parse_kv(text))
+    return values
+
+
+def typed_options(secret_names: t.Container[str]) -> tuple[list[str], list[str]]:
+    """Return the collection's variables that are typed after -e, as options for a repetition of the run.
+
+    The second list has the names of those that are left out, because they may contain secrets.
+    """
     options, hidden = [], []
-    for name, value in values.items():
+    for name, value in typed_variables().items():
         if not _REPEATED.fullmatch(str(name)) or name in _NOT_REPEATED:
             continue
         is_word = isinstance(value, str) and not re.search(r"[\s\"']", value)

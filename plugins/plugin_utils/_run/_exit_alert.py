@@ -8,7 +8,6 @@ from __future__ import annotations
 import contextlib
 import glob
 import os
-import pathlib
 import typing as t
 
 import yaml
@@ -17,10 +16,10 @@ from ansible.errors import AnsibleError
 
 from .._base import _settings
 from .._report import _notify, _reports_directory, _webhook
+from . import _command_line
 
 # With these options, ansible-playbook performs no check.
 DRY_RUN_OPTIONS = ("check", "syntax", "listhosts", "listtasks", "listtags")
-_PLAYBOOK = pathlib.Path(__file__).resolve().parents[3] / "playbooks" / "diagnose"
 
 
 def is_diagnose_run() -> bool:
@@ -28,11 +27,7 @@ def is_diagnose_run() -> bool:
     playbooks = context.CLIARGS.get("args") or ()
     if isinstance(playbooks, str) or any(context.CLIARGS.get(option) for option in DRY_RUN_OPTIONS):
         return False
-    return any(
-        name.removesuffix(".yml") == "ringrift.p2p.diagnose"
-        or pathlib.Path(name).resolve().with_suffix("") == _PLAYBOOK
-        for name in playbooks
-    )
+    return "diagnose" in _command_line.playbook_names()
 
 
 def register(inventory: str, extra_vars: t.Mapping[str, object], render: t.Callable[[str], object]) -> None:

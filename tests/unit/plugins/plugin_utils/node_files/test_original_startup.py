@@ -46,7 +46,7 @@ def test_the_running_process_overrides_what_would_start_next() -> None:
     }
     found = adopted_start(observation)
     assert found["environment"]["RINGRIFT_A"] == "running" and found["environment"]["P2P_B"] == "1"
-    assert found["options"] >= {"--host"} and "--require-auth" not in found["options"]
+    assert set(found["options"]) >= {"--host"} and "--require-auth" not in found["options"]
     assert (found["user"], found["directory"]) == ("root", "/root/ringrift/ai-service")
     assert found["ringrift_path"] == "/root/ringrift"
     found = adopted_start({**observation, "running": {"pid": None, "argv": [], "environment": {}}})

@@ -74,7 +74,7 @@ def test_a_muted_finding_is_shown_and_not_counted():
     report = look(1, {"hetzner-node-0": "medium", "lambda-node-1": "medium"}, mutes=[MUTE])
     assert only(report)["hetzner-node-0"]["muted"] == {"until": "2026-02-01", "reason": MUTE["reason"]}
     assert "muted" not in only(report)["lambda-node-1"]
-    assert len(_report.open_findings(report)) == 1 and "findings=1 " in _report.summary_line(report)
+    assert len(_report.counted_findings(report["after"])) == 1 and "findings=1 " in _report.summary_line(report)
 
 
 def test_a_mute_expires_after_its_last_day():
@@ -104,7 +104,9 @@ def test_a_broken_mute_in_an_earlier_report_does_not_matter(muted):
 
 def test_a_mute_without_a_node_applies_to_all_nodes():
     mute = {key: MUTE[key] for key in ("code", "until", "reason")}
-    assert not _report.open_findings(look(1, {"hetzner-node-0": "medium", "lambda-node-1": "low"}, mutes=[mute]))
+    assert not _report.counted_findings(
+        look(1, {"hetzner-node-0": "medium", "lambda-node-1": "low"}, mutes=[mute])["after"]
+    )
 
 
 def test_all_validation_errors_of_mutes_are_reported_together():
