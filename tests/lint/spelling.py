@@ -4,14 +4,17 @@
 """A mypy plugin that rejects misspelled keys of TypedDicts and misspelled values of Literal types.
 
 mypy itself checks `record["key"]` and `state == "word"`. This adds `get`, `in`, `startswith` and operations on sets.
-It also checks the options that a plugin reads against that plugin's documentation.
+It also checks the options that a plugin reads against that plugin's documentation. Ansible's variables and JSON
+from other programs have no types, so a plugin's word that occurs only once must not be one typo away from another.
 """
 
 from __future__ import annotations
 
+import collections
 import functools
 import pathlib
 import re
+import string
 import typing as t
 
 import yaml
@@ -21,8 +24,14 @@ from mypy.plugins.default import DefaultPlugin
 from mypy.server.subexpr import get_subexpressions
 
 METHODS = {"get", "startswith", "isdisjoint", "intersection", "difference", "issubset", "issuperset", "__contains__"}
-METHODS |= {"__eq__", "__ne__", "__and__", "__or__", "__sub__", "__le__", "__ge__", "__getitem__"}
+METHODS |= {"__eq__", "__ne__", "__and__", "__or__", "__sub__", "__le__", "__ge__", "__getitem__", "pop", "setdefault"}
 OPTION_VARIABLES = {"arguments", "options", "parameters", "params", "wanted"}
+ROOT = pathlib.Path(__file__).parents[2]
+# These words occur only once and resemble another one, but are correct.
+RARE_WORDS = set(
+    "CPython Enabled Expired Label Minute Now PYTHON crond exitstatus infinity is_enabled ksu os_name p2p_pause "
+    "reports_directory sshd syntaxerror ways_out".split()
+)
 
 
 def vocabulary(kind: types.Type | None) -> set[str]:
@@ -102,6 +111,36 @@ def check_options(checker: t.Any) -> None:
                     report(checker, f'"{word}" is not a documented option or choice', node)
 
 
+@functools.cache
+def word_counts() -> collections.Counter[str]:
+    """Return how often each word occurs in the collection's code and manual."""
+    patterns = ("plugins/**/*.py", "plugins/**/*.j2", "roles/**/*.py", "roles/**/*.yml", "roles/**/*.j2")
+    paths = [path for pattern in (*patterns, "playbooks/*.yml", "docs/*.md") for path in ROOT.glob(pattern)]
+    return collections.Counter(word for path in paths for word in re.findall(r"\w+", path.read_text("utf-8")))
+
+
+def typos(word: str) -> t.Iterator[str]:
+    """Yield the words that have one character more, less or changed, or two neighbours swapped."""
+    for start, end in ((word[:index], word[index:]) for index in range(len(word) + 1)):
+        yield from (start + end[1:], start + end[1::-1] + end[2:])
+        yield from (start + letter + rest for letter in string.ascii_letters + "_" for rest in (end, end[1:]))
+
+
+@functools.cache
+def check_rare_words(checker: t.Any) -> None:
+    """Check the keys, values and compared strings of a plugin's whole file once, whatever their type is."""
+    counts, folders = word_counts(), pathlib.Path(checker.path).parts
+    for node in get_subexpressions(checker.tree) if "plugins" in folders and "playbooks" not in folders else ():
+        pairs = node.items if isinstance(node, nodes.DictExpr) else [operands(node)]
+        rare = {
+            word for pair in pairs for part in pair if part for word in spelled(part) if counts[word] < 2
+        } - RARE_WORDS
+        for word in filter(re.compile(r"(__)?[A-Za-z]\w{2,}").fullmatch, rare):
+            meant = max(sorted(set(typos(word)) - {word}), key=lambda typo: counts[typo])
+            if counts[meant]:
+                report(checker, f'Did you mean "{meant}"? If "{word}" is correct, add it to RARE_WORDS', node)
+
+
 def report(checker: t.Any, message: str, node: nodes.Context) -> None:
     """Report an error, also while mypy tries an operator and would discard it."""
     watchers, checker.errors._watchers = checker.errors._watchers, []
@@ -123,6 +162,7 @@ class Spelling(Plugin):
 
         def hook(context: FunctionSigContext) -> types.FunctionLike:
             check_options(context.api)
+            check_rare_words(context.api)
             return context.default_signature
 
         return DefaultPlugin(self.options).get_function_signature_hook(fullname) or hook

@@ -40,10 +40,24 @@ DOCUMENTATION = \"""options: {state: {choices: [up, down]}}\"""
 """
 
 
-def test_only_the_misspelt_words_are_errors(tmp_path):
+# In a plugin, a word without a type is compared with the collection's other words.
+UNTYPED = """\
+def check(result):  # type: ignore[no-untyped-def]
+    print(result["changed"], result.get("stdout"), {"a_new_key": 1})
+    print(result["chnaged"])
+    print(result.get("stdot"))
+    print({"unreachible": True})
+"""
+
+
+@pytest.mark.parametrize(
+    ("path", "source", "lines"), [("sample.py", SOURCE, range(9, 21)), ("plugins/sample.py", UNTYPED, range(3, 6))]
+)
+def test_only_the_misspelt_words_are_errors(tmp_path, path, source, lines):
     pytest.importorskip("mypy")
-    (tmp_path / "sample.py").write_text(SOURCE)
-    command = [sys.executable, "-m", "mypy", "--cache-dir", str(tmp_path / "cache"), str(tmp_path / "sample.py")]
+    (tmp_path / "plugins").mkdir()
+    (tmp_path / path).write_text(source)
+    command = [sys.executable, "-m", "mypy", "--cache-dir", str(tmp_path / "cache"), str(tmp_path / path)]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     errors = {int(line.split(":")[1]) for line in done.stdout.splitlines() if ": error: " in line}
-    assert errors == set(range(9, 21)), done.stdout + done.stderr
+    assert errors == set(lines), done.stdout + done.stderr
