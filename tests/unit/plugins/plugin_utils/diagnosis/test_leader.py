@@ -10,6 +10,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import view
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis import clusters
 
 TEXT = healthy.hosts_file(7)
 VOTERS = ["hetzner-0", "vultr-1", "nebius-2", "lambda-3", "hetzner-4"]
@@ -242,3 +243,10 @@ def test_a_leader_that_ssh_does_not_reach_is_still_agreed_on(observed):
     # Nobody has heard it yet, which proves nothing.
     assert judge(observed) == ([], None)
     assert judge(healthy.unheard(observed, LEADER))[1]
+
+
+@pytest.mark.parametrize(("received", "is_down"), [(clusters.NODES, True), ([], False)])
+def test_nodes_that_receive_no_heartbeats_at_all_do_not_prove_that_the_leader_is_down(received, is_down):
+    observed = {name: clusters.field(name, view=clusters.view(name, "mac", received)) for name in clusters.NODES}
+    result = clusters.diagnose(observed, the_cluster={**clusters.cluster(), "preferred_leader": "mac"})
+    assert ("LEADER_DOWN" in clusters.all_codes(result)) is is_down

@@ -244,12 +244,6 @@ def test_the_proposed_leader_is_a_voter_without_jobs_that_runs_may_change(cluste
     assert _next_step.next_step(report_of(judgement)).command == f"{STABILIZE} -e p2p_leader={VOTERS[1]}"
 
 
-def test_nodes_that_receive_no_heartbeats_at_all_do_not_prove_that_the_mac_is_down(cluster):
-    assert nodes_with(cluster.mac_died().judge(), "LEADER_DOWN")
-    healthy.unheard(cluster.observed, *cluster.observed)
-    assert not nodes_with(cluster.judge(), "LEADER_DOWN")
-
-
 def test_a_mac_that_only_shows_in_heartbeats_is_not_down(cluster):
     for seen in cluster.all():
         seen["others"] = {MAC: None}
