@@ -122,6 +122,13 @@ class RecordedNode(simulated.SimulatedNode):
         return [call.name for call in self.calls if call.name in names]
 
 
+def stopped_node(method="own unit", generations=()):
+    node = RecordedNode(method, generations)
+    node.stop_service()
+    node.orchestrators = []
+    return node
+
+
 def in_turn(*responses):
     """Return a function that gives these responses one after another, and then repeats the last."""
     remaining = list(responses)

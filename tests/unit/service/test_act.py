@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import contextlib
-import os
 import pathlib
 import re
 
@@ -18,14 +17,19 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager impo
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart import Restart
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Watchdogs
 from ansible_collections.ringrift.p2p.plugins.modules import orchestrator_service
+from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
+from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import REFUSED, part, stopped_node
 
 VOTERS = ["a", "b", "c", "d", "e"]
 
 
-class World:
+class World(simulated.Processes, simulated.Manager):
     """Five voters with one clock, which the act uses, too. A request to a `down` voter takes its whole timeout."""
 
     def __init__(self, down=()):
+        # Whatever is not replaced below describes a node without processes and jobs.
+        super().__init__(simulated.SimulatedNode())
+        self.node.orchestrators.clear()
         self.time = 0.0
         self.down = set(down)
         # Voters that run but don't answer.
@@ -34,7 +38,6 @@ class World:
         # Voters that were forced to lead, and the POST requests.
         self.forced = set()
         self.requests = []
-        self.firewall = True
         # How long a stop takes.
         self.stop_seconds = 0.0
         self.port_closed_at = 0.0
@@ -87,42 +90,6 @@ class World:
     def try_connect(self, address, timeout):
         return "a" not in self.down or self.time < self.port_closed_at, None
 
-    # --- the node ---
-
-    def orchestrators(self, port, service):
-        return []
-
-    def generation_of(self, pid):
-        return None
-
-    def stop_watchers(self):
-        pass
-
-    def capture(self, pid):
-        return None
-
-    def move_jobs_out_of_units(self, pids, service):
-        return set()
-
-    def running_jobs(self, pids):
-        return []
-
-    def count_running(self, jobs):
-        return len(jobs)
-
-    def is_start_script_running(self):
-        return False
-
-    def read_maintenance(self):
-        return None
-
-    def has_firewall(self):
-        return self.firewall
-
-    def start_firewall_trial(self):
-        self.requests.append("trial")
-        return True
-
     # --- the manager ---
 
     def state(self):
@@ -130,9 +97,6 @@ class World:
 
     def prepare(self):
         self.before_stop()
-
-    def find_successor(self):
-        pass
 
     def stop(self, timeout):
         self.asked.append("stop")
@@ -157,7 +121,8 @@ def restart(world, **arguments):
     }
     parameters = options.with_defaults(**given)
     assert operation.validation_errors(parameters) == []
-    return Restart(parameters, LocalNode(world, Watchdogs("ringrift-p2p", None), world, None, world, world, world))
+    original = simulated.Original(world.node)
+    return Restart(parameters, LocalNode(world, Watchdogs("ringrift-p2p", None), original, None, world, world, world))
 
 
 def refused(attempt, alive):
@@ -392,67 +357,46 @@ def test_every_function_that_is_called_through_the_local_node_exists(attribute, 
     assert len(called) >= 4 and [name for name in called if not hasattr(module, name)] == []
 
 
-class Starting(World):
-    """The node `a` is down until it is started."""
-
-    def __init__(self):
-        super().__init__()
-        self.hung = {"a"}
-
-    def state(self):
-        return ServiceState(text="active", active=not self.hung, pid=None if self.hung else os.getpid())
-
-    def start(self):
-        self.hung.clear()
-
-
 @pytest.mark.parametrize("filtered", [True, False])
 def test_a_firewall_that_comes_with_a_start_is_put_on_trial(filtered):
-    world = Starting()
-    world.firewall = filtered
-    restart(world, state="started", join_timeout=0.0).run()
-    assert world.requests == ([] if filtered else ["trial"])
+    node = stopped_node()
+    node.responses.update({"Processes.has_firewall": filtered, "Processes.start_firewall_trial": True})
+    part(node.turn(state="started"), failed_at=None)
+    assert len(node.times("Processes.start_firewall_trial")) == (not filtered) and not node.times("Web.post_json")
 
 
-class Replacing(World):
-    """Each process of the node `a` ends after 10 s, as after imports and a refused start; the last one stays.
+def replacing(ending):
+    """Return the start of a node whose processes end after 10 s, as after imports and a refused start.
 
-    The manager starts the next one at once, calls the service running, and does not count.
+    The one after `ending` stays. The manager starts the next one at once, calls the service running, and does not
+    count.
     """
+    node = stopped_node()
 
-    def __init__(self, ending):
-        super().__init__()
-        self.ending = ending
-        self.hung = {"a"}
+    def pid():
+        return 100 + min(ending, int(node.elapsed // 10))
 
-    def sleep(self, seconds):
-        super().sleep(seconds)
-        if self.time > 10.0 * self.ending + 2:
-            self.hung.clear()
+    def get_json(*_request):
+        return (200, {"node_id": "a"}, None) if node.elapsed > 10 * ending + 2 else REFUSED
 
-    def orchestrators(self, port, service):
-        pid = 100 + min(self.ending, int(self.time // 10))
-        # What it starts for a moment has its command line at first.
-        return [
-            local_processes.Orchestrator(pid, 1, 1, True),
-            local_processes.Orchestrator(1000 + int(self.time * 10), 1, pid, False),
-        ]
-
-    def state(self):
-        return ServiceState(text="RUNNING", active=True, pid=100 + min(self.ending, int(self.time // 10)))
-
-    def start(self):
-        pass
+    node.responses["Manager.state"] = lambda: ServiceState(text="RUNNING", active=True, pid=pid())
+    node.responses["Web.get_json"] = get_json
+    # What it starts for a moment has its command line at first.
+    node.responses["Processes.orchestrators"] = lambda *_: [
+        local_processes.Orchestrator(pid(), 1, 1, True),
+        local_processes.Orchestrator(1000 + int(node.elapsed * 10), 1, pid(), False),
+    ]
+    return node, Restart(node.parameters(start_timeout=180.0), node.local())
 
 
 def test_a_start_whose_processes_end_one_after_the_other_has_failed_long_before_its_time_is_over():
-    world = Replacing(ending=18)
+    node, attempt = replacing(ending=18)
     with pytest.raises(operation.StepFailure, match="crash loop"):
-        restart(world, start_timeout=180.0).start()
-    assert 20 < world.time < 35
+        attempt.start()
+    assert 20 < node.elapsed < 35
 
 
 def test_a_start_may_fail_once_or_twice_before_it_succeeds():
-    attempt = restart(Replacing(ending=2), start_timeout=180.0)
+    _node, attempt = replacing(ending=2)
     attempt.start()
     assert attempt.result["started_after"] > 20

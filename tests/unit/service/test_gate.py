@@ -24,6 +24,7 @@ from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import (
     failed,
     in_turn,
     part,
+    stopped_node,
 )
 
 exact_polling = recorded_node.exact_polling
@@ -52,13 +53,6 @@ class Cluster:
         replace("leads", leads)
         replace("is_forced", forced)
         monkeypatch.setattr(http, "read_token", lambda path, health: (path, health and health["node_id"]))
-
-
-def stopped_node(method="own unit", generations=()):
-    node = RecordedNode(method, generations)
-    node.stop_service()
-    node.orchestrators = []
-    return node
 
 
 def with_duplicate(node):

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import job_scopes, operation
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_scopes import Member, processes_at_risk
-from ansible_collections.ringrift.p2p.tests.unit.service.test_act import Starting, World, restart
+from ansible_collections.ringrift.p2p.tests.safety.simulated_node import INIT, Process
+from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import RecordedNode, failed, part, stopped_node
 
 UNIT = "ringrift-p2p.service"
 SHELL, ORCHESTRATOR, CHILD, ORPHAN, ELSEWHERE = 10, 11, 12, 13, 14
@@ -87,95 +87,64 @@ def test_the_service_is_recognized_by_its_name(monkeypatch, service, kill_mode, 
     assert requested == moved
 
 
-class Busy(World):
-    """The node `a` runs a training job, in a unit that would end it."""
-
-    def __init__(self):
-        super().__init__()
-        # Units that jobs can be moved out of.
-        self.spared = set()
-
-    def running_jobs(self, pids):
-        return [Job(4711, 1, "training")]
-
-    def state(self):
-        return super().state()._replace(ends_jobs=True)
-
-    def move_jobs_out_of_units(self, pids, service):
-        return self.spared if "stop" not in self.asked else set()
+def busy_node(spared):
+    """Return a node with a training job in a unit that would end it. Jobs can be moved out of the `spared` units."""
+    node = RecordedNode()
+    node.add_job()
+    node.set_state(ends_jobs=True)
+    node.responses["Processes.move_jobs_out_of_units"] = lambda *_: set() if node.stops else spared
+    return node
 
 
 def test_jobs_are_moved_out_of_a_unit_that_would_end_them():
     """Such units are the node's own before the first repair, and one that a rollback has restored."""
-    world = Busy()
-    world.spared = {"ringrift-p2p.service"}
-    restart(world, busy="restart").run()
-    assert world.asked[-1] == "stop"
+    node = busy_node({UNIT})
+    part(node.turn(state="stopped", busy="restart"), failed_at=None)
+    assert node.times("Manager.stop")
 
 
 def test_a_node_is_not_stopped_if_its_jobs_cannot_be_moved():
-    world = Busy()
-    with pytest.raises(operation.StepFailure, match="1 training job") as failure:
-        restart(world, busy="restart").run()
-    assert failure.value.step == "jobs" and "stop" not in world.asked
-
-
-class Idle(World):
-    """The node `a` reports a job that doesn't exist, as RingRift's software does now and then."""
-
-    def get_json(self, address, path, timeout):
-        return 200, {**self.body("a"), "training_jobs": 1}, None
+    node = busy_node(set())
+    failed(node.turn(state="stopped", busy="restart"), "jobs", "1 training job")
+    assert not node.times("Manager.stop")
 
 
 def test_a_reported_job_that_does_not_exist_keeps_no_node_from_its_restart():
-    world = Idle()
-    attempt = restart(world, busy="leave")
-    attempt.run()
-    assert world.asked[-1] == "stop" and attempt.result["jobs"] == {}
+    """RingRift's software reports such a job now and then."""
+    node = RecordedNode()
+    node.responses["Web.get_json"] = (200, {"node_id": "a", "training_jobs": 1}, None)
+    part(node.turn(state="stopped", busy="leave"), failed_at=None, jobs={})
+    assert node.times("Manager.stop")
 
 
-class Training(Starting):
+@pytest.fixture
+def training():
     """The orchestrator is down, but a training that it started still runs. The next start ends it."""
-
-    def running_jobs(self, pids):
-        return [Job(4711, 1, "training")]
-
-    def count_running(self, jobs):
-        return 0 if self.up() else len(jobs)
-
-    def up(self):
-        return not self.hung
+    node = stopped_node()
+    node.jobs = [Process(4711, INIT)]
+    return node
 
 
-def test_a_node_with_a_running_training_is_not_started():
-    world = Training()
-    attempt = restart(world, state="started", busy="leave", join_timeout=0.0)
-    attempt.run()
-    assert attempt.result["left"] and not attempt.result["changed"] and not world.up()
-    assert attempt.result["jobs"] == {"training": 1} and attempt.result["jobs_ended"] == 0
+def test_a_node_with_a_running_training_is_not_started(training):
+    result = training.turn(state="started", busy="leave")
+    part(result, failed_at=None, left=True, changed=False, jobs={"training": 1}, jobs_ended=0)
+    assert not training.serving
 
 
-def test_jobs_count_if_something_else_starts_the_node_later():
-    attempt = restart(Training(), state="stopped", busy="leave", start_follows=True)
-    attempt.run()
-    assert attempt.result["left"] and not attempt.result["changed"]
-    attempt = restart(Training(), state="stopped", busy="leave")
-    attempt.run()
-    assert not attempt.result["left"]
+def test_jobs_count_if_something_else_starts_the_node_later(training):
+    part(training.turn(state="stopped", busy="leave", start_follows=True), failed_at=None, left=True, changed=False)
+    part(training.turn(state="stopped", busy="leave"), failed_at=None, left=False)
 
 
-def test_jobs_that_a_start_ends_are_reported():
-    world = Training()
-    attempt = restart(world, state="started", busy="restart", join_timeout=0.0)
-    attempt.run()
-    assert world.up() and attempt.result["jobs_ended"] == 1
-    assert attempt.result["done"][-1].endswith("which killed 1 training job")
+def test_jobs_that_a_start_ends_are_reported(training):
+    result = training.turn(state="started", busy="restart")
+    part(result, failed_at=None, jobs_ended=1)
+    assert training.serving and result["done"][-1].endswith("which killed 1 training job")
 
 
-def test_an_orchestrator_that_ends_no_jobs_is_started_at_once():
-    world = Training()
-    restart(world, state="started", busy="leave", join_timeout=0.0, spares_jobs=True).run()
-    assert world.up()
+def test_an_orchestrator_that_ends_no_jobs_is_started_at_once(training):
+    part(training.turn(state="started", busy="leave", spares_jobs=True), failed_at=None)
+    assert training.serving
 
 
 @pytest.mark.parametrize(
