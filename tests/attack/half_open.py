@@ -123,8 +123,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as folder, Cluster(folder, names, names) as cluster:
         # As the unit gives it.
         cluster.descriptors = min(65536, resource.getrlimit(resource.RLIMIT_NOFILE)[1])
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         found = attack("127.0.0.1", cluster.ports["v1"], options.connections, options.seconds)
         found["log_lines"] = len(cluster.log("v1").splitlines())
         cluster.wait(cluster.joined)

@@ -4,10 +4,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import http.server
-import importlib.util
-import json
 import pathlib
 import sys
 import threading
@@ -15,19 +11,17 @@ import time
 import types
 
 import pytest
+from ansible_collections.ringrift.p2p.tests.chaos import observer
 from ansible_collections.ringrift.p2p.tests.pages import measured
+from ansible_collections.ringrift.p2p.tests.unit import web
 
-SOURCE = pathlib.Path(__file__).parents[2] / "chaos" / "observer.py"
-SPECIFICATION = importlib.util.spec_from_file_location("chaos_observer", SOURCE)
-observer = importlib.util.module_from_spec(SPECIFICATION)
-sys.modules[SPECIFICATION.name] = observer
-SPECIFICATION.loader.exec_module(observer)
-sys.path.insert(0, str(SOURCE.parent))
+FOLDER = str(pathlib.Path(observer.__file__).parent)
+sys.path.insert(0, FOLDER)
 import page
 
 pytestmark = pytest.mark.slow
 
-sys.path.remove(str(SOURCE.parent))
+sys.path.remove(FOLDER)
 
 STEP = 0.25
 
@@ -177,39 +171,24 @@ def until(condition):
 
 
 def test_a_real_voter_is_asked_over_http_and_silence_is_seen():
-    over = threading.Event()
+    silent, over = threading.Event(), threading.Event()
 
-    class Voter(http.server.BaseHTTPRequestHandler):
-        protocol_version = "HTTP/1.1"
-        silent = threading.Event()
+    def respond(request):
+        if silent.is_set():
+            over.wait()
+        return 200, said()["a"]
 
-        def do_GET(self):
-            if self.silent.is_set():
-                over.wait()
-            body = json.dumps(said()["a"]).encode()
-            self.send_response(200)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            with contextlib.suppress(OSError):
-                self.wfile.write(body)
-
-        def log_message(self, *_unused):
-            """Says nothing."""
-
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Voter)
-    server.daemon_threads = True
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    watched = observer.Observer({"a": f"127.0.0.1:{server.server_port}"}).start()
-    try:
-        until(lambda: watched.leader() == "a" and watched.summary()["voters"]["a"]["questions"] > 5)
-        before = watched.summary()
-        Voter.silent.set()
-        until(lambda: lost(watched.summary()) > lost(before) + 0.5)
-        assert watched.leader() is None
-    finally:
-        watched.stop()
-        over.set()
-        server.shutdown()
+    with web.serving(respond, protocol="HTTP/1.1") as server:
+        watched = observer.Observer({"a": server.address}).start()
+        try:
+            until(lambda: watched.leader() == "a" and watched.summary()["voters"]["a"]["questions"] > 5)
+            before = watched.summary()
+            silent.set()
+            until(lambda: lost(watched.summary()) > lost(before) + 0.5)
+            assert watched.leader() is None
+        finally:
+            watched.stop()
+            over.set()
 
 
 @pytest.mark.parametrize(("share", "value"), [(0.5, 2.0), (0.95, 4.0), (0.0, 1.0), (1.0, 4.0)])

@@ -50,6 +50,21 @@ class StandinCluster:
             str(self.ports[name]),
         ]
 
+    def service_options(self):
+        """Return the options of `orchestrator_service` for the member `a`."""
+        return {
+            "node_id": "a",
+            "port": self.ports["a"],
+            "voters": list(self.names),
+            "endpoints": self.endpoints,
+            "window": 0.6,
+            "interval": 0.15,
+            **dict.fromkeys(("guard_timeout", "stop_timeout", "start_timeout", "join_timeout"), LIMIT),
+            "request_timeout": 10,
+            "token_file": "/nonexistent",
+            "state_dir": "/nonexistent",
+        }
+
     def start(self, *names, generation=None):
         for name in names:
             environment = dict(os.environ, **({"RINGRIFT_P2P_GENERATION": generation} if generation else {}))

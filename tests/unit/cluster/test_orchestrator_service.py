@@ -108,24 +108,7 @@ def node(cluster, run_module, monkeypatch):
             return answer
 
         def __call__(self, check_mode=False, **arguments):
-            given = {
-                "manager": "systemd",
-                "node_id": "a",
-                "port": self.cluster.ports["a"],
-                "voters": list(self.cluster.names),
-                "endpoints": self.cluster.endpoints,
-                "window": 0.6,
-                "interval": 0.15,
-                "guard_timeout": LIMIT,
-                "handover_timeout": LIMIT,
-                "stop_timeout": LIMIT,
-                "start_timeout": LIMIT,
-                "join_timeout": LIMIT,
-                "request_timeout": 10,
-                "token_file": "/nonexistent",
-                "state_dir": "/nonexistent",
-            }
-            given.update(arguments)
+            given = {"manager": "systemd", "handover_timeout": LIMIT, **self.cluster.service_options(), **arguments}
             return run_module(orchestrator_service, check_mode=check_mode, **given)
 
     return Node()

@@ -5,27 +5,22 @@
 
 from __future__ import annotations
 
-import importlib.util
 import os
 import pathlib
 import shlex
 import subprocess
-import sys
 import threading
 import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import guard
 from ansible_collections.ringrift.p2p.plugins.modules import orchestrator_service
+from ansible_collections.ringrift.p2p.tests.chaos import observer
 from ansible_collections.ringrift.p2p.tests.unit.orchestrator.real_cluster import LIMIT
 
 pytestmark = pytest.mark.slow
 
 HERE = pathlib.Path(__file__).parent
-SPECIFICATION = importlib.util.spec_from_file_location("rolling_observer", HERE.parents[1] / "chaos" / "observer.py")
-observer = importlib.util.module_from_spec(SPECIFICATION)
-sys.modules[SPECIFICATION.name] = observer
-SPECIFICATION.loader.exec_module(observer)
 
 
 @pytest.fixture

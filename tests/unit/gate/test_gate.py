@@ -5,26 +5,18 @@
 
 from __future__ import annotations
 
-import importlib.util
 import os
 import pathlib
 import subprocess
 import sys
 
 import pytest
+from ansible_collections.ringrift.p2p.tests.gate import run as gate
+from ansible_collections.ringrift.p2p.tests.matrix import run as matrix
 
 TESTS = pathlib.Path(__file__).parents[2]
 
 
-def loaded(name):
-    specification = importlib.util.spec_from_file_location(f"gate_{name}", TESTS / name / "run.py")
-    module = importlib.util.module_from_spec(specification)
-    sys.modules[specification.name] = module
-    specification.loader.exec_module(module)
-    return module
-
-
-gate, matrix = loaded("gate"), loaded("matrix")
 PART = gate.make("unit", gate.PASSED, 20)
 
 

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-import importlib.util
+import importlib
 import sys
 from pathlib import Path
 
@@ -17,15 +17,7 @@ MODEL = Path(__file__).resolve().parents[2] / "model"
 sys.path.insert(0, str(MODEL))
 
 
-def load(name):
-    specification = importlib.util.spec_from_file_location(name, str(MODEL / f"{name}.py"))
-    module = importlib.util.module_from_spec(specification)
-    sys.modules[name] = module
-    specification.loader.exec_module(module)
-    return module
-
-
-world, explore, mutants = (load(name) for name in ("world", "explore", "mutants"))
+world, explore, mutants = (importlib.import_module(name) for name in ("world", "explore", "mutants"))
 
 
 def test_no_order_of_events_breaks_a_promise_and_each_probe_is_reached():

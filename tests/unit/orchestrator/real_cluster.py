@@ -238,6 +238,10 @@ class Cluster:
                 return False
         return self.leader(*names) is not None
 
+    def form(self):
+        """Start all nodes, and wait until they have joined."""
+        self.start().wait(self.joined)
+
     def agreed(self, *names):
         """The leader, as soon as all of `names` see the same one."""
         self.wait(lambda: self.leader(*names), what="everybody to agree on a leader")

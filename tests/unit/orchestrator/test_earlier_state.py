@@ -36,8 +36,7 @@ def test_voters_go_on_from_their_last_term(sample, tmp_path):
             lay(sample, tmp_path / name)
             # They were other names.
             (tmp_path / name / FOLDER / "election.list").unlink(missing_ok=True)
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         # The sample is of the first term.
         assert cluster.get("v1")["term"] > 1
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import http.server
 import json
 import os
 import shutil
@@ -14,10 +13,10 @@ import socket
 import struct
 import subprocess
 import sys
-import threading
 import time
 
 import pytest
+from ansible_collections.ringrift.p2p.tests.unit import web
 from real_cluster import FAST, LIMIT, Cluster, free_ports
 
 pytestmark = pytest.mark.slow
@@ -55,8 +54,7 @@ def healthy(tmp_path_factory):
         entries,
         {"nat": ["--advertise-port", "9"]},
     ) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         yield cluster
 
 
@@ -215,23 +213,16 @@ def test_programs_for_earlier_releases_find_every_key_and_metric(healthy):
 def test_nodes_of_the_first_release_take_no_message_for_a_replayed_one(tmp_path):
     numbers = []
 
-    class First(http.server.BaseHTTPRequestHandler):
+    def first_release(request):
         """Refuses each message, and notes its number; without one, the first release takes it for 0."""
+        if request.command == "POST":
+            numbers.append(json.loads(request.body.partition(b"\n")[0]).get("seq", 0))
+        return 400, b""
 
-        def do_POST(self):
-            header = self.rfile.read(int(self.headers["Content-Length"])).partition(b"\n")[0]
-            numbers.append(json.loads(header).get("seq", 0))
-            self.send_error(400)
-
-    with Cluster(tmp_path, ["first", "today"], [], token=None, seeds=["first"]) as cluster:
-        server = http.server.HTTPServer(("127.0.0.1", cluster.ports["first"]), First)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        try:
-            cluster.start("today")
-            cluster.wait(lambda: len(numbers) > 2, what="three messages")
-        finally:
-            server.shutdown()
-            server.server_close()
+    cluster = Cluster(tmp_path, ["first", "today"], [], token=None, seeds=["first"])
+    with cluster, web.serving(first_release, cluster.ports["first"]):
+        cluster.start("today")
+        cluster.wait(lambda: len(numbers) > 2, what="three messages")
     assert sorted(set(numbers)) == numbers
 
 
@@ -302,8 +293,7 @@ def test_second_orchestrator_of_a_folder_is_refused_until_it_may_end_the_first(h
 def test_what_dies_stops_moving_and_its_duties_go_to_others(tmp_path):
     entries = {"nat": {"force_relay_mode": True, "relay_primary": "v1", "relay_secondary": "worker"}}
     with Cluster(tmp_path, VOTERS + ["worker", "nat"], VOTERS, entries, {"nat": ["--advertise-port", "9"]}) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         old, term = cluster.agreed(), cluster.get("nat")["term"]
         if old != "v1":
             # The leader and the first relay die as one node.
@@ -344,8 +334,7 @@ def test_node_behind_nat_is_a_member_as_long_as_one_of_its_relays_lives(tmp_path
         nat={"force_relay_mode": True, "nat_blocked": True, "relay_primary": "v1", "relay_secondary": "worker"},
     )
     with Cluster(tmp_path, VOTERS + ["worker", "nat"], VOTERS, entries, {"nat": ["--advertise-port", "9"]}) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         cluster.wait(lambda: sorted(cluster.get("nat")["self"]["relays"]) == ["v1", "worker"], what="both relays")
         cluster.kill("v1")
         cluster.wait(lambda: cluster.get("v2")["all_peers"]["v1"]["status"] == "dead", what="v1 to be told dead")
@@ -371,8 +360,7 @@ def test_cut_off_leader_steps_down(tmp_path):
         VOTERS,
         timing=dict(FAST, RAFT_APPEND="0.4", RAFT_MINIMUM="1.5", RAFT_MAXIMUM="2.5", RAFT_FALLBACK="1.2"),
     ) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         old = cluster.agreed()
         others = [name for name in VOTERS if name != old]
         for name in others:
@@ -388,8 +376,7 @@ def test_cut_off_leader_steps_down(tmp_path):
 @pytest.mark.parametrize("who", ["leader", "follower"])
 def test_a_loop_that_is_blocked_for_longer_than_an_election_takes_costs_no_leader(tmp_path, who):
     with Cluster(tmp_path, VOTERS, VOTERS, timing=dict(FAST, RAFT_PATIENCE="60")) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         leader = cluster.agreed()
         term = cluster.get(leader, "/health")["term"]
         blocked = leader if who == "leader" else next(name for name in VOTERS if name != leader)
@@ -401,8 +388,7 @@ def test_a_loop_that_is_blocked_for_longer_than_an_election_takes_costs_no_leade
 
 def test_a_leader_that_was_blocked_does_not_lead_beside_the_one_that_less_patient_voters_have_elected(tmp_path):
     with Cluster(tmp_path, VOTERS, VOTERS, timing=dict(FAST, RAFT_PATIENCE="60")) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         old = cluster.agreed()
         others = [name for name in VOTERS if name != old]
         for name in others:
@@ -449,8 +435,7 @@ def test_a_leader_that_the_others_cannot_dial_hands_over(tmp_path):
             for name, port in outside.items()
         }
         try:
-            cluster.start()
-            cluster.wait(cluster.joined)
+            cluster.form()
             old = cluster.agreed()
             # It still dials the others, and the election's connections stay as they are.
             forwarders[old].kill()
@@ -464,15 +449,13 @@ def test_a_leader_that_the_others_cannot_dial_hands_over(tmp_path):
 
 def test_restart_of_all_voters_keeps_term_and_data(tmp_path):
     with Cluster(tmp_path, VOTERS, VOTERS) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         before = cluster.get(cluster.agreed())
         cluster.wait(lambda: cluster.get("v2")["election"]["history"] != [])
         history = cluster.get("v2")["election"]["history"]
         for name in VOTERS:
             cluster.kill(name)
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         for name in VOTERS:
             cluster.wait(lambda name=name: len(cluster.get(name)["election"]["history"]) > len(history))
             assert cluster.get(name)["election"]["history"][: len(history)] == history
@@ -494,8 +477,7 @@ def test_restart_of_all_voters_keeps_term_and_data(tmp_path):
 
 def test_a_voter_without_its_state_does_not_vote_before_the_others_have_a_leader_without_it(tmp_path):
     with Cluster(tmp_path, VOTERS, VOTERS) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         wiped = cluster.agreed()
         witness, away = (name for name in VOTERS if name != wiped)
         cluster.kill(away)
@@ -542,8 +524,7 @@ def believes_the_past(folder, slower):
     periods = {"RAFT_MINIMUM": 6, "RAFT_MAXIMUM": 8, "RAFT_FALLBACK": 4, "SUSPECT_AFTER": 30}
     timing = dict(FAST, **{name: str(seconds * slower) for name, seconds in periods.items()})
     with Cluster(folder, VOTERS, VOTERS, timing=timing) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         wiped = cluster.agreed()
         witness, away = (name for name in VOTERS if name != wiped)
         cluster.wait(lambda: cluster.get(witness)["all_peers"][away]["leader_id"] == wiped)

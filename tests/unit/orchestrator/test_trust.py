@@ -115,8 +115,7 @@ def test_a_change_of_token_and_password_in_two_phases_refuses_no_request(tmp_pat
             }
             write(tmp_path / name / "token", "old token")
             write(tmp_path / name / "password", "old password")
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
 
         def refused():
             return {
@@ -148,8 +147,7 @@ def test_a_change_of_token_and_password_in_two_phases_refuses_no_request(tmp_pat
 def test_half_open_connections_keep_nobody_out(tmp_path, descriptors):
     with Cluster(tmp_path, VOTERS, VOTERS) as cluster:
         cluster.descriptors = descriptors
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         found = half_open.attack("127.0.0.1", cluster.ports["v1"], connections=1000, seconds=6)
         # How long an answer takes is bounded in the long form, on a quiet machine.
         assert found["opened"] >= 1000 and found["failed"] == 0 and found["answers"], found
@@ -187,8 +185,7 @@ def test_without_a_token_nobody_outside_is_listened_to(tmp_path):
             environment={"RINGRIFT_P2P_INSECURE_PUBLIC": "1", "RINGRIFT_P2P_HEARTBEAT": "soon"},
         )
         assert "--insecure-public" not in told.stderr and "RINGRIFT_P2P_HEARTBEAT" in told.stderr
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         assert cluster.get("v1", "/health")["signing"] is None
 
 

@@ -266,8 +266,7 @@ def follow(cluster, listed, *names):
 
 def test_voters_come_and_go_while_the_cluster_runs(tmp_path):
     with Cluster(tmp_path, list(NAMES), ["a", "b", "c"]) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         with Watch(cluster) as watch:
             follow(cluster, ["a", "b", "c", "d", "e"], *NAMES)
             # The leader is taken off, another one takes its place.
@@ -283,8 +282,7 @@ def test_voters_come_and_go_while_the_cluster_runs(tmp_path):
 
 def test_two_of_five_that_are_gone_are_replaced_without_a_restart(tmp_path):
     with Cluster(tmp_path, list("abcdefg"), list("abcde")) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         for name in "de":
             cluster.kill(name)
         cluster.wait(lambda: cluster.leader(*"abcfg") is not None)
@@ -301,8 +299,7 @@ def test_two_of_five_that_are_gone_are_replaced_without_a_restart(tmp_path):
 
 def test_a_change_waits_for_a_majority_of_the_former_list_and_says_so(tmp_path):
     with Cluster(tmp_path, list("abcd"), ["a", "b", "c"]) as cluster:
-        cluster.start()
-        cluster.wait(cluster.joined)
+        cluster.form()
         for name in "bc":
             cluster.kill(name)
         cluster.write_hosts(list("abcd"), *"abcd")

@@ -17,6 +17,7 @@ import pytest
 from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
 from ansible_collections.ringrift.p2p.tests.released import source
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tests.unit.roles.test_flow import with_outdated_node
 
 pytestmark = pytest.mark.slow
 
@@ -103,14 +104,7 @@ LAMBDA = 3
 @pytest.fixture
 def outdated(tmp_path):
     """Return five nodes, of which the Lambda node runs with old settings and needs a restart."""
-    nodes = fake_nodes.Nodes(tmp_path, 5)
-    path = tmp_path / "answers" / healthy.address(LAMBDA)
-    answer = json.loads(path.read_text())
-    answer["observation"]["running"]["generation"] = "another"
-    path.write_text(json.dumps(answer))
-    nodes.says("restart_lease", {"held": True, "run_id": "r"})
-    nodes.says("orchestrator_service", {"changed": True, "joined_after": 1.0, "done": ["restarted it"]})
-    return nodes
+    return with_outdated_node(tmp_path, LAMBDA)
 
 
 def restarts(nodes):

@@ -14,6 +14,7 @@ from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
 from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES, since
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tests.unit.roles import test_flow
 
 pytestmark = pytest.mark.slow
 
@@ -25,13 +26,7 @@ WROTE = {"changed": True, "previous": "n", "generation": "o", "runs": ["20260101
 PAUSE = {"who": "alice", "why": "moving the rack", "since": "2026-01-25T03:00:00Z"}
 # Of the five nodes, the one of Lambda.
 LAMBDA = 3
-
-
-@pytest.fixture(scope="module", autouse=True)
-def modules_built_once(tmp_path_factory):
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("RECORDED_MODULES", str(tmp_path_factory.mktemp("built")))
-        yield
+modules_built_once = test_flow.modules_built_once
 
 
 @pytest.fixture
@@ -42,15 +37,8 @@ def release():
 @pytest.fixture
 def cluster(tmp_path, release):
     """Five nodes, one with other files than it should have, and the playbooks beside the collection."""
-    nodes = fake_nodes.Nodes(tmp_path, 5)
-    place = tmp_path / "answers" / healthy.address(LAMBDA)
-    answer = json.loads(place.read_text())
-    answer["observation"]["files"]["/etc/ringrift/start"]["sha256"] = "0" * 64
-    answer["observation"]["running"]["generation"] = "another"
-    place.write_text(json.dumps(answer))
-    nodes.says("restart_lease", {"held": True, "run_id": "r"})
+    nodes = test_flow.with_outdated_node(tmp_path, LAMBDA, changed_files=["/etc/ringrift/start"])
     nodes.says("node_config", {**WROTE, "done": ["wrote it"]})
-    nodes.says("orchestrator_service", {"changed": True, "joined_after": 1.0, "done": ["restarted it"]})
     shutil.copytree(RELEASED / release, tmp_path / "playbooks")
     (tmp_path / "playbooks" / "collections").symlink_to(fake_nodes.ROOT / "playbooks" / "collections")
     return nodes

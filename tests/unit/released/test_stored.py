@@ -10,7 +10,6 @@ import os
 import signal
 import subprocess
 import time
-from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -33,7 +32,6 @@ from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES, s
 from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils.generation import test_killed as killed
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
-FOLDER = Path(__file__).parents[2] / "released"
 OWN = {name: text for name, text in released.OPERATORS.items() if not name.startswith(("opt/", "etc/cron.d/"))}
 # What the first write of 3074bc2 deleted on a node of c23ed4a and nothing can bring back.
 LOST = {

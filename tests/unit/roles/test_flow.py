@@ -32,6 +32,19 @@ def modules_built_once(tmp_path_factory):
         yield
 
 
+def with_outdated_node(folder, number, changed_files=()):
+    """Return five nodes, of which one runs with old settings and needs a restart."""
+    nodes, path = fake_nodes.Nodes(folder, 5), folder / "answers" / healthy.address(number)
+    answer = json.loads(path.read_text())
+    answer["observation"]["running"]["generation"] = "another"
+    for name in changed_files:
+        answer["observation"]["files"][name]["sha256"] = "0" * 64
+    path.write_text(json.dumps(answer))
+    nodes.says("restart_lease", {"held": True, "run_id": "r"})
+    nodes.says("orchestrator_service", {"changed": True, "joined_after": 1.0, "done": ["restarted it"]})
+    return nodes
+
+
 @pytest.fixture(scope="module")
 def nodes(tmp_path_factory):
     return fake_nodes.Nodes(tmp_path_factory.mktemp("nodes"), COUNT)

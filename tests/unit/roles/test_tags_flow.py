@@ -5,11 +5,8 @@
 
 from __future__ import annotations
 
-import json
-
 import pytest
-from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tests.unit.roles.test_flow import with_outdated_node
 
 pytestmark = pytest.mark.slow
 
@@ -19,14 +16,7 @@ OUTDATED = 3
 @pytest.fixture
 def nodes(tmp_path):
     """Five nodes, of which one runs with old settings and needs a restart."""
-    cluster = fake_nodes.Nodes(tmp_path, 5)
-    path = tmp_path / "answers" / healthy.address(OUTDATED)
-    answer = json.loads(path.read_text())
-    answer["observation"]["running"]["generation"] = "another"
-    path.write_text(json.dumps(answer))
-    cluster.says("restart_lease", {"held": True, "run_id": "r"})
-    cluster.says("orchestrator_service", {"changed": True, "joined_after": 1.0, "done": ["restarted it"]})
-    return cluster
+    return with_outdated_node(tmp_path, OUTDATED)
 
 
 @pytest.mark.parametrize(

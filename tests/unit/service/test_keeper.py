@@ -130,22 +130,27 @@ print(json.dumps(results))
 def results(tmp_path_factory):
     folder = tmp_path_factory.mktemp("node")
     (folder / "ringrift").mkdir()
+    return run_node(folder, NODE)
+
+
+def run_node(folder, program, **environment):
+    """Run a program as PID 1, beside a keeper with short pauses and an orchestrator. Return its results."""
     source = (ROOT / "roles/orchestrator/files/keeper.py").read_text()
     assert "\nPAUSE = 10\n" in source
     (folder / "ringrift/keeper").write_text(source.replace("\nPAUSE = 10\n", "\nPAUSE = 0.3\n"))
-    for name, text in (("p2p_orchestrator.py", ORCHESTRATOR), ("train.py", TRAINING), ("node.py", NODE)):
+    for name, text in (("p2p_orchestrator.py", ORCHESTRATOR), ("train.py", TRAINING), ("node.py", program)):
         (folder / name).write_text(text)
     collections = os.pathsep.join(str(pathlib.Path(path).parent) for path in ansible_collections.__path__)
     done = subprocess.run(
         [*isolated(), sys.executable, "node.py"],
         cwd=folder,
-        env={**os.environ, "PYTHONPATH": collections},
+        env={**os.environ, "PYTHONPATH": collections, **environment},
         capture_output=True,
         text=True,
         check=False,
         timeout=300,
     )
-    assert done.returncode == 0, done.stderr
+    assert done.returncode == 0, done.stderr + "".join(path.read_text() for path in folder.glob("log/*.log"))
     return json.loads(done.stdout)
 
 

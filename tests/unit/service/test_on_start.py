@@ -5,16 +5,10 @@
 
 from __future__ import annotations
 
-import json
-import os
-import pathlib
-import subprocess
 import sys
 
-import ansible_collections
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _rendering
-from ansible_collections.ringrift.p2p.tests.unit.isolation import isolated
 from ansible_collections.ringrift.p2p.tests.unit.service import test_keeper
 
 # PID 1 of a container. Its environment is that of the container.
@@ -75,8 +69,6 @@ def results(tmp_path_factory):
     folder = tmp_path_factory.mktemp("container")
     own = folder / "ringrift"
     own.mkdir()
-    source = (test_keeper.ROOT / "roles/orchestrator/files/keeper.py").read_text()
-    (own / "keeper").write_text(source.replace("\nPAUSE = 10\n", "\nPAUSE = 0.3\n"))
     (own / "supervisorctl").write_text((test_keeper.ROOT / "roles/orchestrator/files/supervisorctl.py").read_text())
     values = {"node": "a", "python": sys.executable, "keeper": "/etc/ringrift/keeper"}
     values.update(undo="/etc/ringrift/undo.pyz", supervisors="/etc/ringrift/supervisors.json")
@@ -87,21 +79,7 @@ def results(tmp_path_factory):
         script = script.replace("/etc/ringrift", str(own)).replace("/var/log/ringrift", f"{folder}/log")
         (own / name).write_text(script)
         (own / name).chmod(0o755)
-    texts = {"p2p_orchestrator.py": test_keeper.ORCHESTRATOR, "train.py": test_keeper.TRAINING, "node.py": NODE}
-    for name, script in texts.items():
-        (folder / name).write_text(script)
-    collections = os.pathsep.join(str(pathlib.Path(path).parent) for path in ansible_collections.__path__)
-    done = subprocess.run(
-        [*isolated(), sys.executable, "node.py"],
-        cwd=folder,
-        env={**os.environ, "PYTHONPATH": collections, "SETTING": "container"},
-        capture_output=True,
-        text=True,
-        check=False,
-        timeout=300,
-    )
-    assert done.returncode == 0, done.stderr + (folder / "log" / "orchestrator.log").read_text()
-    return {**json.loads(done.stdout), "name": (own / "node-id").read_text()}
+    return {**test_keeper.run_node(folder, NODE, SETTING="container"), "name": (own / "node-id").read_text()}
 
 
 def test_a_training_survives_a_restart_in_a_container(results):

@@ -14,8 +14,6 @@ import typing as t
 
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import shown_unit
 
-SCRIPT = "#!/usr/bin/env python3\nprint('an orchestrator')\n"
-
 
 class Case(t.NamedTuple):
     """``files``: path → text; ``expected``: keys of the mechanism in charge; ``options``: what its orchestrator is

@@ -5,12 +5,9 @@
 
 from __future__ import annotations
 
-import json
-import threading
-from http.server import BaseHTTPRequestHandler, HTTPServer
-
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import follower, view
+from ansible_collections.ringrift.p2p.tests.unit import web
 
 
 @pytest.fixture
@@ -19,28 +16,16 @@ def orchestrator(monkeypatch):
     monkeypatch.setattr(follower, "POLL_INTERVAL", 0.01)
     monkeypatch.setattr(follower, "STABLE_SECONDS", 0.05)
 
-    class Handler(BaseHTTPRequestHandler):
-        def reply(self, status, body):
-            self.send_response(status)
-            self.send_header("Content-Length", str(len(json.dumps(body))))
-            self.end_headers()
-            self.wfile.write(json.dumps(body).encode())
+    def respond(request):
+        if request.command == "GET":
+            return 200, {"role": server.role, "leader_id": server.leaders[0]}
+        allowed = request.path == "/election/reset" and request.headers["Authorization"] == server.authorization
+        del server.leaders[: int(allowed)]
+        return 200 if allowed else 401, {}
 
-        def do_GET(self):
-            self.reply(200, {"role": server.role, "leader_id": server.leaders[0]})
-
-        def do_POST(self):
-            self.rfile.read(int(self.headers["Content-Length"]))
-            allowed = self.path == "/election/reset" and self.headers["Authorization"] == server.authorization
-            del server.leaders[: int(allowed)]
-            self.reply(200 if allowed else 401, {})
-
-    server = HTTPServer(("127.0.0.1", 0), Handler)
-    server.role, server.authorization, server.address = "follower", None, f"127.0.0.1:{server.server_port}"
-    threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-    yield server
-    server.shutdown()
-    server.server_close()
+    with web.serving(respond) as server:
+        server.role, server.authorization = "follower", None
+        yield server
 
 
 def test_a_former_leader_is_cleared_as_often_as_it_comes_back(orchestrator):

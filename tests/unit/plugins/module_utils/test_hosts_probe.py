@@ -6,45 +6,27 @@
 from __future__ import annotations
 
 import contextlib
-import http.server
 import itertools
-import json
 import socket
-import threading
 import time
 import typing as t
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import probe, view
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import network
+from ansible_collections.ringrift.p2p.tests.unit import web
 
 
 @contextlib.contextmanager
 def answering(answer: t.Callable[[str, t.Any], t.Any]) -> t.Iterator[str]:
     """A server on loopback; ``answer(path, headers)`` gives the body, or a status to fail with."""
 
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            body = answer(self.path, self.headers)
-            status = body if isinstance(body, int) else 200
-            data = json.dumps({} if isinstance(body, int) else body).encode()
-            self.send_response(status)
-            self.send_header("Content-Length", str(len(data)))
-            self.end_headers()
-            self.wfile.write(data)
+    def respond(request: t.Any) -> tuple[int, object]:
+        body = answer(request.path, request.headers)
+        return (body, {}) if isinstance(body, int) else (200, body)
 
-        def log_message(self, format: str, *args: t.Any) -> None:
-            """Keeps the tests quiet."""
-
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    server.daemon_threads = True
-    thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True)
-    thread.start()
-    try:
-        yield f"127.0.0.1:{server.server_address[1]}"
-    finally:
-        server.shutdown()
-        server.server_close()
+    with web.serving(respond) as server:
+        yield server.address
 
 
 @contextlib.contextmanager

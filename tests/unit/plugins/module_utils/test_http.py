@@ -12,10 +12,10 @@ import subprocess
 import sys
 import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http as _http
+from ansible_collections.ringrift.p2p.tests.unit import web
 
 
 @pytest.fixture
@@ -24,35 +24,18 @@ def server():
 
     `knows`: {path: the Authorization that it wants}.
     """
-    paths, asked = {}, []
 
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self):
-            body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
-            asked.append((self.command, self.path, dict(self.headers), body))
-            wanted = running.knows.get(self.path)
-            known = wanted in (None, self.headers.get("Authorization"))
-            status, answer = paths.get(self.path, (404, b"")) if known else (401, {})
-            self.send_response(status)
-            self.end_headers()
-            if callable(answer):
-                answer(self.wfile)
-            else:
-                self.wfile.write(answer if isinstance(answer, bytes) else json.dumps(answer).encode())
+    def respond(request):
+        running.asked.append((request.command, request.path, dict(request.headers), request.body))
+        known = running.knows.get(request.path) in (None, request.headers.get("Authorization"))
+        status, answer = running.paths.get(request.path, (404, b"")) if known else (401, {})
+        # These responses have no Content-Length.
+        content = answer if callable(answer) or isinstance(answer, bytes) else json.dumps(answer).encode()
+        return status, content if callable(content) else lambda stream: stream.write(content)
 
-        do_POST = do_GET
-
-        def log_message(self, *arguments):
-            pass
-
-    running = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    running.daemon_threads = True
-    running.paths, running.asked, running.knows = paths, asked, {}
-    running.address = f"127.0.0.1:{running.server_address[1]}"
-    threading.Thread(target=running.serve_forever, args=(0.05,), daemon=True).start()
-    yield running
-    running.shutdown()
-    running.server_close()
+    with web.serving(respond) as running:
+        running.paths, running.asked, running.knows = {}, [], {}
+        yield running
 
 
 @pytest.mark.parametrize("address", ["a:0", "a:65536", "a:x", "", ":8770", "a b", "2001:db8::zz"])

@@ -9,11 +9,25 @@ import contextlib
 import threading
 import time
 import types
-from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import probe, view
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import network
+from ansible_collections.ringrift.p2p.tests.unit import web
+
+
+@contextlib.contextmanager
+def stalling(seconds, path="/"):
+    """Yield the address of a server that responds to nobody during its first request for this path."""
+    pauses, event_loop = [seconds], threading.Lock()
+
+    def respond(request):
+        with event_loop:
+            time.sleep(pauses.pop() if pauses and request.path.startswith(path) else 0)
+        return 200, {"node_id": "a"}
+
+    with web.serving(respond) as server:
+        yield server.address
 
 
 @pytest.mark.parametrize(("name", "responds"), [("a", True), (None, True), ("container-label", False)])
@@ -31,37 +45,16 @@ def test_a_missed_sample_does_not_hide_a_wrong_name(name, responds):
 def test_only_stalls_between_two_samples_are_measured(monkeypatch, slow_path, seconds, stalls):
     monkeypatch.setattr(probe, "STALL_SECONDS", 0.5)
     monkeypatch.setattr(probe, "SAMPLE_TIMEOUT", 1.0)
-    pauses = [seconds]
-
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self):
-            time.sleep(pauses.pop() if pauses and self.path.startswith(slow_path) else 0)
-            with contextlib.suppress(OSError):
-                self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n{"node_id": "a"}')
-
-    with HTTPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        report = probe.sample_view(f"127.0.0.1:{server.server_port}", probe.ObserverWatch("a", ["a", "b"], 1.0))
-        server.shutdown()
+    with stalling(seconds, slow_path) as address:
+        report = probe.sample_view(address, probe.ObserverWatch("a", ["a", "b"], 1.0))
     assert len(report.stalls) == stalls and all(length >= seconds - 0.05 for length in report.stalls)
 
 
 def test_a_stall_that_began_before_the_check_is_measured_on_another_node(monkeypatch):
     for name, seconds in (("STALL_SECONDS", 0.5), ("CANDIDATES_TIMEOUT", 0.3), ("SAMPLE_TIMEOUT", 0.5)):
         monkeypatch.setattr(probe, name, seconds)
-    pauses = [1.2]
-
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self):
-            time.sleep(pauses.pop() if pauses else 0)
-            with contextlib.suppress(OSError):
-                self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n{"node_id": "a"}')
-
-    with HTTPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        watch = probe.ObserverWatch("a", ["a", "b"], 2.0)
-        report = network._sample_other_node([f"127.0.0.1:{server.server_port}"], watch)
-        server.shutdown()
+    with stalling(1.2) as address:
+        report = network._sample_other_node([address], probe.ObserverWatch("a", ["a", "b"], 2.0))
     assert len(report.stalls) == 1 and report.stalls[0] >= 1.1
 
 

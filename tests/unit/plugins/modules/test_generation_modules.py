@@ -11,12 +11,10 @@ import json
 import os
 import sys
 import tarfile
-from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 
-ROOT = Path(__file__).resolve().parents[4]
 RELEASE = "c" * 16
 PLAY = """
 - hosts: all

@@ -154,39 +154,19 @@ def repaired(size=22, out=9, **changes):
         for number, name in enumerate(found["work"]["down"])
     }
     done["controller"] = ["hosts file, lambda-node-1.role: coordinator → gpu_training_primary"]
-    return _report.build(
-        found,
-        well(size),
-        done,
-        {**RUN, **changes},
-        cluster=cluster(size),
-        plan=plan(size),
-        observations=observations(size),
-        restarts=restarts(found),
-    )
+    return _built(size, found, well(size), done, changes, restarts=restarts(found))
 
 
 def healthy(size=22, **changes):
     """Return the report of a run that found nothing to do."""
-    return _report.build(
-        diagnosis(size),
-        None,
-        {},
-        {**RUN, **changes},
-        cluster=cluster(size),
-        plan=plan(size),
-        observations=observations(size),
-    )
+    return _built(size, diagnosis(size), None, {}, changes)
 
 
 def diagnosed(size=22, out=9, **changes):
     """Return the report of a check of the unhealthy cluster."""
-    return _report.build(
-        sick(size, out),
-        None,
-        {},
-        {**RUN, "diagnose_only": True, **changes},
-        cluster=cluster(size),
-        plan=plan(size),
-        observations=observations(size),
-    )
+    return _built(size, sick(size, out), None, {}, {"diagnose_only": True, **changes})
+
+
+def _built(size, before, after, done, run, **more):
+    inputs = {"cluster": cluster(size), "plan": plan(size), "observations": observations(size)}
+    return _report.build(before, after, done, {**RUN, **run}, **inputs, **more)

@@ -6,13 +6,10 @@
 from __future__ import annotations
 
 import contextlib
-import hashlib
-import io
 import itertools
 import os
 import shutil
 import signal
-import tarfile
 import time
 
 import pytest
@@ -22,10 +19,9 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node.privileges impo
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import install
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 from ansible_collections.ringrift.p2p.plugins.modules import bootstrap_seeds
+from ansible_collections.ringrift.p2p.tests.attack.inotify_user import RELEASE, USER, bundle, seen
 
-USER = 34567
 SECONDS = float(os.environ.get("RINGRIFT_ATTACK_SECONDS", "3"))
-RELEASE = "a" * 16
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="acts as another user, which only root can")
 
 
@@ -74,31 +70,10 @@ def swap(home, private):
                     step()
 
 
-def seen(folder):
-    """Return all files in a folder that only root may change."""
-    found = {}
-    for path in [folder, *folder.rglob("*")]:
-        status = path.lstat()
-        content = path.read_bytes() if path.is_file() else b""
-        found[path.name] = (status.st_uid, status.st_gid, status.st_mode, content)
-    return found
-
-
-def bundle(folder):
-    path = folder / "bundle.tar.gz"
-    with tarfile.open(str(path), "w:gz") as tar:
-        for name, text in (("RELEASE.json", f'{{"release": "{RELEASE}"}}'), ("lib/x/y.py", "1\n")):
-            member = tarfile.TarInfo(name)
-            member.size = len(text)
-            tar.addfile(member, io.BytesIO(text.encode()))
-    return str(path), hashlib.sha256(path.read_bytes()).hexdigest()
-
-
 def test_links_in_a_users_folder_never_give_access_to_roots_files(scene, tmp_path):
     home, private = scene
     before = seen(private)
-    archive, sha256 = bundle(tmp_path)
-    wanted = {"root": str(home), "release": RELEASE, "archive": archive, "sha256": sha256, "keep": 1, "switch": True}
+    wanted = {"root": str(home), "release": RELEASE, **bundle(tmp_path), "keep": 1, "switch": True}
     store = Store(str(tmp_path / "state"))
     source = str(home / "scripts" / "p2p_orchestrator.py")
     end, done = time.monotonic() + SECONDS, 0
