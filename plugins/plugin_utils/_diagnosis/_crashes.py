@@ -26,6 +26,8 @@ LOOP_SECONDS = 600.0
 DAY = 86400.0
 # A watcher notices an exit within this many seconds.
 WATCHER_DELAY = 10.0
+# A watcher can't tell a crash from a stop, which may take this many seconds after it was requested.
+STOP_SECONDS = 100.0 + WATCHER_DELAY
 # systemd logs this at the start limit. The unit's `Result` has the reason for the last failure instead.
 START_REFUSED = "Start request repeated too quickly"
 AFTER_CHANGE = "The orchestrator keeps crashing since a run changed its code or settings"
@@ -70,7 +72,7 @@ def recent_crashes(observation: Observation) -> list[Exit]:
     return [
         crash
         for crash in observation["journal"]["exits"]
-        if crash["time"] > max(observation["time"] - DAY, requested_at + WATCHER_DELAY * (crash["status"] is None))
+        if crash["time"] > max(observation["time"] - DAY, requested_at + STOP_SECONDS * (crash["status"] is None))
     ]
 
 

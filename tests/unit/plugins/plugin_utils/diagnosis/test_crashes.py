@@ -41,9 +41,21 @@ def cluster():
         ({"ages": [9000, 5000, 20]}, "CRASH_RECOVERED"),
         ({"ages": [90, 70, 50], "requested": 20}, None),
         ({"ages": [15], "requested": 20, "status": None}, None),
+        ({"ages": [15], "requested": 105, "status": None}, None),
+        ({"ages": [15], "requested": 200, "status": None}, "CRASH_RECOVERED"),
         ({"ages": [DAY + 1]}, None),
     ],
-    ids=["four kills", "two crashes", "loop has ended", "far apart", "repaired since", "operator's stop", "yesterday"],
+    ids=[
+        "four kills",
+        "two crashes",
+        "loop has ended",
+        "far apart",
+        "repaired since",
+        "operator's stop",
+        "slow stop",
+        "crash after a restart",
+        "yesterday",
+    ],
 )
 def test_crashes_count_without_systemd(cluster, facts, expected):
     findings = _crashes.find("a", crashing(cluster, test_failover.WORKER, **facts))
