@@ -385,7 +385,8 @@ class Files:
                 for path in group:
                     try:
                         with os.fdopen(open_in(folder, os.path.basename(path)), "rb") as stream:
-                            content: bytes | None = stream.read(limit)
+                            # Python allocates as much as it is asked to read.
+                            content: bytes | None = stream.read(min(limit, os.fstat(stream.fileno()).st_size or limit))
                     except OSError:
                         # The path may be a link, which `open_in` does not follow.
                         content = self.bytes(path, limit)

@@ -6,7 +6,10 @@
 from __future__ import annotations
 
 import ast
+import bisect
+import collections
 import itertools
+import re
 import sys
 import typing as t
 
@@ -80,14 +83,15 @@ def _analyze_source(text: bytes) -> SourceAnalysis:
     from . import seed_literals
 
     try:
-        tree, literals = seed_literals.parse(seed_literals.decode(text)[0], SEEDS_VARIABLE)
+        source = seed_literals.decode(text)[0]
+        tree, literals = seed_literals.parse(source, SEEDS_VARIABLE)
     except seed_literals.SeedLiteralsError as exc:
         refusal = f"Python {sys.version.split()[0]} can't parse this file: {exc}"
         return SourceAnalysis([seed_literals.SeedLiteral(0, 0, "", False, [], refusal, None)])
     imports: list[str] = []
     local_names, modules, names = {SEEDS_VARIABLE}, set(), set()
     loads: list[ast.Name | ast.Attribute] = []
-    for node in ast.walk(tree):
+    for node in _relevant_nodes(tree, seed_literals.NEWLINE.split(source)):
         if isinstance(node, (ast.Name, ast.Attribute)) and isinstance(node.ctx, ast.Load):
             loads.append(node)
         elif isinstance(node, (ast.Import, ast.ImportFrom)):
@@ -102,6 +106,23 @@ def _analyze_source(text: bytes) -> SourceAnalysis:
     by_module = any(isinstance(node, ast.Attribute) and node.attr == SEEDS_VARIABLE for node in loads)
     uses = by_module or any(isinstance(node, ast.Name) and node.id in local_names for node in loads)
     return SourceAnalysis(literals, uses, [*imports, *(modules if by_module else ())], names)
+
+
+def _relevant_nodes(tree: ast.AST, lines: t.Sequence[str]) -> t.Iterator[ast.AST]:
+    """Walk the tree without the statements that can't concern the seeds, which are most of RingRift's 14,000 lines."""
+    aliases = re.findall(rf"{SEEDS_VARIABLE}[\s\\]+as[\s\\]+(\w+)", "\n".join(lines))
+    words = re.compile("|".join([SEEDS_VARIABLE, "import", *invocation.SEED_VARIABLES, *aliases]))
+    numbers = [number for number, line in enumerate(lines, 1) if words.search(line)]
+    pending = collections.deque([tree])
+    while pending:
+        node = pending.popleft()
+        # The lines of a definition don't include its decorators.
+        if isinstance(node, ast.stmt) and not getattr(node, "decorator_list", None):
+            first_match = bisect.bisect_left(numbers, node.lineno)
+            if first_match == bisect.bisect_right(numbers, node.end_lineno or len(lines)):
+                continue
+        yield node
+        pending.extend(ast.iter_child_nodes(node))
 
 
 def _used_files(sources: t.Mapping[str, SourceAnalysis]) -> set[str]:
