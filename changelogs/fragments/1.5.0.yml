@@ -13,7 +13,7 @@ major_changes:
     unchanged, and ``report.json`` only has new keys.
   - >-
     Work - the new findings ``NO_WORK`` and ``WORK_STUCK`` report idle GPUs (``p2p_idle_limit``), nodes that the leader gives no work, and work
-    that waits or keeps failing.
+    that waits or keeps failing. ``RECURRING_ERROR`` reports a part of an orchestrator that keeps failing, with the error from its log.
   - >-
     Scheduled checks - the new playbook ``schedule`` installs the check with launchd or cron (``p2p_check_interval``). With
     ``p2p_heartbeat_url``, each check pings a dead man's switch.
@@ -65,7 +65,7 @@ bugfixes:
     Alerts - a message to Discord only counts as delivered once Discord has saved it.
   - >-
     Diagnosis - a cluster is no longer called healthy if a probe has failed (``PROBE_FAILED``). ``LOOP_BLOCKED`` is now detected on RingRift's
-    orchestrator, and on an unmanaged leader.
+    orchestrator, and on an unmanaged leader, whose disk, memory and background loops are checked too.
   - >-
     Diagnosis - read-only storage, a PyTorch that can't be imported, an empty ``CUDA_VISIBLE_DEVICES``, a broken virtual environment, an
     ``ExecStart`` without effect, leaked descriptors, runaway self-play, a node that is forced to lead between checks, an outdated public

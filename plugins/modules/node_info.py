@@ -193,7 +193,8 @@ observation:
       C(next_start), C(orchestrator), C(offered), C(seeds), C(files), C(written), C(running), C(view), C(others),
       C(health), C(health_error), C(status_error), C(port_owner),
       C(jobs), C(forced_leader), C(unexpected), C(candidates),
-      C(coordinator_environment), C(hosts_file), C(token), C(requires_token), C(stalls), C(work_queues), C(halted),
+      C(coordinator_environment), C(hosts_file), C(token), C(requires_token), C(stalls), C(work_queues),
+      C(self_reports), C(halted),
       C(torch), C(clock_offset), C(errors).
   returned: if it is valid
   type: dict

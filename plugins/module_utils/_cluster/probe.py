@@ -9,7 +9,7 @@ import time
 import typing as t
 
 from .._node import address
-from . import http, parallel, work_queue
+from . import http, parallel, self_report, work_queue
 from . import view as views
 from .heartbeats import MAX_CLOCK_SKEW, RECENT_HEARTBEAT_SECONDS, HeartbeatTracker
 from .view import LEADER_STABLE_SECONDS, Json, Leadership, PeerStatus, Sample, View, leadership_of
@@ -238,6 +238,7 @@ class NodeReport(t.NamedTuple):
     stalls: t.Sequence[float] = ()
     # Only the queue of the leader of RingRift's orchestrators is read.
     queue: work_queue.WorkQueue | None = None
+    condition: self_report.SelfReport | None = None
 
 
 def clock_offset(offsets: t.Iterable[float | None]) -> float | None:
@@ -286,6 +287,7 @@ def sample_view(
     interval = sample_interval(watch.duration)
     samples: list[Sample] = []
     status: Json = {}
+    loops: self_report.Loops | None = None
     failures_in_a_row, responded_at = 0, started
     stalls = _StallWatch(node_address, blocked_since)
     while True:
@@ -295,6 +297,7 @@ def sample_view(
             stalls.before_sample()
         response = http.sample_node([node_address], SAMPLE_TIMEOUT)
         status = response.get("status") or status
+        loops = self_report.loops_of(status) or loops
         sample = views.reduce_sample(response)
         samples.append(sample)
         if sample["answers"]:
@@ -341,9 +344,12 @@ def sample_view(
     is_upstream = health is not None and view["voting"] is None and "signing" not in health
     requires_token = http.rejects(node_address, SAMPLE_TIMEOUT) if is_upstream else None
     is_leader = is_upstream and view["role"] == "leader"
-    queue = work_queue.read(node_address, health, SAMPLE_TIMEOUT) if health and is_leader else None
+    queue, queue_error = work_queue.read(node_address, health, SAMPLE_TIMEOUT) if health and is_leader else (None, None)
+    condition = None
+    if health and is_upstream and view["answers"]:
+        condition = self_report.summarize(health, status, loops, status_error, queue_error)
     return NodeReport(
-        view, health, health_error, forced, unexpected, status_error, requires_token, stalls.seconds, queue
+        view, health, health_error, forced, unexpected, status_error, requires_token, stalls.seconds, queue, condition
     )
 
 

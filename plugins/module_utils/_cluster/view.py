@@ -192,7 +192,7 @@ _LONGEST_CORE_WAIT_MS = 15000.0
 _STATE_LOST = "election.journal is lost, and "
 
 
-def _mapping(value: object) -> t.Mapping[str, t.Any]:
+def as_mapping(value: object) -> t.Mapping[str, t.Any]:
     """Return the value if it is a mapping, or an empty one if that part was not collected or has another type."""
     return value if isinstance(value, dict) and not isinstance(value.get("error"), str) else {}
 
@@ -201,7 +201,8 @@ def _text(value: object) -> str | None:
     return value if isinstance(value, str) and value else None
 
 
-def _number(value: object) -> float | None:
+def as_number(value: object) -> float | None:
+    """Return the value if it is a finite number."""
     if isinstance(value, bool) or not isinstance(value, (int, float)):
         return None
     try:
@@ -226,9 +227,9 @@ def _boolean(value: object) -> bool | None:
 def epoch_seconds(value: object) -> float | None:
     """Convert a number, a numeric string or an ISO 8601 time (UTC by default) to epoch seconds, or return None."""
     if not isinstance(value, str):
-        return _number(value)
+        return as_number(value)
     with contextlib.suppress(ValueError):
-        return _number(float(value))
+        return as_number(float(value))
     with contextlib.suppress(ValueError):
         moment = datetime.fromisoformat(value.replace("Z", "+00:00"))
         return (moment if moment.tzinfo else moment.replace(tzinfo=timezone.utc)).timestamp()
@@ -246,12 +247,12 @@ def _first(values: t.Iterable[_Value | None]) -> _Value | None:
 
 def _lag(*parts: t.Mapping[str, t.Any]) -> float | None:
     lags = (part.get(key) for part in parts for key in _LAG_KEYS)
-    return _first(_own_lag(lag) if isinstance(lag, dict) else _number(lag) for lag in lags)
+    return _first(_own_lag(lag) if isinstance(lag, dict) else as_number(lag) for lag in lags)
 
 
 def _own_lag(summary: t.Mapping[str, t.Any]) -> float | None:
     """Return the longest delay without short waits for a core, which the load of a check causes too."""
-    total, computing = _number(summary.get("max")), _number(summary.get("processor_max"))
+    total, computing = as_number(summary.get("max")), as_number(summary.get("processor_max"))
     return computing if total is not None and computing is not None and total < _LONGEST_CORE_WAIT_MS else total
 
 
@@ -259,7 +260,7 @@ def _heartbeats(status: t.Mapping[str, t.Any]) -> dict[str, float | None]:
     """Return each peer's last heartbeat in epoch seconds. If `peers` and `all_peers` differ, the later one wins."""
     last_heartbeats: dict[str, float | None] = {}
     for part in ("all_peers", "peers"):
-        for name, record in _mapping(status.get(part)).items():
+        for name, record in as_mapping(status.get(part)).items():
             if isinstance(record, dict) and isinstance(name, str):
                 beats = (last_heartbeats.get(name), epoch_seconds(record.get("last_heartbeat")))
                 last_heartbeats[name] = max((beat for beat in beats if beat is not None), default=None)
@@ -268,8 +269,8 @@ def _heartbeats(status: t.Mapping[str, t.Any]) -> dict[str, float | None]:
 
 def _peer_timeouts(status: t.Mapping[str, t.Any]) -> dict[str, float]:
     """Return after how many seconds without a heartbeat RingRift's orchestrator declares each peer dead."""
-    records = {name: _mapping(record) for name, record in _mapping(status.get("peers")).items()}
-    timeouts = {str(name): _number(record.get("effective_timeout")) for name, record in records.items()}
+    records = {name: as_mapping(record) for name, record in as_mapping(status.get("peers")).items()}
+    timeouts = {str(name): as_number(record.get("effective_timeout")) for name, record in records.items()}
     return {name: seconds for name, seconds in timeouts.items() if seconds}
 
 
@@ -277,11 +278,11 @@ def reduce_sample(sample: RawSample | Sample) -> Sample:
     """Return the parts of a response that a `View` needs. A sample that is already reduced is returned unchanged."""
     if "answers" in sample:
         return sample
-    status, health = _mapping(sample.get("status")), _mapping(sample.get("health"))
-    self_status = _mapping(status.get("self"))
-    term = _first(map(_number, (status.get("term"), _mapping(status.get("raft")).get("term"), health.get("term"))))
+    status, health = as_mapping(sample.get("status")), as_mapping(sample.get("health"))
+    self_status = as_mapping(status.get("self"))
+    term = _first(map(as_number, (status.get("term"), as_mapping(status.get("raft")).get("term"), health.get("term"))))
     leaders = (status.get("leader_id"), status.get("effective_leader_id"), health.get("leader_id"))
-    has_peers = any(_mapping(status.get(part)) or status.get(part) == {} for part in ("peers", "all_peers"))
+    has_peers = any(as_mapping(status.get(part)) or status.get(part) == {} for part in ("peers", "all_peers"))
     return {
         "time": float(sample.get("time") or 0.0),
         "clock": sample.get("clock"),
@@ -294,13 +295,13 @@ def reduce_sample(sample: RawSample | Sample) -> Sample:
         "voter_node_ids": _names(status.get("voter_node_ids")),
         "voting": _first((_boolean(status.get("voting")), _boolean(health.get("voting")))),
         "election_fault": _text(status.get("election_fault")) or _text(health.get("election_fault")),
-        "last_entry": _last_entry(_mapping(status.get("election"))),
+        "last_entry": _last_entry(as_mapping(status.get("election"))),
         "nat_blocked": _boolean(self_status.get("nat_blocked")),
         "relay_via": _text(self_status.get("relay_via")),
         "capabilities": _names(self_status.get("capabilities")),
         "version": _text(self_status.get("version")) or _text(status.get("version")) or _text(health.get("version")),
         "lag_ms": _lag(health, status, self_status),
-        "uptime_seconds": _number(health.get("uptime_seconds", status.get("uptime_seconds"))),
+        "uptime_seconds": as_number(health.get("uptime_seconds", status.get("uptime_seconds"))),
         "peers": _heartbeats(status) if has_peers else None,
         "patience": _peer_timeouts(status),
     }

@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Summarizes the work queue of RingRift's leader.
 
-Only `/work/history` is read. Several other GET routes take or expire work, and `/work/metrics` blocks the event loop.
+It reads `/work/history`, and `/dispatch/stats` if work has been waiting for long. Several other GET routes take or
+expire work, and `/work/metrics` blocks the event loop.
 """
 
 from __future__ import annotations
@@ -13,13 +14,16 @@ import typing as t
 
 from .._node import secrets
 from . import http
-from .view import Json, epoch_seconds
+from .view import Json, as_mapping, as_number, epoch_seconds
 
 # The newest items of each status are read. The leader deletes finished items early once it has more than 200.
 MAX_ITEMS = 200
 MAX_TYPES = 20
 # An item that has been claimed for this many seconds is abandoned. The leader's own time limits are a few hours.
 ABANDONED_SECONDS = 12 * 3600.0
+# If an item has waited for this many seconds while none of its type runs, the reasons for refused claims are read.
+LONG_WAIT_SECONDS = 900.0
+_REFUSAL_PREFIX = "rejected_by_"
 _Status = t.Literal["pending", "claimed", "running", "completed", "failed", "timeout"]
 
 
@@ -44,22 +48,45 @@ class WorkQueue(t.TypedDict):
 
     leader_uptime: float | None
     types: dict[str, WorkType]
+    # How often it has refused an item to a node that asked for work, by reason, since it started.
+    refusals: dict[str, int]
 
 
-def read(address: str, health: Json, timeout: float) -> WorkQueue | None:
-    """Return the queue of the leader with this `/health` response, or None if any part of it can't be read."""
+class QueueResult(t.NamedTuple):
+    """The queue, or None if any part of it can't be read. `error` is only set if the leader has responded with one."""
+
+    queue: WorkQueue | None = None
+    error: str | None = None
+
+
+def read(address: str, health: Json, timeout: float) -> QueueResult:
+    """Read the queue of the leader with this `/health` response."""
     items: list[Json] = []
     deadline = time.monotonic() + timeout
     for status in t.get_args(_Status):
         path = f"/work/history?limit={MAX_ITEMS}&status={status}"
-        _code, body, error = http.get_json(address, path, deadline - time.monotonic())
+        code, body, error = http.get_json(address, path, deadline - time.monotonic())
         history = (body or {}).get("history")
         if error or not isinstance(history, list):
-            return None
+            reason = secrets.mask_text(str((body or {}).get("error") or "no reason given"))[:300]
+            return QueueResult(
+                error=f"/work/history failed with status {code}: {reason}" if (code or 0) >= 500 else None
+            )
         items += [item for item in history if isinstance(item, dict) and item.get("status") == status]
     # The times of the items are those of the leader's clock.
     now = epoch_seconds(health.get("timestamp")) or time.time()
-    return {"leader_uptime": epoch_seconds(health.get("uptime_seconds")), "types": summarize(items, now)}
+    types = summarize(items, now)
+    waits = [kind["oldest_waiting_age"] for kind in types.values() if kind["waiting"] and not kind["running"]]
+    has_long_wait = any(seconds is None or seconds >= LONG_WAIT_SECONDS for seconds in waits)
+    refusals = _refusals(address, deadline - time.monotonic()) if has_long_wait else {}
+    uptime = epoch_seconds(health.get("uptime_seconds"))
+    return QueueResult({"leader_uptime": uptime, "types": types, "refusals": refusals})
+
+
+def _refusals(address: str, timeout: float) -> dict[str, int]:
+    statistics = as_mapping((http.get_json(address, "/dispatch/stats", timeout)[1] or {}).get("claim_rejection_stats"))
+    counts = {key: as_number(value) or 0.0 for key, value in statistics.items() if key.startswith(_REFUSAL_PREFIX)}
+    return {key[len(_REFUSAL_PREFIX) :][:40]: int(count) for key, count in counts.items() if 1 <= count < 1e12}
 
 
 def summarize(items: t.Sequence[Json], now: float) -> dict[str, WorkType]:

@@ -16,7 +16,7 @@ from .._generation.managed_files import RECORDS_FOLDER
 from .._node import formats, secrets
 from .._release import installed
 from .._service import requested_restart
-from . import orchestrator_log
+from . import logged_errors, orchestrator_log
 from .observed_node import ObservedNode
 from .schema import Exit, Journal, LostJob, Stall
 
@@ -39,6 +39,7 @@ def journal(node: ObservedNode) -> Journal:
         "hangs": _events(stored.get("hangs"), lambda event: _number(event["time"]), MAX_AGE),
         "stalls": _events(stored.get("stalls"), _stall, MAX_STALL_AGE) + _logged_stalls(node),
         "lost_jobs": lost_jobs(node),
+        "errors": logged_errors.of_running_process(node),
         "forced": [logged_at for logged_at, _line in _logged(node, FORCED_MESSAGE, MAX_FORCED_AGE)][-MAX_EVENTS:],
         "requested_at": requested_restart.last(node.files.real(RECORDS_FOLDER)),
     }

@@ -9,6 +9,7 @@ import functools
 import time
 import typing as t
 
+from .._cluster import self_report
 from .._node import address
 from .._service import job_processes
 from . import host, port_owner, process
@@ -101,6 +102,7 @@ def collect_results(node: ObservedNode) -> None:
             if probed.view["answers"] and probed.requires_token is not None
         }
         observation["work_queues"] = {name: probed.queue for name, probed in reports.items() if probed.queue}
+        observation["self_reports"] = {name: probed.condition for name, probed in reports.items() if probed.condition}
         observation["stalls"] = {name: list(probed.stalls) for name, probed in reports.items() if probed.stalls}
     if results.get(("candidates", "")):
         from .._cluster import probe
@@ -119,12 +121,8 @@ def _health_fields(health: t.Mapping[str, object]) -> Health:
         name: health[name] if isinstance(health.get(name), expected_type) else None
         for name, expected_type in types.items()
     }
-    usage = {name: _percentage(health.get(name)) for name in ("disk_percent", "memory_percent")}
+    usage = {name: self_report.percentage(health.get(name)) for name in ("disk_percent", "memory_percent")}
     return t.cast(Health, {**fields, **usage, "signs": "signing" in health})
-
-
-def _percentage(value: object) -> float | None:
-    return float(value) if isinstance(value, (int, float)) and 0 <= value <= 100 else None
 
 
 def jobs(node: ObservedNode) -> dict[str, int]:

@@ -36,15 +36,26 @@ def search(node: ObservedNode, text: str, max_age: float) -> list[str]:
 
     A line without a readable time counts as recent.
     """
-    outputs = open_files(node)
-    others = [mechanism.log_file for mechanism in node.startup.mechanisms]
-    paths = _existing(node, [*outputs, *others, *(f"{node.path}/{name}" for name in USUAL_LOGS)])
-    lines = [line for path in paths for line in node.files.tail(path, LOG_BYTES, LOG_BYTES) if text in line]
+    lines = [line for log in _file_logs(node) for line in log if text in line]
     oldest = time.time() - max_age
     lines = [line for line in lines if (time_of(line) or oldest) >= oldest]
-    if not (lines or outputs):
+    if not (lines or open_files(node)):
         lines = [line for line in from_systemd(node, f"--since=-{max_age:.0f}s", f"--grep={text}") if text in line]
     return list(dict.fromkeys(lines))
+
+
+def recent_logs(node: ObservedNode, pattern: str, max_age: float) -> list[list[str]]:
+    """Return the last lines of each log, without masking them. Raises TimeoutError.
+
+    Without a log file, these are the recent lines of systemd's journal that match the pattern.
+    """
+    return _file_logs(node) or [from_systemd(node, f"--since=-{max_age:.0f}s", f"--grep={pattern}")]
+
+
+def _file_logs(node: ObservedNode) -> list[list[str]]:
+    others = [mechanism.log_file for mechanism in node.startup.mechanisms]
+    paths = _existing(node, [*open_files(node), *others, *(f"{node.path}/{name}" for name in USUAL_LOGS)])
+    return [node.files.tail(path, LOG_BYTES, LOG_BYTES) for path in paths]
 
 
 def time_of(line: str) -> float | None:

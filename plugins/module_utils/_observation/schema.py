@@ -13,6 +13,7 @@ import typing as t
 
 from .._cluster.pause import Pause
 from .._cluster.probe import CandidateResult
+from .._cluster.self_report import SelfReport
 from .._cluster.view import Role, View
 from .._cluster.work_queue import WorkQueue
 from .._locks.evaluation import LockReport
@@ -404,6 +405,22 @@ class LostJob(t.TypedDict):
     script: str
 
 
+class LoggedError(t.TypedDict):
+    """An error that the running orchestrator has logged, or a warning or failed request that it has logged twice."""
+
+    # `request` is a request to which it has responded with 400 or a server error.
+    level: t.Literal["warning", "error", "request"]
+    logger: str
+    message: str
+    # These are the last line of its traceback, and the innermost frame in the orchestrator's own code.
+    exception: str | None
+    place: str | None
+    # It was logged in this many different seconds, from `first` to `last`.
+    count: int
+    first: float
+    last: float
+
+
 class Journal(t.TypedDict):
     """What has happened to the orchestrator between checks."""
 
@@ -412,6 +429,7 @@ class Journal(t.TypedDict):
     hangs: list[float]
     stalls: list[Stall]
     lost_jobs: list[LostJob]
+    errors: list[LoggedError]
     # These are the times in the last minutes at which a request has forced it to lead.
     forced: list[float]
     # This is when a run or the operator last stopped or restarted it.
@@ -496,6 +514,8 @@ class Observation(t.TypedDict):
     stalls: dict[str, list[float]]
     # The work queue of each of the same nodes that leads RingRift's orchestrators.
     work_queues: dict[str, WorkQueue]
+    # What each of the same nodes reports about its own condition, if it runs RingRift's orchestrator.
+    self_reports: dict[str, SelfReport]
     # RingRift's emergency halt is set.
     halted: bool
     # What happens when the orchestrator's interpreter loads PyTorch. None if that was not tried.

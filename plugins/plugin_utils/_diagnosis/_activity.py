@@ -28,18 +28,28 @@ class LeadersList(t.TypedDict):
     disabled: t.Annotated[dict[str, list[str]], "each host, with the kinds of work that its entry disabled"]
 
 
+class LeadersDelay(t.TypedDict):
+    """How much time the leader's process had lost in stalls when it was last checked."""
+
+    leader: str
+    started_at: float
+    uptime: float
+    lost_seconds: float
+
+
 class Activity(t.TypedDict):
     """What stands still, and since when."""
 
     idle: t.Annotated[dict[str, Period], "the nodes whose GPUs have no job"]
     waiting: t.Annotated[dict[str, Period], "the types of work that wait while none of it runs"]
     leaders_list: LeadersList | None
+    leaders_delay: LeadersDelay | None
     leaderless: t.Annotated[dict[str, list[bool]], "for the latest checks of a node, whether it named no leader"]
 
 
 def empty() -> Activity:
     """Return the activity before the first check."""
-    return {"idle": {}, "waiting": {}, "leaders_list": None, "leaderless": {}}
+    return {"idle": {}, "waiting": {}, "leaders_list": None, "leaders_delay": None, "leaderless": {}}
 
 
 def parse(stored: object) -> Activity:

@@ -31,11 +31,13 @@ from . import (
     _gone_machines,
     _gpus,
     _leader,
+    _leader_condition,
     _leader_revision,
     _locks,
     _machine,
     _membership,
     _protection,
+    _recurring_errors,
     _relays,
     _remote_healers,
     _repairs,
@@ -117,10 +119,8 @@ class _Diagnosis:
 
     def result(self) -> Diagnosis:
         scope = None if self.context.scope is None else set(self.context.scope)
-        connected = {name: item for name, item in self.active.items() if self.state["nodes"][name]["connected"]}
         queue = _work.leaders_queue(self.state["leader"], self.observed)
-        earlier, idle_limit = self.context.activity or _activity.empty(), self.settings["p2p_idle_limit"]
-        standstill, activity = _work.find(self.cluster, connected, queue, earlier, idle_limit, self.plan["nat"])
+        standstill, activity = self._standstill(queue)
         findings = _failed_probes.without_blind_repairs(self._all_findings(), self.observed, self.voters)
         findings = _repairs.without_futile_repairs(findings + standstill)
         deferred = _repairs.deferred_nodes(findings, self.state, self.observed, self.targets)
@@ -168,6 +168,23 @@ class _Diagnosis:
             "activity": activity,
             "has_queue": queue is not None,
         }
+
+    def _standstill(self, queue: _work.LeadersQueue | None) -> tuple[list[Finding], _activity.Activity]:
+        """Return the findings about work and the leader's condition, and the activity for the next check."""
+        cluster, observed, settings = self.cluster, self.observed, self.settings
+        connected = {name: item for name, item in self.active.items() if self.state["nodes"][name]["connected"]}
+        earlier = self.context.activity or _activity.empty()
+        findings, activity = _work.find(
+            cluster, connected, queue, earlier, settings["p2p_idle_limit"], self.plan["nat"]
+        )
+        leader = self.state["leader"] or cluster["preferred_leader"]
+        report = _leader_condition.report_of(leader, observed)
+        delay = _stalls.leaders_delay(leader, report, observed)
+        lost_time = _stalls.between_checks(delay, earlier["leaders_delay"])
+        findings += _stalls.find_on_leader(leader, cluster, observed, settings, lost_time)
+        findings += _leader_condition.find(leader, cluster, report, settings)
+        findings += _work.unreadable_queue(leader, report, queue)
+        return findings, {**activity, "leaders_delay": delay or earlier["leaders_delay"]}
 
     def _node(self, name: str, codes: list[Code]) -> NodeDiagnosis:
         state = self.state["nodes"][name]
@@ -225,7 +242,6 @@ class _Diagnosis:
             findings += _membership.check_revisions(self.active)
         leader = state["leader"] or cluster["preferred_leader"]
         findings += _leader_revision.find(leader, cluster, observed, self.active, self.targets)
-        findings += _stalls.find_on_leader(leader, cluster, observed, self.settings)
         findings += _remote_healers.find(self.active, cluster, leader) + _relays.check_nat(plan, cluster)
         findings += _tailscale.missing_addresses(plan)
         findings += _protection.single_leader(observed, cluster, state["leader"] if state["leader_agreed"] else None)
@@ -323,6 +339,8 @@ class _Diagnosis:
             *_gpus.find(name, observation, host),
             *_protection.find(name, observation, connected, name in self.context.protected_by_restart),
         ]
+        if connected:
+            findings += _recurring_errors.find(name, observation, observation["self_reports"].get(name))
         missing_firewall = self.context.unfiltered.get(name)
         if missing_firewall:
             command = _catalogue.node_command(missing_firewall.command) if missing_firewall.command else None

@@ -8,6 +8,7 @@ All functions are pure.
 
 from __future__ import annotations
 
+import shlex
 import typing as t
 
 from ...module_utils._node.command import SERVICE_NAME
@@ -111,13 +112,16 @@ def last_logged(observation: Observation) -> list[str]:
     return [f"last logged: {line}" for line in log[-1:]]
 
 
-def log_command(observation: Observation | None) -> str | None:
+def log_command(observation: Observation | None, only_errors: bool = False) -> str | None:
     """Return the command that shows the end of the orchestrator's log, or None if the node was not observed."""
     if not observation:
         return None
     service = observation["service"]
     path = service["log_file"] or (None if observation["init"] == "systemd" else CONTAINER_LOG)
     journal = ["journalctl", "-n", "50", "-u", str(service["name"] or SERVICE_NAME)]
+    if path and only_errors:
+        return _findings.script_on_node(f"tail -n 20000 {shlex.quote(path)} | grep -ai -e error -e fail | tail -n 50")
+    journal += ["--grep", "error|fail"] * only_errors
     return _findings.command_on_node(["tail", "-n", "50", path] if path else journal)
 
 

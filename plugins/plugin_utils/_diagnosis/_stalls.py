@@ -11,6 +11,7 @@ import shlex
 import typing as t
 
 from ...module_utils._cluster.probe import OVERLOADED_LOAD_PER_CORE, STALL_SECONDS
+from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._observation.schema import Observation, Stall
 from ...module_utils._release import pip_command
 from .._base import _providers, _text
@@ -20,6 +21,7 @@ from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation import _facts
 from .._observation._facts import Observations
+from ._activity import LeadersDelay
 
 # A healthy orchestrator stalls for this many seconds after its start.
 STARTUP_SECONDS = 60.0
@@ -29,6 +31,9 @@ MIN_COUNT, LONG_SECONDS = 3, 15.0
 SEVERE_SECONDS = 60.0
 # The keeper notes a stall up to this many seconds after the orchestrator has logged it.
 SAME_STALL_SECONDS = 6.0
+# The background loops of a healthy orchestrator start within this many seconds, and then lose about 3 % of their time.
+LOOPS_START_SECONDS = 20.0
+MIN_LOST_SECONDS, MIN_LOST_SHARE = 30.0, 0.1
 OVERLOADED = "The machine was overloaded, so the orchestrator responded late"
 OVERLOADED_REMEDY = "Run fewer jobs on the machine, or give it more CPU and memory."
 SHOWN_FRAMES = 3
@@ -63,13 +68,42 @@ def find(node: str, observation: Observation, settings: Settings) -> list[Findin
     return []
 
 
+def leaders_delay(leader: str | None, report: SelfReport | None, observations: Observations) -> LeadersDelay | None:
+    """Return how far the leader's background loops have fallen behind its uptime, or None if that is unknown."""
+    accounted = report["loops"]["accounted_seconds"] if report and report["loops"] else None
+    uptime = report["uptime_seconds"] if report else None
+    if not (leader and accounted and uptime):
+        return None
+    started_at = max(observation["time"] for observation in observations.values()) - uptime
+    return {"leader": leader, "started_at": started_at, "uptime": uptime, "lost_seconds": uptime - accounted}
+
+
+def between_checks(delay: LeadersDelay | None, earlier: LeadersDelay | None) -> list[str]:
+    """Return evidence if the leader has lost much time since the last check, or else since it started."""
+    if delay is None:
+        return []
+    lost, period, since = delay["lost_seconds"] - LOOPS_START_SECONDS, delay["uptime"], "it started"
+    if earlier and earlier["leader"] == delay["leader"] and earlier["uptime"] < delay["uptime"]:
+        is_same_process = abs(earlier["started_at"] - delay["started_at"]) <= earlier["uptime"] / 2
+        if is_same_process:
+            lost, period = delay["lost_seconds"] - earlier["lost_seconds"], delay["uptime"] - earlier["uptime"]
+            since = "the last check"
+    if lost < max(MIN_LOST_SECONDS, MIN_LOST_SHARE * period):
+        return []
+    lost_text, period_text = _text.format_duration(lost), _text.format_duration(period)
+    return [f"its background loops stood still for at least {lost_text} of the {period_text} since {since}"]
+
+
 def find_on_leader(
-    leader: str | None, cluster: Cluster, observations: Observations, settings: Settings
+    leader: str | None, cluster: Cluster, observations: Observations, settings: Settings, earlier: t.Sequence[str]
 ) -> list[Finding]:
-    """Return a finding if the nodes have waited for an unmanaged leader. Its log and its load can't be read."""
+    """Return a finding about an unmanaged leader, whose log and load can't be read.
+
+    `earlier` is the result of `between_checks`.
+    """
     if not leader or _providers.is_managed(cluster["hosts"].get(leader)):
         return []
-    evidence = _during_check(leader, observations.values(), settings)
+    evidence = [*_during_check(leader, observations.values(), settings), *earlier]
     remedy = (
         f"On {leader}, check the load, and search the orchestrator's log for `Event loop blocked`. To see the code "
         "that blocks, install py-spy there, and run the command during a stall."

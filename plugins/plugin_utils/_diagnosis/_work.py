@@ -8,7 +8,8 @@ from __future__ import annotations
 import shlex
 import typing as t
 
-from ...module_utils._cluster.work_queue import WorkQueue, WorkType
+from ...module_utils._cluster.self_report import SelfReport
+from ...module_utils._cluster.work_queue import LONG_WAIT_SECONDS, WorkQueue
 from ...module_utils._observation.schema import Observation
 from .._base import _text
 from .._base._host import Host
@@ -19,13 +20,23 @@ from .._observation import _failure_detector
 from .._observation._facts import Observations, is_upstream, process_age
 from .._plan import _reachability
 from .._plan._types import NatStatus
-from . import _activity, _gpus, _mac_commands, _machine
+from . import _activity, _gpus, _mac_commands, _machine, _recurring_errors
 from ._activity import Activity, LeadersList, Period
 
 # From these percentages, RingRift's orchestrator reports itself as unhealthy, unless the operator has changed them.
 DISK_PERCENT, MEMORY_PERCENT = 70.0, 75.0
-# Work is stuck if none has run or completed for this many seconds, and an item has waited for MIN_WAIT of them.
-STUCK_SECONDS, MIN_WAIT = 3 * 3600.0, 900.0
+# Work is stuck if none has run or completed for this many seconds, and an item has waited for long. It is a minor
+# finding from DELAYED_SECONDS, because the leader drops a waiting item after 90 minutes.
+STUCK_SECONDS, DELAYED_SECONDS = 3 * 3600.0, 3600.0
+# What the leader's reasons for refusing an item to a node mean.
+REFUSALS = {
+    "policy": "its node policies deny that type of work",
+    "capability": "the node did not offer that type of work",
+    "requires_gpu": "the node has no GPU",
+    "circuit_breaker": "the node's circuit breaker is open",
+    "exclusion": "the item excludes the node",
+    "target_node": "the item is reserved for another node",
+}
 # Each of these items has already failed three attempts.
 MIN_FAILURES = 3
 # Two measurements of the leader's start may differ by this many seconds, because of clocks and the check's length.
@@ -35,10 +46,13 @@ UNHEALTHY = "The node tells the leader that it is unhealthy, so the leader sends
 REFUSED = "The leader refuses the node's requests for work until the leader restarts"
 NOTHING_WAITS = "A ready GPU has no job, and no work is waiting"
 KEEPS_FAILING = "A type of work keeps failing"
+QUEUE_FAILS = "The leader's work queue fails"
 LEADERLESS = "The node mostly knows no leader, and only asks for work while it knows one"
 NOT_DIALLED = "No node can connect to this one, so it knows no leader and gets no work"
 # A node is reported if it named no leader in all but one of this many checks, with a process that was this old.
 LEADERLESS_CHECKS, SETTLED_SECONDS = 5, 300.0
+# A follower learns of the leader with each heartbeat, every 15 s.
+LOST_LEADER_SECONDS = 120.0
 # An empty queue is no fault. It only becomes one if GPUs stay idle for this multiple of `p2p_idle_limit`.
 EMPTY_QUEUE_FACTOR = 6
 
@@ -64,6 +78,7 @@ def find(
         "idle": {} if is_halted else _idle_periods(cluster, nodes, earlier, now),
         "waiting": _waiting_periods(queue[1], earlier, now) if queue else earlier["waiting"],
         "leaders_list": _leaders_list(cluster, queue, earlier["leaders_list"], now),
+        "leaders_delay": earlier["leaders_delay"],
         "leaderless": _leaderless_checks(cluster, nodes, earlier) if queue else earlier["leaderless"],
     }
     if is_halted:
@@ -76,15 +91,27 @@ def find(
         finding = finding or (_refused(name, cluster, activity["leaders_list"], nodes) if queue else None)
         finding = finding or (_not_dialled(name, observation, cluster, nat.get(name)) if queue else None)
         leaderless = _leaderless(name, activity["leaderless"].get(name, []))
+        if queue and _takes_work(observation, cluster["hosts"][name]):
+            leaderless = _lost_leader(name, observation, queue) or leaderless
         if not finding and 0 < idle_limit <= idle_for:
             finding = _idle(name, observation, idle_for, idle_limit, queue)
             finding = {**leaderless, "severity": "high"} if leaderless and finding["severity"] == "high" else finding
         finding = finding or leaderless
         findings += [finding] if finding else []
-    for work_type, items in queue[1]["types"].items() if queue else ():
-        show_failures = _failures_command(cluster["hosts"].get(queue[0] if queue else ""))
-        findings += _stuck(work_type, items, activity["waiting"].get(work_type), show_failures)
+    if queue:
+        show_failures = _failures_command(cluster["hosts"].get(queue[0]))
+        for work_type in queue[1]["types"]:
+            findings += _stuck(work_type, queue[1], activity["waiting"].get(work_type), show_failures)
     return findings, activity
+
+
+def unreadable_queue(leader: str | None, report: SelfReport | None, queue: LeadersQueue | None) -> list[Finding]:
+    """Return a finding if the leader has responded to every request for its queue with a server error."""
+    if queue or not (report and report["queue_error"]):
+        return []
+    remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
+    evidence = [f"{leader}: {report['queue_error']}"]
+    return [_findings.make("WORK_STUCK", None, evidence, summary=QUEUE_FAILS, remedy=remedy, first=_catalogue.DIAGNOSE)]
 
 
 def leaders_queue(leader: str | None, observations: Observations) -> LeadersQueue | None:
@@ -117,8 +144,24 @@ def _leaderless(name: str, checks: t.Sequence[bool]) -> Finding | None:
     if sum(checks) < LEADERLESS_CHECKS - 1:
         return None
     evidence = f"it named no leader in {sum(checks)} of its last {len(checks)} checks, although the cluster had one"
+    return _leaderless_finding(name, [evidence], "low")
+
+
+def _lost_leader(name: str, observation: Observation, queue: LeadersQueue) -> Finding | None:
+    """Return a finding if the node has not seen the running leader for minutes, which one check can tell."""
+    report = observation["self_reports"].get(name)
+    seconds = min((report["leaderless_seconds"] or 0.0) if report else 0.0, queue[1]["leader_uptime"] or 0.0)
+    if seconds < LOST_LEADER_SECONDS:
+        return None
+    evidence = f"it has seen no leader for {_text.format_duration(seconds)}, although {queue[0]} leads"
+    return _leaderless_finding(name, [evidence, *_recurring_errors.related_entry(observation, "leader")], "medium")
+
+
+def _leaderless_finding(name: str, evidence: t.Sequence[str], severity: _catalogue.Severity) -> Finding:
     remedy = "Restart its orchestrator. If that does not help, check that it and the leader reach each other's port."
-    return _findings.make("NO_WORK", name, [evidence], severity="low", summary=LEADERLESS, remedy=remedy, first=RESTART)
+    return _findings.make(
+        "NO_WORK", name, evidence, severity=severity, summary=LEADERLESS, remedy=remedy, first=RESTART
+    )
 
 
 def _not_dialled(name: str, observation: Observation, cluster: Cluster, nat: NatStatus | None) -> Finding | None:
@@ -235,6 +278,7 @@ def _idle(name: str, observation: Observation, seconds: float, limit: float, que
             "NO_WORK", name, evidence, severity=severity, summary=NOTHING_WAITS, remedy=remedy, first=show_log
         )
     evidence += [f"{_text.pluralize(waiting, 'item')} waiting on the leader"] if waiting else []
+    evidence += _recurring_errors.related_entry(observation, _recurring_errors.WORK.pattern)
     return _findings.make("NO_WORK", name, evidence, first=show_log)
 
 
@@ -243,19 +287,30 @@ def _failures_command(leader: Host | None) -> str | None:
     return shlex.join(["curl", "-m", "10", f"http://{address}/work/history?status=failed&limit=5"]) if address else None
 
 
-def _stuck(work_type: str, items: WorkType, period: Period | None, command: str | None) -> list[Finding]:
+def _main_refusal(queue: WorkQueue) -> list[str]:
+    count, reason = max(((count, key) for key, count in queue["refusals"].items() if key in REFUSALS), default=(0, ""))
+    return [f"the leader has refused an item to a node {count} times, because {REFUSALS[reason]}"] if count else []
+
+
+def _stuck(work_type: str, queue: WorkQueue, period: Period | None, command: str | None) -> list[Finding]:
+    items = queue["types"][work_type]
     error = [f"last error of {work_type}: {items['last_error']}"] if items["last_error"] else []
     seconds = period["seen"] - period["since"] if period else 0.0
-    if seconds >= STUCK_SECONDS and (items["oldest_waiting_age"] or MIN_WAIT) >= MIN_WAIT:
+    # RingRift also reports a tournament that it skips for lack of models in this way.
+    may_be_skipped = (work_type, items["last_error"]) == ("tournament", "execution_failed")
+    is_recent = (items["last_failed_age"] or 0.0) <= STUCK_SECONDS
+    keeps_failing = items["failed"] >= MIN_FAILURES and is_recent and not may_be_skipped
+    oldest = items["oldest_waiting_age"]
+    is_stuck = seconds >= STUCK_SECONDS and (oldest or LONG_WAIT_SECONDS) >= LONG_WAIT_SECONDS
+    if is_stuck or (min(seconds, oldest or 0.0) >= DELAYED_SECONDS and not keeps_failing):
         waiting = _text.pluralize(items["waiting"], f"{work_type} item")
         evidence = f"{waiting} waiting; none is running, and none has completed for {_text.format_duration(seconds)}"
         if items["abandoned_age"] is not None:
             age = _text.format_duration(items["abandoned_age"])
             error.insert(0, f"{items['abandoned']} more started at least {age} ago, and never ended")
-        return [_findings.make("WORK_STUCK", None, [evidence, *error], first=command)]
-    # RingRift also reports a tournament that it skips for lack of models in this way.
-    may_be_skipped = (work_type, items["last_error"]) == ("tournament", "execution_failed")
-    if items["failed"] >= MIN_FAILURES and not may_be_skipped and (items["last_failed_age"] or 0.0) <= STUCK_SECONDS:
+        lines = [evidence, *error, *_main_refusal(queue)]
+        return [_findings.make("WORK_STUCK", None, lines, severity=None if is_stuck else "medium", first=command)]
+    if keeps_failing:
         evidence = f"the last {items['failed']} {work_type} items have failed"
         return [_findings.make("WORK_STUCK", None, [evidence, *error], summary=KEEPS_FAILING, first=command)]
     return []

@@ -141,9 +141,18 @@ def with_node_names(command: str, nodes: t.Sequence[str]) -> str:
 
 def command_on_node(argv: t.Sequence[str]) -> str:
     """Return the Ansible command that runs `argv` on the node. `argv` may contain untrusted text from nodes."""
+    return _ad_hoc_command("command", shlex.join(argv))
+
+
+def script_on_node(script: str) -> str:
+    """Return the Ansible command that runs a shell script on the node. Untrusted text in it must be quoted."""
+    return _ad_hoc_command("shell", script)
+
+
+def _ad_hoc_command(module: str, command_line: str) -> str:
     # Ansible would render braces.
-    command_line = shlex.join(argv).replace("{{", "{ {").replace("{%", "{ %")
-    return f"ansible NODE -b -m command -a {shlex.quote(command_line)}"
+    command_line = command_line.replace("{{", "{ {").replace("{%", "{ %")
+    return f"ansible NODE -b -m {module} -a {shlex.quote(command_line)}"
 
 
 def health_command(address: str | None) -> str | None:

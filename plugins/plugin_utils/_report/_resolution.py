@@ -66,6 +66,8 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
             return False
         # Only the voters can report on a leader that runs do not manage.
         node = node if _is_managed(node, report) else ""
+    if node in after["nodes"] and not _is_managed(node, report):
+        return _has_checked_unmanaged(node, after)
     if node:
         return _is_resolved_on_node(code, node, report)
     return all(_was_checked(code, name, report) for name in _required_witnesses(report, witnesses))
@@ -79,6 +81,13 @@ def _has_spare_voter(snapshot: ClusterSnapshot) -> bool:
 def _is_managed(name: str, report: Report) -> bool:
     mapped = report["cluster"]["nodes"].get(name)
     return name in report["after"]["nodes"] and not (mapped and mapped["provider"] in _providers.UNMANAGED)
+
+
+def _has_checked_unmanaged(name: str, snapshot: ClusterSnapshot) -> bool:
+    """Return whether an unmanaged node has responded as leader, or is connected while another node leads."""
+    node = snapshot["nodes"][name]
+    is_follower = snapshot["leader_agreed"] and snapshot["leader"] != name
+    return node["connected"] and (node.get("acts_as_leader", False) or is_follower)
 
 
 def _required_witnesses(report: Report, witnesses: t.Collection[str] | None) -> list[str]:

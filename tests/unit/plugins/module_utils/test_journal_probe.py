@@ -31,7 +31,7 @@ def probe(tmp_path, monkeypatch):
         monkeypatch.setattr(time, "time", lambda: NOW)
         files = {"/r/scripts/p2p_orchestrator.py": "", f"/r/{journal.FILE}": text, **others}
         node = ObservedNode({"node_id": "a"}, planted(tmp_path, files))
-        node.path, node.folder, node.main = "/r", "/r", {"pid": 7}
+        node.path, node.folder, node.main = "/r", "/r", {"pid": 7, "started_at": NOW - 9000}
         return journal.journal(node)
 
     return run
@@ -46,6 +46,7 @@ def test_format_1_is_read_whole(probe):
         "hangs": [NOW - 10000],
         "stalls": [{"time": NOW - 100, "seconds": 7.5, "overloaded": False}],
         "lost_jobs": [{"time": NOW - 498, "pid": 71, "script": "train.py"}],
+        "errors": [],
         "forced": [],
         "requested_at": 5.0,
     }
@@ -64,7 +65,8 @@ def test_format_1_is_read_whole(probe):
     ids=["empty", "list", "nested", "later format", "wrong types", "too old or in the future"],
 )
 def test_what_cannot_be_used_is_left_out(probe, text):
-    assert probe(text) == {"exits": [], "hangs": [], "stalls": [], "lost_jobs": [], "forced": [], "requested_at": None}
+    empty = {"exits": [], "hangs": [], "stalls": [], "lost_jobs": [], "errors": [], "forced": [], "requested_at": None}
+    assert probe(text) == empty
 
 
 def test_the_stalls_that_the_orchestrator_has_logged_in_the_last_hour_are_added(probe):

@@ -133,8 +133,24 @@ def test_the_queue_is_read_only_through_its_history():
         return {"history": [{"work_type": "training", "status": "pending", "created_at": 1.7e9}, None]}
 
     with answering(leader) as address:
-        queue = work_queue.read(address, {"timestamp": 1.7e9 + 60}, 5.0)
+        queue = work_queue.read(address, {"timestamp": 1.7e9 + 60}, 5.0).queue
     assert (queue["types"]["training"]["waiting"], queue["types"]["training"]["oldest_waiting_age"]) == (1, 60)
     assert all(path.startswith("/work/history") for path in paths)
     with answering(lambda *_: 500) as address:
-        assert work_queue.read(address, {}, 5.0) is None
+        assert work_queue.read(address, {}, 5.0) == (None, "/work/history failed with status 500: no reason given")
+    with answering(lambda *_: 404) as address:
+        assert work_queue.read(address, {}, 5.0) == (None, None)
+
+
+def test_the_reasons_for_refused_claims_are_read_after_a_long_wait_and_never_reset():
+    paths = []
+
+    def leader(path, _headers):
+        paths.append(path)
+        statistics = {"rejected_by_policy": 7, "rejected_by_exclusion": 0, "successful_claims": 3}
+        waiting = {"work_type": "training", "status": "pending", "created_at": 1.7e9}
+        return {"history": [waiting], "claim_rejection_stats": statistics}
+
+    with answering(leader) as address:
+        assert work_queue.read(address, {"timestamp": 1.7e9 + 4000}, 5.0).queue["refusals"] == {"policy": 7}
+    assert [path for path in paths if not path.startswith("/work/history")] == ["/dispatch/stats"]

@@ -8,9 +8,14 @@ from __future__ import annotations
 import json
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import work_queue
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report, work_queue
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import CandidateResult, Gpu, Gpus
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import (
+    CandidateResult,
+    Gpu,
+    Gpus,
+    LoggedError,
+)
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity, _work
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _headline,
@@ -36,6 +41,7 @@ class WorkingCluster(Cluster):
     def __init__(self):
         super().__init__()
         self.report, self.items, self.leader_started = None, [], self.now - 10 * HOUR
+        self.refusals = {}
         gpu = {**empty_record(Gpu), "name": "RTX 4090", "used_mib": 3}
         self[WORKER].update(gpus={**empty_record(Gpus), "present": True, "found": [gpu]}, jobs={"training": 1})
         self[WORKER]["orchestrator"]["torch"] = {"version": "2.7.1", "cuda": "12.8"}
@@ -50,7 +56,8 @@ class WorkingCluster(Cluster):
 
     def check(self, after=0.0, has_queue=True, **arguments):
         now = self.now + after
-        queue = {"leader_uptime": now - self.leader_started, "types": work_queue.summarize(self.items, now)}
+        types = work_queue.summarize(self.items, now)
+        queue = {"leader_uptime": now - self.leader_started, "types": types, "refusals": self.refusals}
         for seen in self.all():
             seen.update(time=now, work_queues={MAC: queue} if has_queue else {})
         activity = _history.parse(json.loads(json.dumps(self.report)))["activity"]
@@ -70,6 +77,7 @@ def idle_checks(cluster, count, **arguments):
 
 def test_a_gpu_that_is_idle_for_an_hour_while_work_waits_changes_the_headline(cluster):
     cluster.add("selfplay", "pending", 60)
+    cluster.add("selfplay", "running", 60)
     assert idle_checks(cluster, 3) == [[], [], ["high"]]
     assert _headline.lines(cluster.report) == [f"{WORKER}: A ready GPU gets no work."]
     cluster[WORKER]["jobs"] = {"training": 1}
@@ -120,8 +128,8 @@ def test_waiting_is_remembered_although_the_leader_replaces_its_items(cluster):
     for _ in range(4):
         cluster.items = []
         cluster.add("training", "pending", 0)
-        found.append(len(cluster.check(HOUR)))
-    assert found == [0, 0, 1, 1]
+        found.append([item["severity"] for item in cluster.check(HOUR)])
+    assert found == [["medium"], ["medium"], ["high"], ["high"]]
 
 
 def test_work_that_keeps_failing_is_reported_until_an_item_completes(cluster):
@@ -250,3 +258,59 @@ def test_leaked_descriptors_are_reported_far_below_the_limit(cluster, count, fou
     cluster[WORKER]["resources"].update(descriptors=count, descriptors_limit=65536)
     cluster.check()
     assert ("DESCRIPTORS_LOW" in cluster.report["after"]["nodes"][WORKER]["findings"]) is found
+
+
+@pytest.mark.parametrize(
+    ("is_leaderless", "seconds", "leader_uptime", "found"),
+    [(True, 170, HOUR, True), (True, 13, HOUR, False), (False, 170, HOUR, False), (True, 170, 20, False)],
+    ids=["lost", "short gap", "knows one", "new leader"],
+)
+def test_one_check_shows_that_a_node_has_lost_the_leader(cluster, is_leaderless, seconds, leader_uptime, found):
+    leader = {"is_leaderless": is_leaderless, "leader_unreachable_duration": seconds}
+    report = self_report.summarize({}, {"fallback_status": {"leader_status": leader}}, None)
+    cluster[WORKER]["self_reports"], cluster.leader_started = {WORKER: report}, cluster.now - leader_uptime
+    logged = {"level": "warning", "message": "Cannot set leader", "count": 9, "first": cluster.now - 90}
+    cluster[WORKER]["journal"]["errors"] = [{**empty_record(LoggedError), **logged, "last": cluster.now}]
+    expected = [f"it has seen no leader for 3 min, although {MAC} leads", "logged 9 times: Cannot set leader"]
+    assert [(item["severity"], item["evidence"]) for item in cluster.check()] == [("medium", expected)] * found
+
+
+@pytest.mark.parametrize(
+    ("age", "other_item", "found"),
+    [(4000, None, True), (3000, None, False), (4000, "running", False), (4000, "completed", False)],
+)
+def test_work_that_has_waited_for_an_hour_is_reported_with_the_leaders_reason(cluster, age, other_item, found):
+    cluster.refusals = {"policy": 1008, "requires_gpu": 40, "already_claimed": 5000}
+    cluster.add("gauntlet", "pending", age)
+    if other_item:
+        cluster.add("gauntlet", other_item, 600)
+    reason = "the leader has refused an item to a node 1008 times, because its node policies deny that type of work"
+    assert [(item["severity"], item["evidence"][-1]) for item in cluster.check()] == [("medium", reason)] * found
+
+
+@pytest.mark.parametrize(
+    ("checks", "evidence"),
+    [
+        ([(300, 200)], "80 s of the 5 min since it started"),
+        ([(300, 280)], None),
+        ([(90000, 87500)], None),
+        ([(90000, 87500), (91800, 89000)], "5 min of the 30 min since the last check"),
+        ([(300, 100), (2100, 1850)], None),
+    ],
+    ids=["since its start", "normal start", "normal drift", "since the last check", "over"],
+)
+def test_stalls_of_the_unmanaged_leader_between_checks_show_in_its_loops(cluster, checks, evidence):
+    previous = checks[0][0]
+    for uptime, accounted in checks:
+        loops = {
+            "idle_detection": {"running": True, "interval": 10, "stats": {"total_runs": accounted / 10}},
+            "slow_by_itself": {"running": True, "interval": 5, "stats": {"total_runs": 3}},
+            "daily": {"running": True, "interval": 86400, "stats": {"total_runs": 2}},
+        }
+        report = self_report.summarize(
+            {"uptime_seconds": uptime}, {}, self_report.loops_of({"background_loops": loops})
+        )
+        cluster[WORKER]["self_reports"] = {MAC: report}
+        cluster.check(uptime - previous)
+    found = [item["evidence"] for item in cluster.report["after"]["findings"] if item["code"] == "LOOP_BLOCKED"]
+    assert found == [[f"its background loops stood still for at least {evidence}"]] * bool(evidence)

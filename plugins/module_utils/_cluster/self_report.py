@@ -1,0 +1,104 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Summarizes what RingRift's orchestrator reports about its own condition. That also works without SSH. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._node import secrets
+from .view import Json, as_mapping, as_number
+
+MAX_LOOPS, MAX_LENGTH = 20, 300
+# Loops with at most this many seconds between two runs serve as a clock that stands still during a stall.
+MAX_CLOCK_INTERVAL = 10.0
+# Larger numbers are not plausible.
+_MAX_NUMBER = 1e12
+
+
+class FailingLoop(t.TypedDict):
+    """A background loop that is enabled, but has stopped or failed its last run."""
+
+    name: str
+    stopped: bool
+    # This many runs in a row have raised an exception or timed out.
+    failures: int
+    error: str | None
+
+
+class Loops(t.TypedDict):
+    """The state of the orchestrator's background loops."""
+
+    failing: list[FailingLoop]
+    # The runs of the frequent loops account for this many seconds. The rest of the uptime was lost in stalls.
+    accounted_seconds: float | None
+
+
+class SelfReport(t.TypedDict):
+    """The condition of an orchestrator and its machine."""
+
+    uptime_seconds: float | None
+    disk_percent: float | None
+    memory_percent: float | None
+    # If it knows no leader, it last saw one this many seconds ago.
+    leaderless_seconds: float | None
+    loops: Loops | None
+    # The server errors with which it has responded to requests for its status and for its work queue.
+    status_error: str | None
+    queue_error: str | None
+
+
+def loops_of(status: Json) -> Loops | None:
+    """Return the loops in a response to `/status`, or None if a busy orchestrator has not collected them."""
+    loops = {name: as_mapping(loop) for name, loop in as_mapping(status.get("background_loops")).items()}
+    if not loops:
+        return None
+    failing = [failure for failure in map(_failure, loops, loops.values()) if failure]
+    accounted = [
+        _count(as_mapping(loop.get("stats")).get("total_runs")) * _count(loop.get("interval"))
+        for loop in loops.values()
+        if loop.get("running") is True and _count(loop.get("interval")) <= MAX_CLOCK_INTERVAL
+    ]
+    return {"failing": failing[:MAX_LOOPS], "accounted_seconds": max(accounted, default=0.0) or None}
+
+
+def leaderless_seconds(status: Json) -> float | None:
+    """Return how long ago a node that knows no leader last saw one, or None if it knows one or does not report it."""
+    leader = as_mapping(as_mapping(status.get("fallback_status")).get("leader_status"))
+    return _count(leader.get("leader_unreachable_duration")) if leader.get("is_leaderless") is True else None
+
+
+def summarize(
+    health: Json, status: Json, loops: Loops | None, status_error: str | None = None, queue_error: str | None = None
+) -> SelfReport:
+    """Return the report from the last responses to `/health` and `/status`, and the last known state of the loops."""
+    return {
+        "uptime_seconds": _count(health.get("uptime_seconds")) or None,
+        "disk_percent": percentage(health.get("disk_percent")),
+        "memory_percent": percentage(health.get("memory_percent")),
+        "leaderless_seconds": leaderless_seconds(status),
+        "loops": loops,
+        "status_error": status_error,
+        "queue_error": queue_error,
+    }
+
+
+def percentage(value: object) -> float | None:
+    """Return the value if it is a number from 0 to 100."""
+    number = as_number(value)
+    return number if number is not None and 0 <= number <= 100 else None
+
+
+def _count(value: object) -> float:
+    return min(max(as_number(value) or 0.0, 0.0), _MAX_NUMBER)
+
+
+def _failure(name: str, loop: t.Mapping[str, t.Any]) -> FailingLoop | None:
+    statistics = as_mapping(loop.get("stats"))
+    failures = int(_count(statistics.get("consecutive_errors")) + _count(statistics.get("consecutive_timeouts")))
+    stopped = loop.get("running") is False
+    if loop.get("enabled") is not True or not (stopped or failures):
+        return None
+    error = secrets.mask_text(str(statistics.get("last_error_message") or ""))[:MAX_LENGTH]
+    return {"name": name[:80], "stopped": stopped, "failures": failures, "error": error or None}

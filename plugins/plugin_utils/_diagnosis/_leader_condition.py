@@ -1,0 +1,46 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check an unmanaged leader by what it reports about itself, because its machine can't be observed. Pure."""
+
+from __future__ import annotations
+
+from ...module_utils._cluster.self_report import SelfReport
+from .._base import _providers
+from .._base._settings import Settings
+from .._findings import _catalogue, _findings
+from .._findings._findings import Finding
+from .._hosts_file._types import Cluster
+from .._observation._facts import Observations
+from . import _machine, _recurring_errors
+
+# The leader also runs exports and evaluations, so it needs more headroom than this percentage leaves.
+MEMORY_PERCENT = 90.0
+LOW_MEMORY = "The leader is running out of memory"
+
+
+def report_of(leader: str | None, observations: Observations) -> SelfReport | None:
+    """Return what the leader has reported about itself. Of several reports, one with its loops is preferred."""
+    reports = [report for item in observations.values() if (report := item["self_reports"].get(leader or ""))]
+    return max(reports, key=lambda report: report["loops"] is not None, default=None)
+
+
+def find(leader: str | None, cluster: Cluster, report: SelfReport | None, settings: Settings) -> list[Finding]:
+    """Return findings about the leader's status, background loops, disk and memory."""
+    if not (leader and report) or _providers.is_managed(cluster["hosts"].get(leader)):
+        return []
+    findings = _recurring_errors.find(leader, None, report)
+    if report["status_error"]:
+        remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
+        findings.append(_findings.make("STATUS_UNREADABLE", leader, [report["status_error"]], remedy=remedy))
+    disk, memory = report["disk_percent"] or 0.0, report["memory_percent"] or 0.0
+    if disk >= settings["p2p_disk_limit_percent"]:
+        evidence, remedy = f"it reports that its disk is {disk:.0f} % full", f"Free disk space on {leader}."
+        severity: _catalogue.Severity | None = "high" if disk >= _machine.DISK_FULL_PERCENT else None
+        findings.append(_findings.make("DISK_LOW", leader, [evidence], severity=severity, remedy=remedy))
+    if memory >= MEMORY_PERCENT:
+        evidence = f"it reports that {memory:.0f} % of its memory is in use"
+        remedy = f"Stop what holds the memory on {leader}, such as an export or an evaluation."
+        findings.append(_findings.make("MEMORY_KILLS", leader, [evidence], summary=LOW_MEMORY, remedy=remedy))
+    # The usual commands need SSH.
+    return [{**finding, "first": _catalogue.DIAGNOSE} for finding in findings]

@@ -1,0 +1,170 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Report parts of RingRift's orchestrator that keep failing while it responds and calls itself healthy. Pure.
+
+The orchestrator catches nearly every exception, so a broken part only shows in its log and in the statistics of its
+background loops. A healthy one logs warnings and some errors all the time, which must not count.
+"""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+from ...module_utils._cluster.self_report import FailingLoop, SelfReport
+from ...module_utils._observation.schema import LoggedError, Observation
+from .._base import _text
+from .._findings import _findings
+from .._findings._findings import Finding
+from . import _machine
+
+# An error recurs if it was logged this often, within no less than MIN_SECONDS. A known cause needs one time fewer.
+MIN_COUNT, MIN_SECONDS = 3, 20.0
+# It is over once it has been absent for this many seconds, and for this multiple of its usual interval.
+QUIET_SECONDS, QUIET_INTERVALS = 120.0, 2.5
+# The orchestrator has started all its loops after this many seconds.
+STARTUP_SECONDS = 60.0
+SHOWN_ERRORS = 3
+
+
+class Cause(t.NamedTuple):
+    """A kind of error that does not occur in a healthy orchestrator, whatever level it is logged with."""
+
+    pattern: str
+    summary: str
+    remedy: str
+
+
+CAUSES = (
+    Cause(
+        r"database is locked|database disk image|is not a database|no such (table|column)|has no column named"
+        r"|unable to open database|readonly database|disk I/O error",
+        "The orchestrator cannot use one of its databases",
+        "If the database is locked, stop the process that holds it. If it is damaged, restore it or move it aside.",
+    ),
+    Cause(
+        r"No space left|quota exceeded|Read-only file system|Errno 13\]|Too many open files|can't start new thread"
+        r"|Cannot allocate memory|out of memory|MemoryError",
+        "The orchestrator or its jobs lack a resource or a permission",
+        "Free the resource that the error names, raise its limit, or correct the permissions.",
+    ),
+    Cause(
+        r"No module named",
+        "The orchestrator or its jobs cannot import a module",
+        "Install the package. If the module is RingRift's own, update the code, or correct PYTHONPATH.",
+    ),
+    Cause(
+        r"has no attribute|is not defined|cannot access local variable|referenced before assignment|cannot import name"
+        r"|unexpected keyword argument|positional argument|is not (subscriptable|callable|iterable|JSON serializable)"
+        r"|unsupported operand|not supported between|can't be used in 'await'|unrecognized arguments|invalid choice"
+        r"|\b(Attribute|Name|Type|Key|Index|Syntax|Import|UnboundLocal|ZeroDivision)Error\b",
+        "A bug in the orchestrator's code keeps a part of it from working",
+        "Fix the code and update the nodes, or add `-e orchestrator_revision=<commit>` to return to an earlier one.",
+    ),
+)
+# A healthy leader logs the first two: it lacks Prometheus, and gets no lease unless it is a voter. The others belong
+# to elections, or have findings of their own, on this node or on the one that it cannot reach.
+_EXPECTED = re.compile(
+    r"Failed to start monitoring services|Failed to acquire voter lease quorum|Event loop blocked|SplitBrain|[Qq]uorum"
+    r"|No leader for|coverage below threshold|/coordinator failed with status 400"
+    r"|Cannot connect to host|Connect call failed|Server disconnected|Connection reset|Cannot write to closing"
+)
+# The orchestrator logs these once, and then runs without that part until it restarts.
+_GIVEN_UP = re.compile(r"LoopManager: loop registration failed|Task '.*' exceeded max restarts|Failed to restart task")
+# Errors in these parts keep work from being created, handed out or done.
+WORK = re.compile(r"(?<![a-z])(work|worker|queue|jobs?|claim|dispatch|selfplay|training)(?![a-z])", re.IGNORECASE)
+
+
+class _Error(t.NamedTuple):
+    # The words that say where it occurs and what it is.
+    text: str
+    evidence: str
+
+    @property
+    def cause(self) -> Cause | None:
+        return _cause_of(self.text)
+
+
+def find(node: str, observation: Observation | None, report: SelfReport | None) -> list[Finding]:
+    """Return a finding about a connected node. Only `report` is known of a node that is not managed."""
+    logged = _logged_errors(observation) if observation else []
+    has_started = (report["uptime_seconds"] or 0.0) >= STARTUP_SECONDS if report else False
+    loops = report["loops"]["failing"] if report and report["loops"] and has_started else []
+    stopped = [loop["name"] for loop in loops if loop["stopped"]]
+    errors = [*logged]
+    if stopped:
+        errors.append(_Error(" ".join(stopped), f"stopped background loops: {_text.join_names(stopped, 4)}"))
+    for loop in filter(_keeps_failing, loops):
+        if not any(f"[{loop['name']}]" in error.text for error in logged):
+            evidence = f"the background loop {loop['name']} has failed {loop['failures']} times in a row"
+            errors.append(_Error(f"{loop['name']} {loop['error']}", f"{evidence}: {loop['error'] or 'no message'}"))
+    if not errors:
+        return []
+    errors.sort(key=lambda error: (error.cause is None, not WORK.search(error.text)))
+    cause = errors[0].cause
+    shown = [error.evidence for error in errors[:SHOWN_ERRORS]]
+    shown += [f"and {len(errors) - SHOWN_ERRORS} more"] * (len(errors) > SHOWN_ERRORS)
+    finding = _findings.make(
+        "RECURRING_ERROR",
+        node,
+        shown,
+        severity="high" if any(WORK.search(error.text) for error in errors) else None,
+        summary=cause.summary if cause else None,
+        remedy=cause.remedy if cause else None,
+        first=_machine.log_command(observation, only_errors=True),
+    )
+    return [finding]
+
+
+def related_entry(observation: Observation, topic: str) -> list[str]:
+    """Return the most frequent current entry of the log that matches `topic`, as evidence for another finding."""
+    entries = [
+        logged
+        for logged in observation["journal"]["errors"]
+        if re.search(topic, logged["message"], re.IGNORECASE) and _is_current(logged, observation["time"])
+    ]
+    most_frequent = max(entries, key=lambda logged: logged["count"], default=None)
+    return [f"logged {most_frequent['count']} times: {most_frequent['message']}"] if most_frequent else []
+
+
+def _is_current(logged: LoggedError, now: float) -> bool:
+    seconds = logged["last"] - logged["first"]
+    if seconds < MIN_SECONDS:
+        return False
+    return now - logged["last"] <= max(QUIET_SECONDS, QUIET_INTERVALS * seconds / max(1, logged["count"] - 1))
+
+
+def _cause_of(text: str) -> Cause | None:
+    return next((cause for cause in CAUSES if re.search(cause.pattern, text)), None)
+
+
+def _logged_errors(observation: Observation) -> list[_Error]:
+    errors = []
+    for logged in observation["journal"]["errors"]:
+        exception = logged["exception"] or ""
+        is_quoted = exception.partition(": ")[2] in logged["message"] and ": " in exception
+        what = logged["message"] if is_quoted or not exception else f"{logged['message']} ({exception})"
+        text = f"{logged['logger']} {logged['message']} {exception} {logged['place'] or ''}"
+        where = f", in {logged['place']}" if logged["place"] else ""
+        if _GIVEN_UP.search(logged["message"]):
+            ago = _text.format_duration(max(0.0, observation["time"] - logged["last"]))
+            errors.append(_Error(text, f"{ago} ago{where}: {what}"))
+        elif _recurs(logged, text, observation["time"]):
+            duration = _text.format_duration(logged["last"] - logged["first"])
+            errors.append(_Error(text, f"{logged['count']} times in {duration}{where}: {what}"))
+    return errors
+
+
+def _recurs(logged: LoggedError, text: str, now: float) -> bool:
+    has_cause = _cause_of(text) is not None
+    if not has_cause and (logged["level"] == "warning" or _EXPECTED.search(text)):
+        return False
+    return logged["count"] >= MIN_COUNT - has_cause and _is_current(logged, now)
+
+
+def _keeps_failing(loop: FailingLoop) -> bool:
+    error = loop["error"] or ""
+    if _cause_of(error):
+        return loop["failures"] >= MIN_COUNT - 1
+    return loop["failures"] >= MIN_COUNT and not _EXPECTED.search(error)

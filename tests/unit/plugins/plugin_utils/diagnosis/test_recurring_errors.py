@@ -1,0 +1,169 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Parts of RingRift's orchestrator that keep failing, from its log and from what it reports about itself."""
+
+from __future__ import annotations
+
+import time
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import logged_errors
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _resolution
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import (
+    MAC,
+    WORKER,
+    Cluster,
+    report_of,
+)
+
+BUG = "A bug in the orchestrator's code keeps a part of it from working"
+GENERAL = "A part of the orchestrator keeps failing"
+TRACEBACK = [
+    "Traceback (most recent call last):",
+    '  File "scripts/p2p/gossip.py", line 12, in merge',
+    '  File "/usr/lib/python3.11/json/decoder.py", line 3, in decode',
+    "KeyError: 'peer'",
+]
+
+
+@pytest.fixture
+def cluster():
+    return Cluster()
+
+
+def lines(cluster, level, message, ages, logger="p2p"):
+    stamps = (time.strftime("%F %T", time.localtime(cluster[WORKER]["time"] - age)) for age in ages)
+    return [f"{stamp},123 - {logger} - {level} - {message.format(number)}" for number, stamp in enumerate(stamps)]
+
+
+def with_log(cluster, *logs, uptime=3000):
+    cluster[WORKER]["journal"]["errors"] = logged_errors.summarize(logs, cluster[WORKER]["time"] - uptime)
+    return found(cluster)
+
+
+def with_report(cluster, name, loops=(), **health):
+    status = {"background_loops": {loop: {"enabled": True, "running": True, **state} for loop, state in loops}}
+    report = self_report.summarize({"uptime_seconds": 500, **health}, status, self_report.loops_of(status))
+    cluster[WORKER]["self_reports"] = {name: report}
+
+
+def found(cluster, code="RECURRING_ERROR"):
+    return [finding for finding in cluster.judge()["before"]["findings"] if finding["code"] == code]
+
+
+@pytest.mark.parametrize(
+    ("level", "message", "ages", "expected"),
+    [
+        ("ERROR", "sync {} failed", (90, 60, 30), ("medium", GENERAL)),
+        ("ERROR", "job abc{} failed to start", (90, 60, 30), ("high", GENERAL)),
+        ("WARNING", "sync: 'X' object has no attribute 'y'", (320, 20), ("medium", BUG)),
+        ("WARNING", "[worker_pull] database is locked", (60, 5), ("high", "The orchestrator cannot use one of its")),
+        ("ERROR", "network check failed", (90, 60, 30), ("medium", GENERAL)),
+        ("ERROR", "sync failed", (1200, 900, 600), ("medium", GENERAL)),
+        ("ERROR", "Task 'gossip' exceeded max restarts (5), giving up", (2900,), ("medium", GENERAL)),
+        ("ERROR", "sync: name 'x' is not defined", (30,), None),
+        ("ERROR", "sync failed", (2900, 2400, 30), None),
+        ("ERROR", "sync failed", (60, 30), None),
+        ("ERROR", "sync failed", (12, 11, 10, 9), None),
+        ("ERROR", "sync failed", (260, 230, 200), None),
+        ("WARNING", "tailscale binary not found", range(300, 0, -10), None),
+        ("INFO", "Heartbeat error: name 'x' is not defined", (90, 60, 30), ("medium", BUG)),
+        ("INFO", "Cycle complete: {} errors", (90, 60, 30), None),
+        ("ERROR", "Failed to start monitoring services", (90, 60, 30), None),
+        ("ERROR", "Failed to acquire voter lease quorum after 3 attempts", (90, 60, 30), None),
+        ("ERROR", "job not sent: Cannot connect to host 192.0.2.1:8770", (90, 60, 30), None),
+    ],
+)
+def test_what_counts_in_the_log(cluster, level, message, ages, expected):
+    findings = with_log(cluster, lines(cluster, level, message, ages))
+    assert [finding["severity"] for finding in findings] == ([expected[0]] if expected else [])
+    assert all(finding["summary"].startswith(expected[1]) and not finding["repairable"] for finding in findings)
+
+
+def test_a_traceback_names_the_code_although_only_the_first_failure_has_one(cluster):
+    first, *later = lines(cluster, "ERROR", "merge failed (attempt {})", (90, 60, 30))
+    log = [first, *TRACEBACK, *later]
+    (finding,) = with_log(cluster, log, log)
+    assert finding["summary"] == BUG
+    expected = "3 times in 60 s, in merge (scripts/p2p/gossip.py:12): merge failed (attempt 0) (KeyError: 'peer')"
+    assert finding["evidence"] == [expected]
+
+
+def test_errors_of_an_earlier_process_do_not_count(cluster):
+    assert not with_log(cluster, lines(cluster, "ERROR", "sync failed", (90, 60, 30)), uptime=50)
+
+
+@pytest.mark.parametrize(("status", "reported"), [(500, True), (400, True), (403, False), (200, False)])
+def test_requests_that_keep_failing(cluster, status, reported):
+    request = f'192.0.2.1 [29/Dec] "POST /start_job?id={{}} HTTP/1.1" {status} 500 "-" "-"'
+    findings = with_log(cluster, lines(cluster, "INFO", request, (90, 60, 30), "aiohttp.access"))
+    expected = [f"3 times in 60 s: POST /start_job failed with status {status}"]
+    assert [finding["evidence"] for finding in findings] == [expected] * reported
+
+
+@pytest.mark.parametrize("name", [WORKER, MAC])
+@pytest.mark.parametrize(
+    ("state", "uptime", "evidence"),
+    [
+        ({"stats": {"consecutive_timeouts": 3, "last_error_message": "Timeout"}}, 500, "failed 3 times in a row"),
+        ({"stats": {"consecutive_errors": 2, "last_error_message": "x is not defined"}}, 500, "x is not defined"),
+        ({"running": False}, 500, "stopped background loops: queue_populator"),
+        ({"running": False}, 20, None),
+        ({"running": False, "enabled": False}, 500, None),
+        ({"stats": {"consecutive_errors": 2, "last_error_message": "busy"}}, 500, None),
+        ({"stats": {"consecutive_errors": 0, "last_error_message": "x is not defined"}}, 500, None),
+        ({"stats": {"consecutive_errors": "many"}, "running": None}, 500, None),
+    ],
+)
+def test_background_loops_need_no_access_to_the_machine(cluster, name, state, uptime, evidence):
+    with_report(cluster, name, [("queue_populator", state)], uptime_seconds=uptime)
+    findings = found(cluster)
+    assert [(finding["node"], finding["severity"]) for finding in findings] == [(name, "high")] * bool(evidence)
+    assert all(evidence in finding["evidence"][0] for finding in findings)
+
+
+def test_failing_work_changes_the_headline_but_no_repair(cluster):
+    before = cluster.judge()
+    with_log(cluster, lines(cluster, "ERROR", "cannot claim work: No module named 'x'", (60, 30)))
+    after = cluster.judge()
+    assert _headline.lines(report_of(after)) == [f"{WORKER}: The orchestrator or its jobs cannot import a module."]
+    assert (after["waves"], after["before"]["problems"]) == (before["waves"], before["before"]["problems"])
+
+
+@pytest.mark.parametrize(
+    ("health", "code", "severities"),
+    [
+        ({"disk_percent": 93}, "DISK_LOW", ["high"]),
+        ({"disk_percent": 86}, "DISK_LOW", ["medium"]),
+        ({"disk_percent": 72}, "DISK_LOW", []),
+        ({"memory_percent": 95}, "MEMORY_KILLS", ["medium"]),
+        ({"memory_percent": 80}, "MEMORY_KILLS", []),
+    ],
+)
+def test_the_unmanaged_leader_reports_its_own_disk_and_memory(cluster, health, code, severities):
+    with_report(cluster, MAC, **health)
+    assert [finding["severity"] for finding in found(cluster, code) if finding["node"] == MAC] == severities
+
+
+@pytest.mark.parametrize(("field", "code"), [("status_error", "STATUS_UNREADABLE"), ("queue_error", "WORK_STUCK")])
+def test_server_errors_of_the_unmanaged_leader_are_never_healthy(cluster, field, code):
+    with_report(cluster, MAC)
+    assert cluster.judge()["before"]["healthy"]
+    cluster[WORKER]["self_reports"][MAC][field] = "status 500"
+    assert [finding["severity"] for finding in found(cluster, code)] == ["high"]
+    assert not cluster.judge()["before"]["healthy"]
+
+
+@pytest.mark.parametrize("code", ["RECURRING_ERROR", "DISK_LOW", "LOOP_BLOCKED"])
+def test_a_finding_about_the_unmanaged_leader_is_only_resolved_once_it_has_responded(cluster, code):
+    def is_resolved():
+        report = report_of(cluster.judge())
+        report["observed"].remove(MAC)
+        report["cluster"]["nodes"][MAC] = {"provider": "mac"}
+        return _resolution.is_resolved(f"{code} {MAC}", report)
+
+    assert is_resolved()
+    cluster.mac_died()
+    assert not is_resolved()
