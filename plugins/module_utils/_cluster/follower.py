@@ -13,7 +13,8 @@ from .view import Role
 
 POLL_INTERVAL = 0.5
 REQUEST_TIMEOUT = 5.0
-# Other followers can pass the former leader back until they are reset too, so the node is watched for this long.
+# Other followers can pass the former leader back until they are reset too, so the node is watched until it has not
+# reported that one for this many seconds.
 STABLE_SECONDS = 5.0
 
 
@@ -37,7 +38,7 @@ def follow(
     `own_token` is used if `token_file` is missing.
     """
     cleared: list[str] = []
-    deadline, stable_at = time.monotonic() + timeout, None
+    deadline, stable_at, follows = time.monotonic() + timeout, time.monotonic() + STABLE_SECONDS, False
     while True:
         _status, health, error = http.get_json(address, "/health", REQUEST_TIMEOUT)
         role, reported_leader = t.cast(Role, (health or {}).get("role")), (health or {}).get("leader_id")
@@ -50,10 +51,9 @@ def follow(
                 _status, _body, error = http.post_json(address, "/election/reset", {}, REQUEST_TIMEOUT, token)
                 if error:
                     return FollowResult(cleared, f"it follows {reported_leader}, and the reset failed: {error}")
-            cleared, stable_at = list(dict.fromkeys([*cleared, reported_leader])), None
-        elif reported_leader == leader and stable_at is None:
-            stable_at = time.monotonic() + STABLE_SECONDS
-        now = time.monotonic()
-        if check_mode or now >= min(deadline, stable_at or deadline):
-            return FollowResult(cleared, None if stable_at else error or f"it follows {reported_leader or 'no leader'}")
+            cleared = list(dict.fromkeys([*cleared, reported_leader]))
+            stable_at, follows = time.monotonic() + STABLE_SECONDS, False
+        follows = follows or reported_leader == leader
+        if check_mode or time.monotonic() >= (min(deadline, stable_at) if follows else deadline):
+            return FollowResult(cleared, None if follows else error or f"it follows {reported_leader or 'no leader'}")
         time.sleep(POLL_INTERVAL)

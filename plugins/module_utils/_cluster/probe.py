@@ -92,7 +92,7 @@ class ObserverWatch:
     - `max_seconds`: when to stop even if heartbeats are still missing.
     - `group`: the state shared with concurrent watches.
     - `brief`: whether to use the ages of heartbeats in place of new ones, if the observer reports them. A watcher then
-      only waits for a leader, and the controller decides for whose heartbeats it has to wait.
+      only waits for a leader that is not silent, and the controller decides for whose heartbeats it has to wait.
 
     Watches in a group do not wait for a node whose heartbeat one of them has received, or that does not respond itself.
     If they disagree on the leader, each continues until it has reported the same leader for LEADER_STABLE_SECONDS, or
@@ -130,6 +130,8 @@ class ObserverWatch:
         self._sample_count = 0
         self._leadership: Leadership = (None, None, None)
         self._leadership_seconds = self._leadership_since = 0.0
+        # Every peer that has called itself leader has missed its heartbeats, so waiting for a leader is pointless.
+        self._has_lost_leader = False
 
     @property
     def moved(self) -> set[str]:
@@ -173,6 +175,8 @@ class ObserverWatch:
             if heartbeat <= now + MAX_CLOCK_SKEW
         }
         self.quiet_for = {name: quiet for name, quiet in quiet_for.items() if quiet <= timeouts.get(name, -1.0)}
+        leaders_quiet_for = [quiet_for.get(name, 0.0) for name in sample["leading_peers"]]
+        self._has_lost_leader = min(leaders_quiet_for, default=0.0) > RECENT_HEARTBEAT_SECONDS
         silent = {
             name
             for name, heartbeat in last_heartbeat.items()
@@ -196,7 +200,8 @@ class ObserverWatch:
             )
             leader_is_clear = leader_is_clear or len(self.group.stable_leaders) > 1
             settled = self.moved | self.silent | self.group.alive | self.group.unresponsive
-            ages_suffice = self.brief and bool(self.quiet_for) and self._leadership[1] is not None
+            awaits_leader = self._leadership[1] is None and not self._has_lost_leader
+            ages_suffice = self.brief and bool(self.quiet_for) and not awaits_leader
             return bool(self.requested) and (self.expected <= settled or ages_suffice) and leader_is_clear
         return self._has_live_watchers() or self.other_watchers <= self.moved | self.silent
 

@@ -74,6 +74,8 @@ class Sample(NodeFacts):
     peers: dict[str, float | None] | None
     # After how many seconds without a heartbeat the node declares each peer dead, if the software reports that.
     patience: dict[str, float]
+    # The peers that called themselves leader in their last heartbeat.
+    leading_peers: list[str]
 
 
 class PeerStatus(t.TypedDict):
@@ -274,6 +276,11 @@ def _peer_timeouts(status: t.Mapping[str, t.Any]) -> dict[str, float]:
     return {name: seconds for name, seconds in timeouts.items() if seconds}
 
 
+def _leading_peers(status: t.Mapping[str, t.Any]) -> list[str]:
+    records = {**as_mapping(status.get("all_peers")), **as_mapping(status.get("peers"))}
+    return [str(name) for name, record in records.items() if as_mapping(record).get("role") == "leader"]
+
+
 def reduce_sample(sample: RawSample | Sample) -> Sample:
     """Return the parts of a response that a `View` needs. A sample that is already reduced is returned unchanged."""
     if "answers" in sample:
@@ -304,6 +311,7 @@ def reduce_sample(sample: RawSample | Sample) -> Sample:
         "uptime_seconds": as_number(health.get("uptime_seconds", status.get("uptime_seconds"))),
         "peers": _heartbeats(status) if has_peers else None,
         "patience": _peer_timeouts(status),
+        "leading_peers": _leading_peers(status),
     }
 
 

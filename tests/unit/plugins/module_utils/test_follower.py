@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import types
+
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import follower, view
 from ansible_collections.ringrift.p2p.tests.unit import web
@@ -107,3 +109,20 @@ def test_a_node_without_a_stored_token_uses_that_of_its_orchestrator(orchestrato
     assert follower.follow(orchestrator.address, "new", str(tmp_path / "token"), 30, False, "its own").cleared == [
         "old"
     ]
+
+
+@pytest.mark.parametrize(
+    ("leaders", "seconds"),
+    [(["new"], 5), ([None] * 12 + ["new"], 12), (["new", "new", "old", "new"], 7)],
+    ids=["follows", "waits for a heartbeat", "gets the former leader back"],
+)
+def test_the_watch_ends_once_the_node_follows_and_the_former_leader_has_stayed_away(monkeypatch, leaders, seconds):
+    slept = []
+
+    def health(*_arguments):
+        return 200, {"role": "follower", "leader_id": leaders[min(len(slept), len(leaders) - 1)]}, None
+
+    monkeypatch.setattr(follower, "time", types.SimpleNamespace(monotonic=lambda: len(slept), sleep=slept.append))
+    monkeypatch.setattr(follower.http, "get_json", health)
+    monkeypatch.setattr(follower.http, "post_json", lambda *_arguments: (200, {}, None))
+    assert (follower.follow("127.0.0.1:1", "new", None, 60).reason, len(slept)) == (None, seconds)

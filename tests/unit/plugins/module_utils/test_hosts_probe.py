@@ -140,7 +140,15 @@ def sample(
     time: float = 0.0, uptime: float | None = None, clock: float | None = None, **beats: float
 ) -> dict[str, t.Any]:
     lead = {"role": "follower", "leader_id": "b", "term": 1}
-    return {"peers": beats, "patience": {}, "time": time, "clock": clock, "uptime_seconds": uptime, **lead}
+    return {
+        "peers": beats,
+        "patience": {},
+        "leading_peers": [],
+        "time": time,
+        "clock": clock,
+        "uptime_seconds": uptime,
+        **lead,
+    }
 
 
 def test_a_watcher_waits_for_all_and_others_for_two_watchers() -> None:

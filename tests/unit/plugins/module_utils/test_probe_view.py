@@ -83,10 +83,12 @@ def test_a_node_that_accepts_no_connection_does_not_prolong_the_check(monkeypatc
     assert (report is not None, sum(delays)) == (accepts, seconds)
 
 
-def watch_after_two_samples(leader, ages, timeout=90, **options):
+def watch_after_two_samples(leader, ages, timeout=90, leading=(), **options):
     """Return the watch of the node a, to which no new heartbeat has come."""
     watch = probe.ObserverWatch("a", ["a", *ages], 180.0, **options)
     peers = {name: {"last_heartbeat": 1000.0 - age, "effective_timeout": timeout} for name, age in ages.items()}
+    for name in leading:
+        peers[name]["role"] = "leader"
     for second in (0.0, 1.0):
         status = {"node_id": "a", "role": "follower", "leader_id": leader, "peers": peers}
         watch.add(view.reduce_sample({"time": second, "clock": 1000.0 + second, "status": status}))
@@ -115,3 +117,8 @@ def test_any_other_watch_waits_for_heartbeats(leader, options):
 def test_a_brief_watch_of_a_worker_needs_recent_heartbeats_of_two_watchers(age, is_finished):
     watch = watch_after_two_samples("b", {"b": 4, "c": age, "d": 4}, brief=True, watchers=["b", "c"])
     assert watch.finished() is is_finished and ("d" in watch.peers()) is not is_finished
+
+
+@pytest.mark.parametrize(("leading", "is_finished"), [("c", True), ("b", False), ("bc", False), ("", False)])
+def test_a_brief_watch_does_not_wait_for_a_leader_that_has_fallen_silent(leading, is_finished):
+    assert watch_after_two_samples(None, {"b": 4, "c": 70}, leading=leading, brief=True).finished() is is_finished
