@@ -19,7 +19,7 @@ import typing as t
 
 import yaml
 from mypy import nodes, types
-from mypy.plugin import FunctionSigContext, MethodContext, Plugin
+from mypy.plugin import FunctionSigContext, MethodContext, MethodSigContext, Plugin
 from mypy.plugins.default import DefaultPlugin
 from mypy.server.subexpr import get_subexpressions
 
@@ -156,16 +156,19 @@ def check(context: MethodContext, method: str) -> None:
             report(context.api, message, context.context)
 
 
+def check_file(context: FunctionSigContext | MethodSigContext) -> types.FunctionLike:
+    """Start the checks of a whole file at its first call of a function or a method."""
+    check_options(context.api)
+    check_rare_words(context.api)
+    return context.default_signature
+
+
 class Spelling(Plugin):
     def get_function_signature_hook(self, fullname: str) -> t.Callable[[FunctionSigContext], t.Any]:
-        """Return a hook that starts the check of a file's options at its first function call."""
+        return DefaultPlugin(self.options).get_function_signature_hook(fullname) or check_file
 
-        def hook(context: FunctionSigContext) -> types.FunctionLike:
-            check_options(context.api)
-            check_rare_words(context.api)
-            return context.default_signature
-
-        return DefaultPlugin(self.options).get_function_signature_hook(fullname) or hook
+    def get_method_signature_hook(self, fullname: str) -> t.Callable[[MethodSigContext], t.Any]:
+        return DefaultPlugin(self.options).get_method_signature_hook(fullname) or check_file
 
     def get_method_hook(self, fullname: str) -> t.Callable[[MethodContext], types.Type] | None:
         """Return the check for a method, which also infers the type that mypy infers without this plugin."""
