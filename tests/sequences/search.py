@@ -47,8 +47,8 @@ MUTANTS = {
         "the rollback of a failover leaves two leaders",
         "leaders",
         "plugins/plugin_utils/_run/_node_work.py",
-        '"reset_leader": share.steps_down',
-        '"reset_leader": preview is None and share.steps_down',
+        '"reset_leader": name in stepping_down',
+        '"reset_leader": preview is None and name in stepping_down',
     ),
     "edit": Mutant(
         "an edit of preferred_leader makes a second leader",

@@ -50,7 +50,7 @@ def test_the_running_process_overrides_what_would_start_next() -> None:
     assert (found["user"], found["directory"]) == ("root", "/root/ringrift/ai-service")
     assert found["ringrift_path"] == "/root/ringrift"
     found = adopted_start({**observation, "running": {"pid": None, "argv": [], "environment": {}}})
-    assert (found["options"], found["environment"]["RINGRIFT_A"]) == ({"--require-auth"}, "unit")
+    assert (found["options"], found["environment"]["RINGRIFT_A"]) == (["--require-auth"], "unit")
     assert (found["user"], found["directory"]) == ("ubuntu", "/home/ubuntu")
 
 

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import copy
+
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _recovery
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
@@ -12,6 +14,18 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import hea
 TEXT = healthy.hosts_file(9)
 VOTERS = ["hetzner-0", "vultr-1", "nebius-2", "lambda-3", "hetzner-4"]
 LEFT, GONE = VOTERS[:2], VOTERS[2:]
+
+
+@pytest.fixture(name="observed")
+def _observed():
+    """Return a cluster that has lost three of five voters."""
+    observed = copy.deepcopy(healthy.cluster(TEXT))
+    for name in GONE:
+        observed[name] = {"unreachable": True, "msg": "no route to host"}
+    for item in observed.values():
+        for name in GONE if "observation" in item else ():
+            item["observation"]["view"]["peers"].pop(name, None)
+    return observed
 
 
 def recover(observed, text=TEXT, unseen=None, **settings):
