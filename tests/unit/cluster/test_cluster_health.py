@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import re
 import sys
@@ -19,12 +20,17 @@ QUICK = {"interval": 0.2, "window": 3, "request_timeout": 10}
 
 
 @pytest.fixture
-def ask(run_module):
+def health(run_module):
+    return functools.partial(run_module, cluster_health, voters=["a", "b", "c"], **QUICK)
+
+
+@pytest.fixture
+def ask(health):
     """Asks once `seen` holds for the answer at the latest: a busy machine takes longer to hear of everybody."""
 
     def call(seen, **arguments):
         for seconds in (1.5, 10, 60):
-            answer = run_module(cluster_health, voters=["a", "b", "c"], timeout=seconds, **QUICK, **arguments)
+            answer = health(timeout=seconds, **arguments)
             if seen(answer):
                 break
         return answer
@@ -32,11 +38,9 @@ def ask(run_module):
     return call
 
 
-def test_a_whole_cluster_is_healthy_once_heartbeats_have_moved(cluster, run_module):
+def test_a_whole_cluster_is_healthy_once_heartbeats_have_moved(cluster, health):
     three = cluster()
-    answer = run_module(
-        cluster_health, endpoints=three.endpoints, voters=["a", "b", "c"], stable_for=0.5, timeout=LIMIT, **QUICK
-    )
+    answer = health(endpoints=three.endpoints, stable_for=0.5, timeout=LIMIT)
     assert answer["reached"] and answer["healthy"] and answer["reason"] is None
     assert (answer["connected"], answer["expected"], answer["missing"]) == (3, 3, [])
     assert (answer["leader"], answer["leader_agreed"], answer["leaders_seen"]) == ("a", True, ["a"])
@@ -54,33 +58,17 @@ def test_a_node_that_is_gone_is_named(cluster, ask):
     assert answer["quorum"]["alive_ids"] == ["a", "b"] and answer["quorum"]["ok"]
 
 
-def test_fewer_nodes_are_enough_where_that_is_asked(cluster, run_module):
+def test_fewer_nodes_are_enough_where_that_is_asked(cluster, health):
     three = cluster()
     three.stop("c")
-    answer = run_module(
-        cluster_health,
-        endpoints=three.endpoints,
-        voters=["a", "b", "c"],
-        min_connected=2,
-        stable_for=0.3,
-        timeout=LIMIT,
-        **QUICK,
-    )
+    answer = health(endpoints=three.endpoints, min_connected=2, stable_for=0.3, timeout=LIMIT)
     assert answer["healthy"] and answer["connected"] == 2
 
 
-def test_a_node_counted_as_down_costs_its_vote(cluster, run_module):
+def test_a_node_counted_as_down_costs_its_vote(cluster, health):
     three = cluster()
     three.stop("c")
-    answer = run_module(
-        cluster_health,
-        endpoints=three.endpoints,
-        voters=["a", "b", "c"],
-        without=["b"],
-        stable_for=0,
-        timeout=1.5,
-        **QUICK,
-    )
+    answer = health(endpoints=three.endpoints, without=["b"], stable_for=0, timeout=1.5)
     assert not answer["quorum"]["ok"] and answer["quorum"]["alive"] <= 1
 
 
