@@ -19,6 +19,7 @@ from .view import Json, as_mapping, as_number, epoch_seconds
 # The newest items of each status are read. The leader deletes finished items early once it has more than 200.
 MAX_ITEMS = 200
 MAX_TYPES = 20
+ATTEMPTS_PER_ITEM = 3
 # An item that has been claimed for this many seconds is abandoned. The leader's own time limits are a few hours.
 ABANDONED_SECONDS = 12 * 3600.0
 # If an item has waited for this many seconds while none of its type runs, the reasons for refused claims are read.
@@ -39,6 +40,8 @@ class WorkType(t.TypedDict):
     last_completed_age: float | None
     # These have failed or timed out since the last one completed.
     failed: int
+    # An item only fails after several attempts. This also counts those of items that are being tried again.
+    failed_attempts: int
     last_failed_age: float | None
     last_error: str | None
 
@@ -109,6 +112,9 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
     failed = [failure for failure in failures if not completed or failure[0] < completed[0][0]]
     started = sorted([*ages("claimed", "claimed_at"), *ages("running", "started_at")])
     abandoned = [age for age, _error in started if age >= ABANDONED_SECONDS]
+    # An item keeps the error of its last attempt.
+    retried = [item for item in items if item.get("error") and item["status"] in ("pending", "claimed", "running")]
+    attempts = sum(_attempts(item) - (item["status"] != "pending") for item in retried)
     return {
         "waiting": statuses.count("pending"),
         "running": statuses.count("claimed") + statuses.count("running") - len(abandoned),
@@ -117,6 +123,11 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
         "oldest_waiting_age": waiting[-1][0] if waiting and has_all_waiting else None,
         "last_completed_age": completed[0][0] if completed else None,
         "failed": len(failed),
+        "failed_attempts": ATTEMPTS_PER_ITEM * len(failed) + attempts,
         "last_failed_age": failed[0][0] if failed else None,
         "last_error": next((secrets.mask_text(error)[:300] for _age, error in failed if error), None),
     }
+
+
+def _attempts(item: Json) -> int:
+    return int(min(max(as_number(item.get("attempts")) or 1, 1), ATTEMPTS_PER_ITEM))

@@ -19,7 +19,7 @@ from .._findings._catalogue import Code, Trait
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation import _failure_detector, _status
-from .._observation._facts import Observations, is_upstream, responds
+from .._observation._facts import Observations, is_upstream, process_age, responds
 from .._plan import _voter_change
 from .._plan._types import ClusterPlan
 from . import (
@@ -339,7 +339,8 @@ class _Diagnosis:
             *_gpus.find(name, observation, host),
             *_protection.find(name, observation, connected, name in self.context.protected_by_restart),
         ]
-        if connected:
+        # The errors of a process that is still joining must not cost it its grace period.
+        if connected or (process_age(observation) or 0.0) >= self.settings["p2p_join_grace"]:
             findings += _recurring_errors.find(name, observation, observation["self_reports"].get(name))
         missing_firewall = self.context.unfiltered.get(name)
         if missing_firewall:

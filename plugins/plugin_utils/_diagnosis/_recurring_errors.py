@@ -87,7 +87,7 @@ class _Error(t.NamedTuple):
 
 
 def find(node: str, observation: Observation | None, report: SelfReport | None) -> list[Finding]:
-    """Return a finding about a connected node. Only `report` is known of a node that is not managed."""
+    """Return a finding about a running orchestrator. Only `report` is known of a node that is not managed."""
     logged = _logged_errors(observation) if observation else []
     has_started = (report["uptime_seconds"] or 0.0) >= STARTUP_SECONDS if report else False
     loops = report["loops"]["failing"] if report and report["loops"] and has_started else []

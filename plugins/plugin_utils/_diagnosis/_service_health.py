@@ -25,11 +25,12 @@ from .._observation._facts import (
     responds,
     was_stopped,
 )
-from . import _machine
+from . import _machine, _stalls
 
 _STARTUP_KINDS: tuple[MechanismKind, ...] = ("unit", "supervisord", "cron", "on_start")
 # After this many failed probes and no successful one, even a node that still sends heartbeats needs attention.
 UNRESPONSIVE_PROBES = 6
+BLOCKED = "The orchestrator failed every probe on a machine that is not overloaded, so it is probably blocked"
 UNRESPONSIVE = "The orchestrator failed every probe; it is hung or overloaded"
 
 
@@ -77,6 +78,14 @@ def find(node: str, observation: Observation, grace: float, has_failed: bool, co
     never_responded = view is not None and view["failures"] == view["samples"]
     if view and never_responded and (not connected or view["samples"] >= UNRESPONSIVE_PROBES):
         return [_findings.make("SERVICE_SLOW", node, evidence, severity="high", summary=UNRESPONSIVE)]
+    if never_responded and not overload:
+        remedy = "Find the code that blocks. The command profiles the main thread for two minutes; `select` means idle."
+        profile = _stalls.profile_command(observation)
+        return [
+            _findings.make(
+                "SERVICE_SLOW", node, evidence, severity="medium", summary=BLOCKED, remedy=remedy, first=profile
+            )
+        ]
     return [_findings.make("SERVICE_SLOW", node, evidence)]
 
 

@@ -58,7 +58,7 @@ def find(node: str, observation: Observation, settings: Settings) -> list[Findin
     if _are_notable(blocked) or (current and not is_overloaded):
         is_severe = any(stall["seconds"] >= SEVERE_SECONDS for stall in blocked)
         evidence = [*current * (not is_overloaded), *_describe(blocked, observation["time"])]
-        first = _profile_command(observation)
+        first = profile_command(observation)
         return [_findings.make("LOOP_BLOCKED", node, evidence, severity="high" if is_severe else None, first=first)]
     if _are_notable(stalls):
         evidence = _describe(stalls, observation["time"])
@@ -151,7 +151,7 @@ def _describe(stalls: t.Sequence[Stall], now: float) -> list[str]:
     return [f"at least {count} in the last hour, of up to {longest:.0f} s; the last {_text.format_duration(ago)} ago"]
 
 
-def _profile_command(observation: Observation) -> str | None:
+def profile_command(observation: Observation) -> str | None:
     """Return the command that shows where the main thread spends two minutes. It does not pause the process."""
     pid, software = observation["running"]["pid"], observation["orchestrator"]
     if not (pid and software["interpreter"] and _facts.is_upstream(observation)):

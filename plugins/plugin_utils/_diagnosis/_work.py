@@ -39,6 +39,8 @@ REFUSALS = {
 }
 # Each of these items has already failed three attempts.
 MIN_FAILURES = 3
+# If this many attempts have failed, more than one item is affected. That is a minor finding.
+MIN_FAILED_ATTEMPTS = 5
 # Two measurements of the leader's start may differ by this many seconds, because of clocks and the check's length.
 SAME_START = 300.0
 RESTART = f"{_catalogue.STABILIZE_NODE} -e p2p_force_restart=true"
@@ -299,7 +301,8 @@ def _stuck(work_type: str, queue: WorkQueue, period: Period | None, command: str
     # RingRift also reports a tournament that it skips for lack of models in this way.
     may_be_skipped = (work_type, items["last_error"]) == ("tournament", "execution_failed")
     is_recent = (items["last_failed_age"] or 0.0) <= STUCK_SECONDS
-    keeps_failing = items["failed"] >= MIN_FAILURES and is_recent and not may_be_skipped
+    has_failures = items["failed"] > 0 and is_recent and not may_be_skipped
+    keeps_failing = has_failures and items["failed"] >= MIN_FAILURES
     oldest = items["oldest_waiting_age"]
     is_stuck = seconds >= STUCK_SECONDS and (oldest or LONG_WAIT_SECONDS) >= LONG_WAIT_SECONDS
     if is_stuck or (min(seconds, oldest or 0.0) >= DELAYED_SECONDS and not keeps_failing):
@@ -313,4 +316,7 @@ def _stuck(work_type: str, queue: WorkQueue, period: Period | None, command: str
     if keeps_failing:
         evidence = f"the last {items['failed']} {work_type} items have failed"
         return [_findings.make("WORK_STUCK", None, [evidence, *error], summary=KEEPS_FAILING, first=command)]
+    if has_failures and items["failed_attempts"] >= MIN_FAILED_ATTEMPTS:
+        lines = [f"{items['failed_attempts']} attempts at {work_type} items have failed since one completed", *error]
+        return [_findings.make("WORK_STUCK", None, lines, severity="medium", summary=KEEPS_FAILING, first=command)]
     return []

@@ -276,7 +276,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "quorum.",
         symptom_of="service",
         first=f"{DIAGNOSE} -l NODE",
-        other_severity="high if every probe has failed",
+        other_severity="medium or high if every probe has failed",
     ),
     "STATUS_UNREADABLE": CatalogueEntry(
         "high",
@@ -769,7 +769,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         traits=Trait.WORKLOAD | Trait.NEEDS_QUEUE,
         probes=("view",),
         first="curl -m 10 'http://<leader>/work/history?status=failed&limit=5'",
-        other_severity="medium while it has waited for one to three hours",
+        other_severity="medium while it has waited for less than three hours, or fewer than three items have failed",
     ),
     "RECURRING_ERROR": CatalogueEntry(
         "medium",

@@ -203,7 +203,9 @@ class _OpenFindings:
         They are more severe than everything that a run repairs, or keep all nodes that it would repair disconnected.
         """
         most_severe = min(_severity_rank(group) for group in self.repairable)
-        nodes = {name for group in self.repairable for name in group["nodes"]}
+        # Quorum only returns with the nodes.
+        repairs = [group for group in self.repairable if group["code"] not in Trait.QUORUM.codes] or self.repairable
+        nodes = {name for group in repairs for name in group["nodes"]}
         for group in self.manual:
             prevents_connection = (
                 group["code"] in Trait.PREVENTS_JOINING.codes and group["severity"] in _catalogue.SEVERE

@@ -91,6 +91,17 @@ def test_a_traceback_names_the_code_although_only_the_first_failure_has_one(clus
     assert finding["evidence"] == [expected]
 
 
+@pytest.mark.parametrize(("uptime", "reported"), [(900, True), (100, False)])
+def test_the_errors_of_a_disconnected_node_show_why_unless_it_is_still_joining(cluster, uptime, reported):
+    seen = cluster[WORKER]
+    seen["running"]["started_at"] = seen["processes"][0]["started_at"] = seen["time"] - uptime
+    for other in cluster.all():
+        other["view"]["peers"][WORKER] = {"moved": False, "silent": True, "quiet_for": None}
+    cluster.mac["peers"].pop(WORKER, None)
+    assert bool(with_log(cluster, lines(cluster, "INFO", "Heartbeat error: KeyError", (60, 30)))) is reported
+    assert not cluster.judge()["before"]["nodes"][WORKER]["connected"]
+
+
 def test_errors_of_an_earlier_process_do_not_count(cluster):
     assert not with_log(cluster, lines(cluster, "ERROR", "sync failed", (90, 60, 30)), uptime=50)
 

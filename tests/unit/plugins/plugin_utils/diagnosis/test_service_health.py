@@ -115,3 +115,13 @@ def test_conflicting_startup_mechanisms_are_disabled_or_shown():
     # Nothing may be stopped if it is unclear which one runs, or if that is no unit.
     assert first(False, unit).endswith("'tail -n +1 /etc/systemd/p2p /etc/systemd/old'")
     assert first(True, unit, script).endswith("'tail -n +1 /etc/systemd/p2p /etc/systemd/old /start.sh'")
+
+
+@pytest.mark.parametrize(
+    ("misses", "samples", "load", "severity"), [(3, 3, 0.5, "medium"), (3, 3, 9.0, "low"), (3, 5, 0.5, "low")]
+)
+def test_a_node_that_fails_every_probe_without_being_overloaded_is_probably_blocked(misses, samples, load, severity):
+    result = diagnose({"gpu1": silent("gpu1", misses, samples, resources={"load_per_core": load})})
+    (finding,) = result["findings"]
+    assert (finding["code"], finding["severity"], finding["repairable"]) == ("SERVICE_SLOW", severity, False)
+    assert ("blocked" in finding["summary"]) is (severity == "medium")

@@ -27,6 +27,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import (
     MAC,
+    VOTERS,
     WORKER,
     Cluster,
     report_of,
@@ -194,9 +195,11 @@ def test_a_gpu_on_which_pytorch_cannot_compute_is_not_ready(cluster, error, visi
         ({"broken_venv": "/r/venv"}, "python3 -m venv"),
     ],
 )
-def test_broken_code_and_a_broken_environment_promise_no_repair(cluster, software, advice):
-    healthy.down(cluster.observed, WORKER)
-    cluster[WORKER]["orchestrator"].update(software)
+@pytest.mark.parametrize("names", [[WORKER], VOTERS[1:3]], ids=["worker", "quorum at risk"])
+def test_broken_code_and_a_broken_environment_promise_no_repair(cluster, software, advice, names):
+    for name in names:
+        healthy.down(cluster.observed, name)
+        cluster[name]["orchestrator"].update(software)
     cluster.check()
     assert advice in _next_step.next_step(cluster.report).why
     assert "fixes it" not in " ".join(_screen.report_lines(cluster.report))
@@ -314,3 +317,15 @@ def test_stalls_of_the_unmanaged_leader_between_checks_show_in_its_loops(cluster
         cluster.check(uptime - previous)
     found = [item["evidence"] for item in cluster.report["after"]["findings"] if item["code"] == "LOOP_BLOCKED"]
     assert found == [[f"its background loops stood still for at least {evidence}"]] * bool(evidence)
+
+
+@pytest.mark.parametrize(
+    ("status", "attempts", "found"), [("claimed", 3, True), ("pending", 2, True), ("running", 2, False)]
+)
+def test_a_second_item_that_keeps_being_retried_is_an_early_sign(cluster, status, attempts, found):
+    cluster.add("training", "failed", 100, "corrupt file")
+    assert not cluster.check()
+    cluster.add("training", status, 50, "corrupt file")
+    cluster.items[-1]["attempts"] = attempts
+    expected = ("medium", "last error of training: corrupt file")
+    assert [(item["severity"], item["evidence"][-1]) for item in cluster.check()] == [expected] * found
