@@ -33,6 +33,8 @@ class WorkType(t.TypedDict):
 
     waiting: int
     running: int
+    # This maps each node with such an item to the age of the last one that it has started.
+    running_on: dict[str, float]
     # These are marked as running, but abandoned. The age is that of the last one to start.
     abandoned: int
     abandoned_age: float | None
@@ -115,9 +117,15 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
     # An item keeps the error of its last attempt.
     retried = [item for item in items if item.get("error") and item["status"] in ("pending", "claimed", "running")]
     attempts = sum(_attempts(item) - (item["status"] != "pending") for item in retried)
+    running_on: dict[str, float] = {}
+    for item in (item for item in items if item["status"] in ("claimed", "running") and item.get("claimed_by")):
+        began = epoch_seconds(item.get("started_at")) or epoch_seconds(item.get("claimed_at")) or now
+        node = str(item["claimed_by"])[:80]
+        running_on[node] = min(max(0.0, now - began), running_on.get(node, ABANDONED_SECONDS))
     return {
         "waiting": statuses.count("pending"),
         "running": statuses.count("claimed") + statuses.count("running") - len(abandoned),
+        "running_on": running_on,
         "abandoned": len(abandoned),
         "abandoned_age": abandoned[0] if abandoned else None,
         "oldest_waiting_age": waiting[-1][0] if waiting and has_all_waiting else None,

@@ -30,7 +30,7 @@ DESCRIPTOR_USAGE_LIMIT = 0.8
 DESCRIPTOR_LEAK = 5000
 ZOMBIE_LIMIT = 20
 # RingRift itself calls this many self-play processes a runaway.
-SELFPLAY_LIMIT = 128
+RUNAWAY_LIMIT = 128
 RUNAWAY = "Self-play processes are accumulating on the node"
 SAFE_PYSYNCOBJ = (0, 3, 16)
 # The log file in a container whose original startup configuration is unknown.
@@ -94,9 +94,9 @@ def check_resources(node: str, observation: Observation, settings: Settings) -> 
             remedy = "They have probably leaked. A restart frees them."
             findings.append(_findings.make("DESCRIPTORS_LOW", node, [evidence], remedy=remedy, first=RESTART))
     if (usage["zombies"] or 0) >= ZOMBIE_LIMIT:
-        add("ZOMBIES", f"{usage['zombies']} zombies")
+        add("ZOMBIES", f"{usage['zombies']} zombies", severity="medium" if usage["zombies"] >= RUNAWAY_LIMIT else None)
     selfplay = observation["jobs"].get("selfplay") or 0
-    if selfplay >= SELFPLAY_LIMIT:
+    if selfplay >= RUNAWAY_LIMIT:
         remedy = "Find out what starts them. Kill those that no longer make progress."
         oldest = _findings.command_on_node(["sh", "-c", "ps -eo etime,time,ppid,args --sort=-etimes | grep self.*play"])
         evidence = f"{selfplay} of them run"

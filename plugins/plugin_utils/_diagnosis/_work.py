@@ -49,12 +49,15 @@ REFUSED = "The leader refuses the node's requests for work until the leader rest
 NOTHING_WAITS = "A ready GPU has no job, and no work is waiting"
 KEEPS_FAILING = "A type of work keeps failing"
 QUEUE_FAILS = "The leader's work queue fails"
+LOST_TRAINING = "The leader waits for a training on this node, but no job runs there"
 LEADERLESS = "The node mostly knows no leader, and only asks for work while it knows one"
 NOT_DIALLED = "No node can connect to this one, so it knows no leader and gets no work"
 # A node is reported if it named no leader in all but one of this many checks, with a process that was this old.
 LEADERLESS_CHECKS, SETTLED_SECONDS = 5, 300.0
 # A follower learns of the leader with each heartbeat, every 15 s.
 LOST_LEADER_SECONDS = 120.0
+# A node has fetched the data for a training, and started its process, within this many seconds.
+LOST_TRAINING_SECONDS = 1800.0
 # An empty queue is no fault. It only becomes one if GPUs stay idle for this multiple of `p2p_idle_limit`.
 EMPTY_QUEUE_FACTOR = 6
 
@@ -104,6 +107,7 @@ def find(
         show_failures = _failures_command(cluster["hosts"].get(queue[0]))
         for work_type in queue[1]["types"]:
             findings += _stuck(work_type, queue[1], activity["waiting"].get(work_type), show_failures)
+        findings += _lost_trainings(queue[1], nodes)
     return findings, activity
 
 
@@ -287,6 +291,26 @@ def _idle(name: str, observation: Observation, seconds: float, limit: float, que
 def _failures_command(leader: Host | None) -> str | None:
     address = next(iter(_reachability.addresses(leader)), None) if leader else None
     return shlex.join(["curl", "-m", "10", f"http://{address}/work/history?status=failed&limit=5"]) if address else None
+
+
+def _lost_trainings(queue: WorkQueue, nodes: Observations) -> list[Finding]:
+    """Return a finding for each node that runs no job, although the leader waits for its training.
+
+    Other types of work may run inside the orchestrator's own process.
+    """
+    running_on = queue["types"]["training"]["running_on"] if "training" in queue["types"] else {}
+    findings = []
+    for name, seconds in running_on.items():
+        if name in nodes and seconds >= LOST_TRAINING_SECONDS and all(n == 0 for n in nodes[name]["jobs"].values()):
+            evidence = f"the leader has counted its training as running for {_text.format_duration(seconds)} or more"
+            remedy = "Read in its log why the training has ended. The leader only hands it out again when it times out."
+            show_log = _machine.log_command(nodes[name], only_errors=True)
+            findings.append(
+                _findings.make(
+                    "NO_WORK", name, [evidence], severity="medium", summary=LOST_TRAINING, remedy=remedy, first=show_log
+                )
+            )
+    return findings
 
 
 def _main_refusal(queue: WorkQueue) -> list[str]:

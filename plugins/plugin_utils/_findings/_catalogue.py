@@ -706,7 +706,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Restart their parent process. Start containers with an init process.",
         "Each zombie holds a process ID. When none are left, no new process can start.",
         first=node_command("ps -eo ppid,stat,comm"),
-        other_severity="medium if it reports 128 or more running self-play processes instead",
+        other_severity="medium from 128 zombies, or if it reports as many running self-play processes instead",
     ),
     "GPU_UNUSABLE": CatalogueEntry(
         "high",
@@ -758,7 +758,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         traits=Trait.WORKLOAD | Trait.NEEDS_CONNECTION,
         probes=("view", "gpus", "jobs", "orchestrator", "torch", "halted", "processes"),
         first=SHOW_LOG,
-        other_severity="low at first if no work is waiting, and low or medium if the node only lacks a leader",
+        other_severity="low at first if no work is waiting, and low or medium if the node only lacks a leader "
+        "or has lost a training",
     ),
     "WORK_STUCK": CatalogueEntry(
         "high",

@@ -117,8 +117,9 @@ def _evidence(group: FindingGroup) -> list[str]:
     """Return the evidence that all nodes share, or else that of the first node."""
     evidence = [line for line, owners in group["evidence"] if len(set(owners)) == len(group["nodes"])]
     if group["evidence"] and group["evidence"][0][0] not in evidence:
-        line, owners = group["evidence"][0]
-        evidence.insert(0, f"{owners[0]}: {line}")
+        first_line, (node, *_others) = group["evidence"][0]
+        own = [line for line, owners in group["evidence"][1:] if node in owners]
+        evidence = [f"{node}: {first_line}", *own]
     shown = [_text.one_line(line) for line in evidence[:MAX_EVIDENCE_LINES]]
     return [
         line if len(line) <= MAX_EVIDENCE_CHARACTERS else f"{line[:MAX_EVIDENCE_CHARACTERS]} (continued in the report)"

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import history
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _crashes
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step, _screen
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_failover
 
 RUN, DAY = "20260125T030000.000000Z", 86400.0
@@ -96,3 +96,10 @@ def test_a_change_is_remembered_when_it_replaces_the_untested_files_of_protect()
     for now, changes in enumerate(([], ["code"], [])):
         stored = history.after_write(stored, f"g{now}", {}, {}, {"answered": True, "changes": changes}, now, 5)
     assert history.current(stored)["situation"]["changes"] == ["code"]
+
+
+def test_the_terminal_shows_an_error_although_the_nodes_crash_with_different_ones(cluster):
+    for name, error in ((test_failover.OTHER, "KeyError: 'a'"), (test_failover.WORKER, "KeyError: 'b'")):
+        for crash in crashing(cluster, name, [160, 90, 20] + [10] * (error[-2] == "b"))["journal"]["exits"]:
+            crash["error"] = error
+    assert "last error: KeyError: 'a'" in " ".join(_screen.report_lines(test_failover.report_of(cluster.judge())))

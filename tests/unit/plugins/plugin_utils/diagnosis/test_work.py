@@ -329,3 +329,27 @@ def test_a_second_item_that_keeps_being_retried_is_an_early_sign(cluster, status
     cluster.items[-1]["attempts"] = attempts
     expected = ("medium", "last error of training: corrupt file")
     assert [(item["severity"], item["evidence"][-1]) for item in cluster.check()] == [expected] * found
+
+
+@pytest.mark.parametrize(
+    ("work_type", "age", "jobs", "found"),
+    [
+        ("training", 2000, {"training": 0}, True),
+        ("training", 600, {"training": 0}, False),
+        ("training", 2000, {"training": 0, "export": 1}, False),
+        ("training", 2000, {"training": None}, False),
+        ("gauntlet", 2000, {"training": 0}, False),
+    ],
+    ids=["lost", "fetching its data", "another job", "unknown", "may run in the orchestrator"],
+)
+def test_a_training_that_only_runs_in_the_leaders_queue(cluster, work_type, age, jobs, found):
+    item = {"work_type": work_type, "status": "running", "claimed_by": WORKER, "started_at": cluster.now - age}
+    cluster.items, cluster[WORKER]["jobs"] = [item], jobs
+    assert [(item["node"], item["summary"]) for item in cluster.check()] == [(WORKER, _work.LOST_TRAINING)] * found
+
+
+@pytest.mark.parametrize(("count", "severity"), [(30, "low"), (130, "medium")])
+def test_many_zombies_are_more_than_a_note(cluster, count, severity):
+    cluster[WORKER]["resources"]["zombies"] = count
+    cluster.check()
+    assert [item["severity"] for item in cluster.report["after"]["findings"] if item["code"] == "ZOMBIES"] == [severity]
