@@ -55,6 +55,8 @@ class WorkQueue(t.TypedDict):
     types: dict[str, WorkType]
     # How often it has refused an item to a node that asked for work, by reason, since it started.
     refusals: dict[str, int]
+    # Whether any request for work has reached the queue since then. None if that was not read.
+    was_asked: bool | None
 
 
 class QueueResult(t.NamedTuple):
@@ -83,13 +85,19 @@ def read(address: str, health: Json, timeout: float) -> QueueResult:
     types = summarize(items, now)
     waits = [kind["oldest_waiting_age"] for kind in types.values() if kind["waiting"] and not kind["running"]]
     has_long_wait = any(seconds is None or seconds >= LONG_WAIT_SECONDS for seconds in waits)
-    refusals = _refusals(address, deadline - time.monotonic()) if has_long_wait else {}
-    uptime = epoch_seconds(health.get("uptime_seconds"))
-    return QueueResult({"leader_uptime": uptime, "types": types, "refusals": refusals})
+    statistics = http.get_json(address, "/dispatch/stats", deadline - time.monotonic())[1] if has_long_wait else None
+    claims = as_mapping((statistics or {}).get("claim_rejection_stats"))
+    attempts = as_number(claims.get("total_claim_attempts"))
+    queue: WorkQueue = {
+        "leader_uptime": epoch_seconds(health.get("uptime_seconds")),
+        "types": types,
+        "refusals": _refusals(claims),
+        "was_asked": None if attempts is None else attempts > 0,
+    }
+    return QueueResult(queue)
 
 
-def _refusals(address: str, timeout: float) -> dict[str, int]:
-    statistics = as_mapping((http.get_json(address, "/dispatch/stats", timeout)[1] or {}).get("claim_rejection_stats"))
+def _refusals(statistics: t.Mapping[str, object]) -> dict[str, int]:
     counts = {key: as_number(value) or 0.0 for key, value in statistics.items() if key.startswith(_REFUSAL_PREFIX)}
     return {key[len(_REFUSAL_PREFIX) :][:40]: int(count) for key, count in counts.items() if 1 <= count < 1e12}
 

@@ -19,7 +19,7 @@ from .._base._settings import Settings
 from .._findings import _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
-from .._observation import _facts
+from .._observation import _facts, _presence
 from .._observation._facts import Observations
 from ._activity import LeadersDelay
 
@@ -104,6 +104,10 @@ def find_on_leader(
     if not leader or _providers.is_managed(cluster["hosts"].get(leader)):
         return []
     evidence = [*_during_check(leader, observations.values(), settings), *earlier]
+    stalled_for = _presence.stalled_for(leader, observations)
+    # Without heartbeats, LEADER_DOWN reports the stall.
+    if stalled_for and _presence.presence_of(leader, _presence.responding_views(observations)) in _presence.MAY_LEAD:
+        evidence.append(f"it sends heartbeats and accepts connections, but did not respond for {stalled_for:.0f} s")
     remedy = (
         f"On {leader}, check the load, and search the orchestrator's log for `Event loop blocked`. To see the code "
         "that blocks, install py-spy there, and run the command during a stall."

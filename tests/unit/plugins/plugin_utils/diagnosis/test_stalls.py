@@ -77,3 +77,12 @@ def test_a_hang_names_the_orchestrators_own_code(cluster, count, severity):
     (finding,) = found(cluster, "HANG_RECOVERED")
     frames = "blocked in _try_wait (subprocess.py:1995), called by measure (scripts/p2p/loops/disk.py:40)"
     assert finding["evidence"][0].endswith(frames) and finding["severity"] == severity
+
+
+@pytest.mark.parametrize("has_heartbeats", [True, False])
+def test_a_leader_that_stalls_between_its_heartbeats_is_blocked_and_not_down(cluster, has_heartbeats):
+    for seen in cluster.mac_stalls().all():
+        seen["view"]["peers"][MAC].update(moved=has_heartbeats, quiet_for=2.0 if has_heartbeats else 87.0)
+    evidence = ["it sends heartbeats and accepts connections, but did not respond for 15 s"]
+    assert [finding["evidence"] for finding in found(cluster)] == [evidence] * has_heartbeats
+    assert bool(found(cluster, "LEADER_DOWN")) is not has_heartbeats
