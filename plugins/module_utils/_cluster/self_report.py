@@ -39,6 +39,7 @@ class SelfReport(t.TypedDict):
     """The condition of an orchestrator and its machine."""
 
     uptime_seconds: float | None
+    advertised_host: str | None
     disk_percent: float | None
     memory_percent: float | None
     # If it knows no leader, it last saw one this many seconds ago.
@@ -73,7 +74,9 @@ def summarize(
     health: Json, status: Json, loops: Loops | None, status_error: str | None = None, queue_error: str | None = None
 ) -> SelfReport:
     """Return the report from the last responses to `/health` and `/status`, and the last known state of the loops."""
+    host = as_mapping(status.get("self")).get("host")
     return {
+        "advertised_host": host[:MAX_LENGTH] if isinstance(host, str) else None,
         "uptime_seconds": _count(health.get("uptime_seconds")) or None,
         "disk_percent": percentage(health.get("disk_percent")),
         "memory_percent": percentage(health.get("memory_percent")),

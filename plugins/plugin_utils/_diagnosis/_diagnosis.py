@@ -243,6 +243,7 @@ class _Diagnosis:
         leader = state["leader"] or cluster["preferred_leader"]
         findings += _leader_revision.find(leader, cluster, observed, self.active, self.targets)
         findings += _remote_healers.find(self.active, cluster, leader) + _relays.check_nat(plan, cluster)
+        findings += _relays.check_voter_ports(plan, cluster, self.active)
         findings += _tailscale.missing_addresses(plan)
         findings += _protection.single_leader(observed, cluster, state["leader"] if state["leader_agreed"] else None)
         findings += _membership.check_unlisted(observed, cluster)
@@ -325,6 +326,7 @@ class _Diagnosis:
             *_watchdogs.find(name, observation),
             *_membership.check_node_id(name, observation),
             *seeds_and_relays,
+            *_relays.check_advertised(name, observation, host),
             *_leader.check_coordinator(name, observation, host, plan, cluster),
             *_voters.check_voter_list(name, observation, cluster),
             *_voters.check_voting(name, observation, cluster),

@@ -63,7 +63,9 @@ def find(node: str, observation: Observation, connected: bool, needs_restart: bo
         count = sum(observation["time"] - moment <= HANG_REPORTED_FOR for moment in observation["journal"]["hangs"])
         details = [f"it has hung {count} times in 24 hours"] * (count > 1)
         details += [] if hang["traceback"] else [f"log: {line}" for line in hang["log"][-3:]]
-        severity: _catalogue.Severity = "high" if count >= REPEATED_HANGS else "low"
+        # If the new process hangs too, the traceback is the best clue to the cause.
+        hangs_again = "timed out" in (observation["health_error"] or "")
+        severity: _catalogue.Severity = "high" if count >= REPEATED_HANGS else "medium" if hangs_again else "low"
         evidence = [f"{silence}; it was {_blocked_in(hang, observation)}", *details]
         findings.append(_findings.make("HANG_RECOVERED", node, evidence, severity=severity))
     outdated = outdated_programs(observation)

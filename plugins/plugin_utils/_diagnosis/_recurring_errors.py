@@ -152,8 +152,19 @@ def _logged_errors(observation: Observation) -> list[_Error]:
             errors.append(_Error(text, f"{ago} ago{where}: {what}"))
         elif _recurs(logged, text, observation["time"]):
             duration = _text.format_duration(logged["last"] - logged["first"])
-            errors.append(_Error(text, f"{logged['count']} times in {duration}{where}: {what}"))
+            warning = _companion(logged, observation["journal"]["errors"])
+            errors.append(_Error(f"{text} {warning}", f"{logged['count']} times in {duration}{where}: {what}{warning}"))
     return errors
+
+
+def _companion(error: LoggedError, entries: t.Iterable[LoggedError]) -> str:
+    """Return the warning that is logged whenever the error is. It often has the reason that the error lacks."""
+    for entry in entries:
+        same_times = max(abs(entry["first"] - error["first"]), abs(entry["last"] - error["last"])) <= 1
+        same_count = abs(entry["count"] - error["count"]) <= error["count"] // 10
+        if entry["level"] == "warning" != error["level"] and same_times and same_count:
+            return f" (with the warning: {entry['message']})"
+    return ""
 
 
 def _recurs(logged: LoggedError, text: str, now: float) -> bool:

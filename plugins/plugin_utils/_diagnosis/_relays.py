@@ -8,14 +8,22 @@ All functions are pure.
 
 from __future__ import annotations
 
+from ...module_utils._node import address
 from ...module_utils._observation.schema import Observation
+from .._base._host import Host
 from .._base._node_plan import NodePlan
 from .._findings import _findings
 from .._findings._findings import Finding
 from .._hosts_file import _file_findings
 from .._hosts_file._types import Cluster
 from .._observation import _failure_detector
+from .._observation._facts import Observations, process_age
 from .._plan._types import ClusterPlan
+
+# A younger process may have opened its port after the other nodes tried it.
+LISTENS_AFTER_SECONDS = 60.0
+VOTER_CLOSED = "No node can connect to this voter"
+LOOPBACK = "The orchestrator advertises a loopback address"
 
 
 def find(node: str, observation: Observation, planned: NodePlan) -> list[Finding]:
@@ -47,8 +55,8 @@ def check_nat(plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
             first = _findings.command_on_node(rule.split())
             findings.append(_findings.make("PORT_CLOSED", node, [evidence, rule], first=first))
         elif nat["moved"] and nat["asked"] >= _failure_detector.MIN_WITNESSES and not (declared or nat["reached"]):
-            address = cluster["hosts"][node]["public_address"]
-            evidence = f"the node does not have the address {address}, and {nat['asked']} nodes could not connect to it"
+            listed = cluster["hosts"][node]["public_address"]
+            evidence = f"the node does not have the address {listed}, and {nat['asked']} nodes could not connect to it"
             remedy = "Write its current public address into its entry in the hosts file."
             findings.append(_findings.make("FILE_CONTRADICTION", node, [evidence], remedy=remedy))
         elif nat["observed"] is False and declared:
@@ -57,6 +65,33 @@ def check_nat(plan: ClusterPlan, cluster: Cluster) -> list[Finding]:
             remedy = "Remove nat_blocked from its entry in the hosts file."
             findings.append(_findings.make("FILE_CONTRADICTION", node, [evidence], summary=summary, remedy=remedy))
     return findings
+
+
+def check_voter_ports(plan: ClusterPlan, cluster: Cluster, observations: Observations) -> list[Finding]:
+    """Return a finding for each working voter to which neither another voter nor any other node can connect."""
+    voters = [name for name in cluster["voters"] if name in observations and name in plan["nat"]]
+    findings = []
+    for name in voters if len(voters) > 1 else ():
+        nat, view = plan["nat"][name], observations[name]["view"]
+        has_other_finding = nat["declared"] or nat["observed"] or nat["moved"] or nat["closed_by"]
+        is_up = view and not view["failures"] and (process_age(observations[name]) or 0.0) >= LISTENS_AFTER_SECONDS
+        if is_up and nat["asked"] >= _failure_detector.MIN_WITNESSES and not (nat["reached"] or has_other_finding):
+            port = cluster["hosts"][name]["port"]
+            evidence = f"this voter responds locally, but {nat['asked']} nodes could not connect to its port {port}"
+            remedy = "Open the port in its firewall or at its provider, or choose another voter."
+            findings.append(_findings.make("PORT_CLOSED", name, [evidence], summary=VOTER_CLOSED, remedy=remedy))
+    return findings
+
+
+def check_advertised(node: str, observation: Observation, host: Host) -> list[Finding]:
+    """Return a finding if the orchestrator tells other machines to reach it at a loopback address."""
+    report = observation["self_reports"].get(node)
+    advertised = report["advertised_host"] if report else None
+    if not advertised or address.kind(advertised) != "loopback" or not (host["public_address"] or host["overlay"]):
+        return []
+    evidence = f"it advertises {advertised}, so a node that learns of it from others dials itself"
+    remedy = "Set RINGRIFT_P2P_ADVERTISE_HOST to its address in its `orchestrator_environment`, and run `stabilize`."
+    return [_findings.make("ENGINE_UNSAFE", node, [evidence], severity="medium", summary=LOOPBACK, remedy=remedy)]
 
 
 def is_refuted(finding: Finding, plan: ClusterPlan, cluster: Cluster) -> bool:

@@ -549,6 +549,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Runs continue. The evidence describes the risk.",
         traits=Trait.CAUSE,
         first=f"{DIAGNOSE} -l NODE",
+        other_severity="medium if the node advertises a loopback address",
     ),
     "SEEDS_NOT_LASTING": CatalogueEntry(
         "info",
@@ -891,7 +892,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Check the node for LOOP_BLOCKED, DISK_LOW and MEMORY_KILLS. If the orchestrator was only slow, raise "
         "`orchestrator_hang_seconds`.",
         first=f"{DIAGNOSE} -l NODE",
-        other_severity="high from the third hang in 24 hours",
+        other_severity="medium if the new process does not respond either, and high from the third hang in 24 hours",
     ),
     "UNPROTECTED": CatalogueEntry(
         "info",

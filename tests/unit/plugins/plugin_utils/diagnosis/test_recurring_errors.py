@@ -102,6 +102,13 @@ def test_the_errors_of_a_disconnected_node_show_why_unless_it_is_still_joining(c
     assert not cluster.judge()["before"]["nodes"][WORKER]["connected"]
 
 
+@pytest.mark.parametrize(("ages", "is_quoted"), [((90, 60, 30), True), ((95, 50, 30), False)])
+def test_a_warning_that_comes_with_each_error_is_quoted(cluster, ages, is_quoted):
+    warnings = lines(cluster, "WARNING", "script not found: /r/r/selfplay.py", ages)
+    (finding,) = with_log(cluster, warnings + lines(cluster, "ERROR", "Selfplay a{} failed: None", (90, 60, 30)))
+    assert ("/r/r/selfplay.py" in finding["evidence"][0]) is is_quoted
+
+
 def test_errors_of_an_earlier_process_do_not_count(cluster):
     assert not with_log(cluster, lines(cluster, "ERROR", "sync failed", (90, 60, 30)), uptime=50)
 

@@ -55,8 +55,11 @@ def test_a_stall_during_the_check_needs_no_keeper(cluster, name, load, reported)
     assert [(finding["node"], finding["evidence"]) for finding in found(cluster)] == [expected] * reported
 
 
-@pytest.mark.parametrize(("count", "severity"), [(1, "low"), (3, "high")])
-def test_a_hang_names_the_orchestrators_own_code(cluster, count, severity):
+@pytest.mark.parametrize(
+    ("count", "error", "severity"), [(1, None, "low"), (1, "timed out", "medium"), (3, None, "high")]
+)
+def test_a_hang_names_the_orchestrators_own_code(cluster, count, error, severity):
+    cluster[WORKER]["health_error"] = error
     now = cluster[WORKER]["time"]
     traceback = [
         'File "/usr/lib/python3.11/subprocess.py", line 1995 in _try_wait',

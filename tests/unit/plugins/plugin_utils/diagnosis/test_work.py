@@ -361,3 +361,26 @@ def test_waiting_work_for_which_no_request_has_reached_the_queue(cluster):
     assert [item["evidence"][-1].partition(":")[0] for item in cluster.check()] == [
         "no request for work has reached the queue"
     ]
+
+
+@pytest.mark.parametrize(
+    ("is_blocked", "uptime", "found"), [(True, 900, True), (False, 900, False), (True, 10, False)], ids=str
+)
+def test_a_working_voter_that_nobody_can_dial(cluster, is_blocked, uptime, found):
+    name = VOTERS[1]
+    cluster[name]["running"]["started_at"] = cluster[name]["processes"][0]["started_at"] = cluster.now - uptime
+    for seen in cluster.all():
+        result = {**empty_record(CandidateResult), "tcp": not is_blocked}
+        seen["candidates"] = {f"{healthy.address(int(name[-1]))}:8770": result}
+    cluster.check()
+    closed = [item["node"] for item in cluster.report["after"]["findings"] if item["code"] == "PORT_CLOSED"]
+    assert closed == [name] * found
+
+
+@pytest.mark.parametrize(("host", "found"), [("127.0.0.1", True), ("::1", True), ("100.64.0.6", False), ("?", False)])
+def test_a_node_that_advertises_a_loopback_address(cluster, host, found):
+    cluster[WORKER]["self_reports"] = {WORKER: self_report.summarize({}, {"self": {"host": host}}, None)}
+    cluster.check()
+    assert [item["node"] for item in cluster.report["after"]["findings"] if item["code"] == "ENGINE_UNSAFE"] == [
+        WORKER
+    ] * found
