@@ -57,6 +57,8 @@ class WorkQueue(t.TypedDict):
     refusals: dict[str, int]
     # Whether any request for work has reached the queue since then. None if that was not read.
     was_asked: bool | None
+    # The error with which it has responded instead of these statistics.
+    dispatch_error: str | None
 
 
 class QueueResult(t.NamedTuple):
@@ -75,17 +77,16 @@ def read(address: str, health: Json, timeout: float) -> QueueResult:
         code, body, error = http.get_json(address, path, deadline - time.monotonic())
         history = (body or {}).get("history")
         if error or not isinstance(history, list):
-            reason = secrets.mask_text(str((body or {}).get("error") or "no reason given"))[:300]
-            return QueueResult(
-                error=f"/work/history failed with status {code}: {reason}" if (code or 0) >= 500 else None
-            )
+            return QueueResult(error=_server_error("/work/history", code, body))
         items += [item for item in history if isinstance(item, dict) and item.get("status") == status]
     # The times of the items are those of the leader's clock.
     now = epoch_seconds(health.get("timestamp")) or time.time()
     types = summarize(items, now)
     waits = [kind["oldest_waiting_age"] for kind in types.values() if kind["waiting"] and not kind["running"]]
     has_long_wait = any(seconds is None or seconds >= LONG_WAIT_SECONDS for seconds in waits)
-    statistics = http.get_json(address, "/dispatch/stats", deadline - time.monotonic())[1] if has_long_wait else None
+    code, statistics = None, None
+    if has_long_wait:
+        code, statistics, _error = http.get_json(address, "/dispatch/stats", deadline - time.monotonic())
     claims = as_mapping((statistics or {}).get("claim_rejection_stats"))
     attempts = as_number(claims.get("total_claim_attempts"))
     queue: WorkQueue = {
@@ -93,8 +94,14 @@ def read(address: str, health: Json, timeout: float) -> QueueResult:
         "types": types,
         "refusals": _refusals(claims),
         "was_asked": None if attempts is None else attempts > 0,
+        "dispatch_error": _server_error("/dispatch/stats", code, statistics),
     }
     return QueueResult(queue)
+
+
+def _server_error(path: str, code: int | None, body: Json | None) -> str | None:
+    reason = secrets.mask_text(str((body or {}).get("error") or "no reason given"))[:300]
+    return f"{path} failed with status {code}: {reason}" if (code or 0) >= 500 else None
 
 
 def _refusals(statistics: t.Mapping[str, object]) -> dict[str, int]:

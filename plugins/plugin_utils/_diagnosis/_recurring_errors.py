@@ -71,7 +71,10 @@ _EXPECTED = re.compile(
     r"|Cannot connect to host|Connect call failed|Server disconnected|Connection reset|Cannot write to closing"
 )
 # The orchestrator logs these once, and then runs without that part until it restarts.
-_GIVEN_UP = re.compile(r"LoopManager: loop registration failed|Task '.*' exceeded max restarts|Failed to restart task")
+_GIVEN_UP = re.compile(
+    r"LoopManager: loop registration failed|task 'loop_\w+' failed|Task '.*' exceeded max restarts"
+    r"|Failed to restart task"
+)
 # Errors in these parts keep work from being created, handed out or done.
 WORK = re.compile(r"(?<![a-z])(work|worker|queue|jobs?|claim|dispatch|selfplay|training)(?![a-z])", re.IGNORECASE)
 
@@ -152,7 +155,7 @@ def _logged_errors(observation: Observation) -> list[_Error]:
             errors.append(_Error(text, f"{ago} ago{where}: {what}"))
         elif _recurs(logged, text, observation["time"]):
             duration = _text.format_duration(logged["last"] - logged["first"])
-            warning = _companion(logged, observation["journal"]["errors"])
+            warning = "" if _cause_of(text) else _companion(logged, observation["journal"]["errors"])
             errors.append(_Error(f"{text} {warning}", f"{logged['count']} times in {duration}{where}: {what}{warning}"))
     return errors
 

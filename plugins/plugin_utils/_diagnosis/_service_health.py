@@ -30,6 +30,7 @@ from . import _machine, _stalls
 _STARTUP_KINDS: tuple[MechanismKind, ...] = ("unit", "supervisord", "cron", "on_start")
 # After this many failed probes and no successful one, even a node that still sends heartbeats needs attention.
 UNRESPONSIVE_PROBES = 6
+NOT_LISTENING = "The orchestrator is running, but does not listen at its address"
 BLOCKED = "The orchestrator failed every probe on a machine that is not overloaded, so it is probably blocked"
 UNRESPONSIVE = "The orchestrator failed every probe; it is hung or overloaded"
 
@@ -76,6 +77,14 @@ def find(node: str, observation: Observation, grace: float, has_failed: bool, co
     if has_failed:
         return [_findings.make("SERVICE_HUNG", node, evidence)]
     never_responded = view is not None and view["failures"] == view["samples"]
+    if never_responded and "Connection refused" in error:
+        remedy = "Check on which address it listens, and search its log for errors of the HTTP server."
+        sockets = _findings.command_on_node(["ss", "-ltnp"])
+        return [
+            _findings.make(
+                "SERVICE_SLOW", node, evidence, severity="high", summary=NOT_LISTENING, remedy=remedy, first=sockets
+            )
+        ]
     if view and never_responded and (not connected or view["samples"] >= UNRESPONSIVE_PROBES):
         return [_findings.make("SERVICE_SLOW", node, evidence, severity="high", summary=UNRESPONSIVE)]
     if never_responded and not overload:

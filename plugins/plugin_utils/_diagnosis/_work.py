@@ -314,6 +314,8 @@ def _lost_trainings(queue: WorkQueue, nodes: Observations) -> list[Finding]:
 
 
 def _main_refusal(queue: WorkQueue) -> list[str]:
+    if queue["dispatch_error"]:
+        return [f"the leader's {queue['dispatch_error']}"]
     if queue["was_asked"] is False:
         return ["no request for work has reached the queue: no node asks, or the leader rejects them with 403 or 429"]
     count, reason = max(((count, key) for key, count in queue["refusals"].items() if key in REFUSALS), default=(0, ""))

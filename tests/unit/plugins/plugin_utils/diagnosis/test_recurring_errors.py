@@ -63,6 +63,7 @@ def found(cluster, code="RECURRING_ERROR"):
         ("ERROR", "network check failed", (90, 60, 30), ("medium", GENERAL)),
         ("ERROR", "sync failed", (1200, 900, 600), ("medium", GENERAL)),
         ("ERROR", "Task 'gossip' exceeded max restarts (5), giving up", (2900,), ("medium", GENERAL)),
+        ("ERROR", "Fire-and-forget task 'loop_peer_cleanup' failed: no setter", (200,), ("medium", GENERAL)),
         ("ERROR", "sync: name 'x' is not defined", (30,), None),
         ("ERROR", "sync failed", (2900, 2400, 30), None),
         ("ERROR", "sync failed", (60, 30), None),

@@ -42,7 +42,7 @@ class WorkingCluster(Cluster):
     def __init__(self):
         super().__init__()
         self.report, self.items, self.leader_started = None, [], self.now - 10 * HOUR
-        self.claims = {"refusals": {}, "was_asked": None}
+        self.claims = {"refusals": {}, "was_asked": None, "dispatch_error": None}
         gpu = {**empty_record(Gpu), "name": "RTX 4090", "used_mib": 3}
         self[WORKER].update(gpus={**empty_record(Gpus), "present": True, "found": [gpu]}, jobs={"training": 1})
         self[WORKER]["orchestrator"]["torch"] = {"version": "2.7.1", "cuda": "12.8"}
@@ -283,7 +283,7 @@ def test_one_check_shows_that_a_node_has_lost_the_leader(cluster, is_leaderless,
     [(4000, None, True), (3000, None, False), (4000, "running", False), (4000, "completed", False)],
 )
 def test_work_that_has_waited_for_an_hour_is_reported_with_the_leaders_reason(cluster, age, other_item, found):
-    cluster.claims = {"refusals": {"policy": 1008, "requires_gpu": 40, "already_claimed": 5000}, "was_asked": True}
+    cluster.claims["refusals"] = {"policy": 1008, "requires_gpu": 40, "already_claimed": 5000}
     cluster.add("gauntlet", "pending", age)
     if other_item:
         cluster.add("gauntlet", other_item, 600)
@@ -355,12 +355,17 @@ def test_many_zombies_are_more_than_a_note(cluster, count, severity):
     assert [item["severity"] for item in cluster.report["after"]["findings"] if item["code"] == "ZOMBIES"] == [severity]
 
 
-def test_waiting_work_for_which_no_request_has_reached_the_queue(cluster):
-    cluster.claims["was_asked"] = False
+@pytest.mark.parametrize(
+    ("claims", "reason"),
+    [
+        ({"was_asked": False}, "no request for work has reached the queue"),
+        ({"dispatch_error": "/dispatch/stats failed"}, "the leader's /dispatch/stats failed"),
+    ],
+)
+def test_waiting_work_that_the_leader_never_offers(cluster, claims, reason):
+    cluster.claims.update(claims)
     cluster.add("gauntlet", "pending", 4000)
-    assert [item["evidence"][-1].partition(":")[0] for item in cluster.check()] == [
-        "no request for work has reached the queue"
-    ]
+    assert [item["evidence"][-1].partition(":")[0] for item in cluster.check()] == [reason]
 
 
 @pytest.mark.parametrize(
