@@ -37,6 +37,7 @@ from . import (
     _machine,
     _membership,
     _protection,
+    _queue,
     _recurring_errors,
     _relays,
     _remote_healers,
@@ -119,7 +120,7 @@ class _Diagnosis:
 
     def result(self) -> Diagnosis:
         scope = None if self.context.scope is None else set(self.context.scope)
-        queue = _work.leaders_queue(self.state["leader"], self.observed)
+        queue = _queue.leaders_queue(self.state["leader"], self.observed)
         standstill, activity = self._standstill(queue)
         findings = _failed_probes.without_blind_repairs(self._all_findings(), self.observed, self.voters)
         findings = _repairs.without_futile_repairs(findings + standstill)
@@ -169,7 +170,7 @@ class _Diagnosis:
             "has_queue": queue is not None,
         }
 
-    def _standstill(self, queue: _work.LeadersQueue | None) -> tuple[list[Finding], _activity.Activity]:
+    def _standstill(self, queue: _queue.LeadersQueue | None) -> tuple[list[Finding], _activity.Activity]:
         """Return the findings about work and the leader's condition, and the activity for the next check."""
         cluster, observed, settings = self.cluster, self.observed, self.settings
         connected = {name: item for name, item in self.active.items() if self.state["nodes"][name]["connected"]}
@@ -183,7 +184,7 @@ class _Diagnosis:
         lost_time = _stalls.between_checks(delay, earlier["leaders_delay"])
         findings += _stalls.find_on_leader(leader, cluster, observed, settings, lost_time)
         findings += _leader_condition.find(leader, cluster, report, settings)
-        findings += _work.unreadable_queue(leader, report, queue)
+        findings += _queue.unreadable_queue(leader, report, queue)
         return findings, {**activity, "leaders_delay": delay or earlier["leaders_delay"]}
 
     def _node(self, name: str, codes: list[Code]) -> NodeDiagnosis:

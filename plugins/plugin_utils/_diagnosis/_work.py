@@ -1,15 +1,12 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Report connected nodes that get no work, and work that stands still on RingRift's leader. Pure."""
+"""Report connected nodes that get no work. `_queue` reports the work that stands still on the leader. Pure."""
 
 from __future__ import annotations
 
-import shlex
 import typing as t
 
-from ...module_utils._cluster.self_report import SelfReport
-from ...module_utils._cluster.work_queue import LONG_WAIT_SECONDS, WorkQueue
 from ...module_utils._observation.schema import Observation
 from .._base import _text
 from .._base._host import Host
@@ -18,50 +15,27 @@ from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation import _failure_detector
 from .._observation._facts import Observations, is_upstream, process_age
-from .._plan import _reachability
 from .._plan._types import NatStatus
-from . import _activity, _gpus, _mac_commands, _machine, _recurring_errors
+from . import _activity, _gpus, _mac_commands, _machine, _queue, _recurring_errors
 from ._activity import Activity, LeadersList, Period
+from ._queue import LeadersQueue
 
 # From these percentages, RingRift's orchestrator reports itself as unhealthy, unless the operator has changed them.
 DISK_PERCENT, MEMORY_PERCENT = 70.0, 75.0
-# Work is stuck if none has run or completed for this many seconds, and an item has waited for long. It is a minor
-# finding from DELAYED_SECONDS, because the leader drops a waiting item after 90 minutes.
-STUCK_SECONDS, DELAYED_SECONDS = 3 * 3600.0, 3600.0
-# What the leader's reasons for refusing an item to a node mean.
-REFUSALS = {
-    "policy": "its node policies deny that type of work",
-    "capability": "the node did not offer that type of work",
-    "requires_gpu": "the node has no GPU",
-    "circuit_breaker": "the node's circuit breaker is open",
-    "exclusion": "the item excludes the node",
-    "target_node": "the item is reserved for another node",
-}
-# Each of these items has already failed three attempts.
-MIN_FAILURES = 3
-# If this many attempts have failed, more than one item is affected. That is a minor finding.
-MIN_FAILED_ATTEMPTS = 5
 # Two measurements of the leader's start may differ by this many seconds, because of clocks and the check's length.
 SAME_START = 300.0
 RESTART = f"{_catalogue.STABILIZE_NODE} -e p2p_force_restart=true"
 UNHEALTHY = "The node tells the leader that it is unhealthy, so the leader sends it no jobs"
 REFUSED = "The leader refuses the node's requests for work until the leader restarts"
 NOTHING_WAITS = "A ready GPU has no job, and no work is waiting"
-KEEPS_FAILING = "A type of work keeps failing"
-QUEUE_FAILS = "The leader's work queue fails"
-LOST_TRAINING = "The leader waits for a training on this node, but no job runs there"
 LEADERLESS = "The node mostly knows no leader, and only asks for work while it knows one"
 NOT_DIALLED = "No node can connect to this one, so it knows no leader and gets no work"
 # A node is reported if it named no leader in all but one of this many checks, with a process that was this old.
 LEADERLESS_CHECKS, SETTLED_SECONDS = 5, 300.0
 # A follower learns of the leader with each heartbeat, every 15 s.
 LOST_LEADER_SECONDS = 120.0
-# A node has fetched the data for a training, and started its process, within this many seconds.
-LOST_TRAINING_SECONDS = 1800.0
 # An empty queue is no fault. It only becomes one if GPUs stay idle for this multiple of `p2p_idle_limit`.
 EMPTY_QUEUE_FACTOR = 6
-
-LeadersQueue = tuple[str, WorkQueue]
 
 
 def find(
@@ -72,7 +46,7 @@ def find(
     idle_limit: float,
     nat: t.Mapping[str, NatStatus],
 ) -> tuple[list[Finding], Activity]:
-    """Return the findings, and the activity for the next check. `queue` is the result of `leaders_queue`."""
+    """Return the findings, and the activity for the next check. `queue` is the result of `_queue.leaders_queue`."""
     nodes = {name: observation for name, observation in connected.items() if is_upstream(observation)}
     if not nodes:
         return [], earlier
@@ -81,7 +55,7 @@ def find(
     is_halted = any(observation["halted"] for observation in nodes.values())
     activity: Activity = {
         "idle": {} if is_halted else _idle_periods(cluster, nodes, earlier, now),
-        "waiting": _waiting_periods(queue[1], earlier, now) if queue else earlier["waiting"],
+        "waiting": _queue.waiting_periods(queue[1], earlier, now) if queue else earlier["waiting"],
         "leaders_list": _leaders_list(cluster, queue, earlier["leaders_list"], now),
         "leaders_delay": earlier["leaders_delay"],
         "leaderless": _leaderless_checks(cluster, nodes, earlier) if queue else earlier["leaderless"],
@@ -103,28 +77,7 @@ def find(
             finding = {**leaderless, "severity": "high"} if leaderless and finding["severity"] == "high" else finding
         finding = finding or leaderless
         findings += [finding] if finding else []
-    if queue:
-        show_failures = _failures_command(cluster["hosts"].get(queue[0]))
-        for work_type in queue[1]["types"]:
-            findings += _stuck(work_type, queue[1], activity["waiting"].get(work_type), show_failures)
-        findings += _lost_trainings(queue[1], nodes)
-    return findings, activity
-
-
-def unreadable_queue(leader: str | None, report: SelfReport | None, queue: LeadersQueue | None) -> list[Finding]:
-    """Return a finding if the leader has responded to every request for its queue with a server error."""
-    if queue or not (report and report["queue_error"]):
-        return []
-    remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
-    evidence = [f"{leader}: {report['queue_error']}"]
-    return [_findings.make("WORK_STUCK", None, evidence, summary=QUEUE_FAILS, remedy=remedy, first=_catalogue.DIAGNOSE)]
-
-
-def leaders_queue(leader: str | None, observations: Observations) -> LeadersQueue | None:
-    """Return the leader and its queue, if any node has read it. The queue of any other node means nothing."""
-    queues = (observation["work_queues"].get(leader or "") for observation in observations.values())
-    queue = next(filter(None, queues), None)
-    return (leader, queue) if leader and queue else None
+    return findings + (_queue.find(queue, activity["waiting"], cluster, nodes) if queue else []), activity
 
 
 def _takes_work(observation: Observation, host: Host) -> bool:
@@ -194,18 +147,6 @@ def _idle_periods(cluster: Cluster, nodes: Observations, earlier: Activity, now:
         gpus = _gpus.count(observation, cluster["hosts"][name])
         if gpus and 0 < gpus["ready"] == gpus["without_job"] and _takes_work(observation, cluster["hosts"][name]):
             periods[name] = _activity.extended(earlier["idle"].get(name), now)
-    return periods
-
-
-def _waiting_periods(queue: WorkQueue, earlier: Activity, now: float) -> dict[str, Period]:
-    """Return the types of work that wait while none of it runs, since the last time that any was known to progress."""
-    periods = {}
-    for work_type, items in queue["types"].items():
-        if items["waiting"] and not items["running"]:
-            since = _activity.extended(earlier["waiting"].get(work_type), now)["since"]
-            since = min(since, now - (items["oldest_waiting_age"] or 0.0), now - (items["abandoned_age"] or 0.0))
-            completed_age = items["last_completed_age"]
-            periods[work_type] = Period(since=since if completed_age is None else now - completed_age, seen=now)
     return periods
 
 
@@ -286,65 +227,3 @@ def _idle(name: str, observation: Observation, seconds: float, limit: float, que
     evidence += [f"{_text.pluralize(waiting, 'item')} waiting on the leader"] if waiting else []
     evidence += _recurring_errors.related_entry(observation, _recurring_errors.WORK.pattern)
     return _findings.make("NO_WORK", name, evidence, first=show_log)
-
-
-def _failures_command(leader: Host | None) -> str | None:
-    address = next(iter(_reachability.addresses(leader)), None) if leader else None
-    return shlex.join(["curl", "-m", "10", f"http://{address}/work/history?status=failed&limit=5"]) if address else None
-
-
-def _lost_trainings(queue: WorkQueue, nodes: Observations) -> list[Finding]:
-    """Return a finding for each node that runs no job, although the leader waits for its training.
-
-    Other types of work may run inside the orchestrator's own process.
-    """
-    running_on = queue["types"]["training"]["running_on"] if "training" in queue["types"] else {}
-    findings = []
-    for name, seconds in running_on.items():
-        if name in nodes and seconds >= LOST_TRAINING_SECONDS and all(n == 0 for n in nodes[name]["jobs"].values()):
-            evidence = f"the leader has counted its training as running for {_text.format_duration(seconds)} or more"
-            remedy = "Read in its log why the training has ended. The leader only hands it out again when it times out."
-            show_log = _machine.log_command(nodes[name], only_errors=True)
-            findings.append(
-                _findings.make(
-                    "NO_WORK", name, [evidence], severity="medium", summary=LOST_TRAINING, remedy=remedy, first=show_log
-                )
-            )
-    return findings
-
-
-def _main_refusal(queue: WorkQueue) -> list[str]:
-    if queue["dispatch_error"]:
-        return [f"the leader's {queue['dispatch_error']}"]
-    if queue["was_asked"] is False:
-        return ["no request for work has reached the queue: no node asks, or the leader rejects them with 403 or 429"]
-    count, reason = max(((count, key) for key, count in queue["refusals"].items() if key in REFUSALS), default=(0, ""))
-    return [f"the leader has refused an item to a node {count} times, because {REFUSALS[reason]}"] if count else []
-
-
-def _stuck(work_type: str, queue: WorkQueue, period: Period | None, command: str | None) -> list[Finding]:
-    items = queue["types"][work_type]
-    error = [f"last error of {work_type}: {items['last_error']}"] if items["last_error"] else []
-    seconds = period["seen"] - period["since"] if period else 0.0
-    # RingRift also reports a tournament that it skips for lack of models in this way.
-    may_be_skipped = (work_type, items["last_error"]) == ("tournament", "execution_failed")
-    is_recent = (items["last_failed_age"] or 0.0) <= STUCK_SECONDS
-    has_failures = items["failed"] > 0 and is_recent and not may_be_skipped
-    keeps_failing = has_failures and items["failed"] >= MIN_FAILURES
-    oldest = items["oldest_waiting_age"]
-    is_stuck = seconds >= STUCK_SECONDS and (oldest or LONG_WAIT_SECONDS) >= LONG_WAIT_SECONDS
-    if is_stuck or (min(seconds, oldest or 0.0) >= DELAYED_SECONDS and not keeps_failing):
-        waiting = _text.pluralize(items["waiting"], f"{work_type} item")
-        evidence = f"{waiting} waiting; none is running, and none has completed for {_text.format_duration(seconds)}"
-        if items["abandoned_age"] is not None:
-            age = _text.format_duration(items["abandoned_age"])
-            error.insert(0, f"{items['abandoned']} more started at least {age} ago, and never ended")
-        lines = [evidence, *error, *_main_refusal(queue)]
-        return [_findings.make("WORK_STUCK", None, lines, severity=None if is_stuck else "medium", first=command)]
-    if keeps_failing:
-        evidence = f"the last {items['failed']} {work_type} items have failed"
-        return [_findings.make("WORK_STUCK", None, [evidence, *error], summary=KEEPS_FAILING, first=command)]
-    if has_failures and items["failed_attempts"] >= MIN_FAILED_ATTEMPTS:
-        lines = [f"{items['failed_attempts']} attempts at {work_type} items have failed since one completed", *error]
-        return [_findings.make("WORK_STUCK", None, lines, severity="medium", summary=KEEPS_FAILING, first=command)]
-    return []

@@ -16,7 +16,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema i
     Gpus,
     LoggedError,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity, _work
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity, _queue, _work
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _headline,
     _history,
@@ -345,7 +345,7 @@ def test_a_second_item_that_keeps_being_retried_is_an_early_sign(cluster, status
 def test_a_training_that_only_runs_in_the_leaders_queue(cluster, work_type, age, jobs, found):
     item = {"work_type": work_type, "status": "running", "claimed_by": WORKER, "started_at": cluster.now - age}
     cluster.items, cluster[WORKER]["jobs"] = [item], jobs
-    assert [(item["node"], item["summary"]) for item in cluster.check()] == [(WORKER, _work.LOST_TRAINING)] * found
+    assert [(item["node"], item["summary"]) for item in cluster.check()] == [(WORKER, _queue.LOST_TRAINING)] * found
 
 
 @pytest.mark.parametrize(("count", "severity"), [(30, "low"), (130, "medium")])

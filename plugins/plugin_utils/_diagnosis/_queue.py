@@ -1,0 +1,145 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Report work that waits, keeps failing or is lost in the queue of RingRift's leader. Pure."""
+
+from __future__ import annotations
+
+import shlex
+import typing as t
+
+from ...module_utils._cluster.self_report import SelfReport
+from ...module_utils._cluster.work_queue import LONG_WAIT_SECONDS, WorkQueue
+from .._base import _text
+from .._base._host import Host
+from .._findings import _catalogue, _findings
+from .._findings._findings import Finding
+from .._hosts_file._types import Cluster
+from .._observation._facts import Observations
+from .._plan import _reachability
+from . import _activity, _machine
+from ._activity import Activity, Period
+
+# Work is stuck if none has run or completed for this many seconds, and an item has waited for long. It is a minor
+# finding from DELAYED_SECONDS, because the leader drops a waiting item after 90 minutes.
+STUCK_SECONDS, DELAYED_SECONDS = 3 * 3600.0, 3600.0
+# What the leader's reasons for refusing an item to a node mean.
+REFUSALS = {
+    "policy": "its node policies deny that type of work",
+    "capability": "the node did not offer that type of work",
+    "requires_gpu": "the node has no GPU",
+    "circuit_breaker": "the node's circuit breaker is open",
+    "exclusion": "the item excludes the node",
+    "target_node": "the item is reserved for another node",
+}
+# Each of these items has already failed three attempts.
+MIN_FAILURES = 3
+# If this many attempts have failed, more than one item is affected. That is a minor finding.
+MIN_FAILED_ATTEMPTS = 5
+# A node has fetched the data for a training, and started its process, within this many seconds.
+LOST_TRAINING_SECONDS = 1800.0
+KEEPS_FAILING = "A type of work keeps failing"
+QUEUE_FAILS = "The leader's work queue fails"
+LOST_TRAINING = "The leader waits for a training on this node, but no job runs there"
+
+LeadersQueue = tuple[str, WorkQueue]
+
+
+def find(queue: LeadersQueue, waiting: t.Mapping[str, Period], cluster: Cluster, nodes: Observations) -> list[Finding]:
+    """Return the findings about each type of work. `waiting` is the result of `waiting_periods`."""
+    leader, items = queue
+    show_failures = _failures_command(cluster["hosts"].get(leader))
+    findings = []
+    for work_type in items["types"]:
+        findings += _stuck(work_type, items, waiting.get(work_type), show_failures)
+    return findings + _lost_trainings(items, nodes)
+
+
+def unreadable_queue(leader: str | None, report: SelfReport | None, queue: LeadersQueue | None) -> list[Finding]:
+    """Return a finding if the leader has responded to every request for its queue with a server error."""
+    if queue or not (report and report["queue_error"]):
+        return []
+    remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
+    evidence = [f"{leader}: {report['queue_error']}"]
+    return [_findings.make("WORK_STUCK", None, evidence, summary=QUEUE_FAILS, remedy=remedy, first=_catalogue.DIAGNOSE)]
+
+
+def leaders_queue(leader: str | None, observations: Observations) -> LeadersQueue | None:
+    """Return the leader and its queue, if any node has read it. The queue of any other node means nothing."""
+    queues = (observation["work_queues"].get(leader or "") for observation in observations.values())
+    queue = next(filter(None, queues), None)
+    return (leader, queue) if leader and queue else None
+
+
+def waiting_periods(queue: WorkQueue, earlier: Activity, now: float) -> dict[str, Period]:
+    """Return the types of work that wait while none of it runs, since the last time that any was known to progress."""
+    periods = {}
+    for work_type, items in queue["types"].items():
+        if items["waiting"] and not items["running"]:
+            since = _activity.extended(earlier["waiting"].get(work_type), now)["since"]
+            since = min(since, now - (items["oldest_waiting_age"] or 0.0), now - (items["abandoned_age"] or 0.0))
+            completed_age = items["last_completed_age"]
+            periods[work_type] = Period(since=since if completed_age is None else now - completed_age, seen=now)
+    return periods
+
+
+def _failures_command(leader: Host | None) -> str | None:
+    address = next(iter(_reachability.addresses(leader)), None) if leader else None
+    return shlex.join(["curl", "-m", "10", f"http://{address}/work/history?status=failed&limit=5"]) if address else None
+
+
+def _lost_trainings(queue: WorkQueue, nodes: Observations) -> list[Finding]:
+    """Return a finding for each node that runs no job, although the leader waits for its training.
+
+    Other types of work may run inside the orchestrator's own process.
+    """
+    running_on = queue["types"]["training"]["running_on"] if "training" in queue["types"] else {}
+    findings = []
+    for name, seconds in running_on.items():
+        if name in nodes and seconds >= LOST_TRAINING_SECONDS and all(n == 0 for n in nodes[name]["jobs"].values()):
+            evidence = f"the leader has counted its training as running for {_text.format_duration(seconds)} or more"
+            remedy = "Read in its log why the training has ended. The leader only hands it out again when it times out."
+            show_log = _machine.log_command(nodes[name], only_errors=True)
+            findings.append(
+                _findings.make(
+                    "NO_WORK", name, [evidence], severity="medium", summary=LOST_TRAINING, remedy=remedy, first=show_log
+                )
+            )
+    return findings
+
+
+def _main_refusal(queue: WorkQueue) -> list[str]:
+    if queue["dispatch_error"]:
+        return [f"the leader's {queue['dispatch_error']}"]
+    if queue["was_asked"] is False:
+        return ["no request for work has reached the queue: no node asks, or the leader rejects them with 403 or 429"]
+    count, reason = max(((count, key) for key, count in queue["refusals"].items() if key in REFUSALS), default=(0, ""))
+    return [f"the leader has refused an item to a node {count} times, because {REFUSALS[reason]}"] if count else []
+
+
+def _stuck(work_type: str, queue: WorkQueue, period: Period | None, command: str | None) -> list[Finding]:
+    items = queue["types"][work_type]
+    error = [f"last error of {work_type}: {items['last_error']}"] if items["last_error"] else []
+    seconds = period["seen"] - period["since"] if period else 0.0
+    # RingRift also reports a tournament that it skips for lack of models in this way.
+    may_be_skipped = (work_type, items["last_error"]) == ("tournament", "execution_failed")
+    is_recent = (items["last_failed_age"] or 0.0) <= STUCK_SECONDS
+    has_failures = items["failed"] > 0 and is_recent and not may_be_skipped
+    keeps_failing = has_failures and items["failed"] >= MIN_FAILURES
+    oldest = items["oldest_waiting_age"]
+    is_stuck = seconds >= STUCK_SECONDS and (oldest or LONG_WAIT_SECONDS) >= LONG_WAIT_SECONDS
+    if is_stuck or (min(seconds, oldest or 0.0) >= DELAYED_SECONDS and not keeps_failing):
+        waiting = _text.pluralize(items["waiting"], f"{work_type} item")
+        evidence = f"{waiting} waiting; none is running, and none has completed for {_text.format_duration(seconds)}"
+        if items["abandoned_age"] is not None:
+            age = _text.format_duration(items["abandoned_age"])
+            error.insert(0, f"{items['abandoned']} more started at least {age} ago, and never ended")
+        lines = [evidence, *error, *_main_refusal(queue)]
+        return [_findings.make("WORK_STUCK", None, lines, severity=None if is_stuck else "medium", first=command)]
+    if keeps_failing:
+        evidence = f"the last {items['failed']} {work_type} items have failed"
+        return [_findings.make("WORK_STUCK", None, [evidence, *error], summary=KEEPS_FAILING, first=command)]
+    if has_failures and items["failed_attempts"] >= MIN_FAILED_ATTEMPTS:
+        lines = [f"{items['failed_attempts']} attempts at {work_type} items have failed since one completed", *error]
+        return [_findings.make("WORK_STUCK", None, lines, severity="medium", summary=KEEPS_FAILING, first=command)]
+    return []
