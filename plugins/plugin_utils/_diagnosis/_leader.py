@@ -19,6 +19,7 @@ from .._findings import _catalogue, _findings
 from .._findings._catalogue import Code, Trait
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
+from .._observation import _presence
 from .._observation._facts import (
     DOTENV_FILES,
     Observations,
@@ -171,7 +172,11 @@ def check_agreement(
     if findings or repaired or forced:
         names = sorted({*dissenters, *repaired})
         evidence += [f"nodes to restart, one at a time: {_text.join_names(names, 12)}"] if names else []
-        return [*findings, _findings.make("LEADER_DISAGREEMENT", None, evidence)]
+        presences = (
+            _presence.presence_of(name, list(responses.items())) for name in (*responses, *state["leaders_seen"])
+        )
+        summary = None if any(presence in _presence.MAY_LEAD for presence in presences) else "No node acts as leader"
+        return [*findings, _findings.make("LEADER_DISAGREEMENT", None, evidence, summary=summary)]
     preferred = cluster["preferred_leader"]
     has_leader = any(view["role"] == "leader" for view in responses.values())
     awaited = None if preferred in responses or has_leader else preferred

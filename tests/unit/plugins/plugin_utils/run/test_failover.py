@@ -463,3 +463,8 @@ def test_a_newer_hosts_file_of_the_voters_is_fetched_before_a_failover(cluster):
         seen["hosts_file"].update(sha256="newer", modified=seen["time"])
     command = _next_step.next_step(report_of(cluster.judge(saved=("older", 1.0)))).command
     assert command == f"ansible-playbook ringrift.p2p.fetch_hosts_file -l {VOTERS[0]}"
+
+
+def test_a_failover_does_not_call_a_dead_leader_a_disagreement(cluster):
+    findings = cluster.mac_died().judge(leader=NEW)["before"]["findings"]
+    assert [item["summary"] for item in findings if item["code"] == "LEADER_DISAGREEMENT"] == ["No node acts as leader"]
