@@ -271,12 +271,14 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
     "SERVICE_SLOW": CatalogueEntry(
         "low",
         "The orchestrator responds too slowly",
-        "Reduce the load on the node. Runs do not restart it, because a timeout does not prove that it hangs.",
+        "Reduce the load on the node. If it refuses connections, check on which address it listens. Runs do not "
+        "restart it, because a timeout does not prove that it hangs.",
         "Check the node for LOOP_BLOCKED and for other load. A voter that does not respond is not counted towards "
         "quorum.",
         symptom_of="service",
         first=f"{DIAGNOSE} -l NODE",
-        other_severity="medium or high if every probe has failed",
+        other_severity="medium if every probe has failed on a machine that is not overloaded, and high if every probe "
+        "has failed and it refuses connections, is disconnected, or was probed at least six times",
     ),
     "STATUS_UNREADABLE": CatalogueEntry(
         "high",
@@ -426,7 +428,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "The orchestrator's event loop was blocked for too long",
         "Find the code that blocks, and move its work off the event loop. For RingRift's orchestrator, runs print a "
         "command that profiles the main thread for two minutes; `select` means idle.",
-        "Stalls stay reported for up to an hour. If the machine is overloaded, give it more CPU.",
+        "Stalls stay reported for up to an hour. If the machine is overloaded, give it more CPU. On an unmanaged "
+        "leader, run the printed command yourself during a stall.",
         first=node_command("uptime"),
         other_severity="high if a recorded stall has lasted 60 s, and low if the machine was overloaded",
     ),
@@ -508,7 +511,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "medium",
         "The orchestrator's disk is almost full",
         "Free space or inodes on the node.",
-        "When the disk is full, the orchestrator cannot save its state or start again.",
+        "When the disk is full, the orchestrator cannot save its state or start again. It is reported from "
+        "`p2p_disk_limit_percent`, also for an unmanaged leader, which reports its own usage.",
         traits=Trait.CAUSE | Trait.PREVENTS_JOINING,
         probes=("disk",),
         first=node_command("df -h"),
@@ -545,7 +549,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
     "ENGINE_UNSAFE": CatalogueEntry(
         "high",
         "The node has a version or setting that is known to be unsafe",
-        "Upgrade or disable the component shown in the evidence.",
+        "Upgrade or disable the component shown in the evidence. For a loopback address, set "
+        "RINGRIFT_P2P_ADVERTISE_HOST in the node's `orchestrator_environment`, and run `stabilize`.",
         "Runs continue. The evidence describes the risk.",
         traits=Trait.CAUSE,
         first=f"{DIAGNOSE} -l NODE",
@@ -613,9 +618,10 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
     "PORT_CLOSED": CatalogueEntry(
         "high",
         "The node's firewall blocks other nodes",
-        "Open the orchestrator's port in the node's firewall. The rule in the evidence lasts until the next boot, "
-        "so add it to the firewall's configuration too.",
-        "Check the provider's console for another firewall in front of the machine.",
+        "Open the orchestrator's port in the node's firewall. If the evidence has a rule, that lasts until the next "
+        "boot, so add it to the firewall's configuration too.",
+        "Check the provider's console for another firewall in front of the machine. A working voter to which no node "
+        "can connect is reported even if no rule was found; open its port, or choose another voter.",
         traits=Trait.CAUSE | Trait.NEEDS_CONNECTION | Trait.NEEDS_ALL_NODES,
         first=node_command("nft list ruleset"),
     ),
@@ -676,7 +682,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "medium",
         "The kernel's OOM killer has killed processes on the node",
         "Run fewer jobs on the node, or give it more memory.",
-        "A kill stays reported for 24 hours, and for as long as the cgroup that counted it exists.",
+        "A kill stays reported for 24 hours, and for as long as the cgroup that counted it exists. An unmanaged leader "
+        "gets this finding without a kill, while it reports that 90 % of its memory is in use.",
         traits=Trait.CAUSE,
         first=node_command("journalctl -k -n 50"),
     ),
@@ -767,17 +774,20 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "A type of work waits on the leader, but no node does it",
         "Fix the error in the evidence. Without one, check that a connected node may do this type of work. The command "
         "lists the latest failures.",
-        "It is resolved when such an item runs or none waits. Repeated failures stay reported for up to three hours.",
+        "It is resolved when such an item runs or none waits. Repeated failures stay reported for up to three hours. "
+        "It is also reported while the leader responds to requests for its queue with a server error.",
         traits=Trait.WORKLOAD | Trait.NEEDS_QUEUE,
         probes=("view",),
         first="curl -m 10 'http://<leader>/work/history?status=failed&limit=5'",
-        other_severity="medium while it has waited for less than three hours, or fewer than three items have failed",
+        other_severity="medium until none has completed for three hours, or three items in a row have failed",
     ),
     "RECURRING_ERROR": CatalogueEntry(
         "medium",
         "A part of the orchestrator keeps failing",
         "Fix the error in the evidence. If you know that it is harmless, mute this finding for the node.",
-        "It is resolved when the orchestrator has not logged the error for a few minutes, or has restarted without it.",
+        "A logged error is resolved after two minutes without it, or 2.5 times its usual interval if that is longer, "
+        "or by a restart. A background loop must run without errors again. A part that the orchestrator has given up "
+        "on needs a restart.",
         traits=Trait.NEEDS_CONNECTION,
         probes=("journal", "view"),
         first=SHOW_LOG,
@@ -892,7 +902,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Check the node for LOOP_BLOCKED, DISK_LOW and MEMORY_KILLS. If the orchestrator was only slow, raise "
         "`orchestrator_hang_seconds`.",
         first=f"{DIAGNOSE} -l NODE",
-        other_severity="medium if the new process does not respond either, and high from the third hang in 24 hours",
+        other_severity="medium if the new process times out too, and high from the third hang in 24 hours",
     ),
     "UNPROTECTED": CatalogueEntry(
         "info",
