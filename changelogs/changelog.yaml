@@ -552,7 +552,7 @@ releases:
         its orchestrator from ``/root/onstart.sh`` by default.
       - Diagnosis - a cluster is no longer called healthy if a probe has failed (``PROBE_FAILED``).
         ``LOOP_BLOCKED`` is now detected on RingRift's orchestrator, and on an unmanaged
-        leader.
+        leader, whose disk, memory and background loops are checked too.
       - Diagnosis - a node that has your own hosts file is no longer reported as ``HOSTS_FILE_SPREADING``
         by a run that edits that file. A proposed voter's uptime is now known on RingRift's
         orchestrator.
@@ -627,6 +627,8 @@ releases:
         a dead man's switch.
       - Work - the new findings ``NO_WORK`` and ``WORK_STUCK`` report idle GPUs (``p2p_idle_limit``),
         nodes that the leader gives no work, and work that waits or keeps failing.
+        ``RECURRING_ERROR`` reports a part of an orchestrator that keeps failing,
+        with the error from its log.
       minor_changes:
       - Alerts - a dead or stalled leader alerts at the first check, and a problem
         that keeps returning opens an alert. The daily message lists the outages and
