@@ -20,6 +20,8 @@ CANDIDATES_TIMEOUT = 2.0
 RETRY_DELAYS = (0.5, 1.5)
 CANDIDATES_TOTAL_TIMEOUT = CANDIDATES_TIMEOUT * (len(RETRY_DELAYS) + 1) + sum(RETRY_DELAYS)
 SAMPLE_TIMEOUT = 5.0
+# Reading the queue takes up to seven requests.
+QUEUE_TIMEOUT = 10.0
 # A node that does not respond is queried again after this many seconds.
 RETRY_INTERVAL = 0.5
 # A node that accepts connections only counts as unresponsive after this many failed samples in a row.
@@ -349,7 +351,7 @@ def sample_view(
     is_upstream = health is not None and view["voting"] is None and "signing" not in health
     requires_token = http.rejects(node_address, SAMPLE_TIMEOUT) if is_upstream else None
     is_leader = is_upstream and view["role"] == "leader"
-    queue, queue_error = work_queue.read(node_address, health, SAMPLE_TIMEOUT) if health and is_leader else (None, None)
+    queue, queue_error = work_queue.read(node_address, health, QUEUE_TIMEOUT) if health and is_leader else (None, None)
     condition = None
     if health and is_upstream and view["answers"]:
         condition = self_report.summarize(health, status, loops, status_error, queue_error)

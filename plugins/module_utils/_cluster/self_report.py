@@ -45,7 +45,7 @@ class SelfReport(t.TypedDict):
     # If it knows no leader, it last saw one this many seconds ago.
     leaderless_seconds: float | None
     loops: Loops | None
-    # The server errors with which it has responded to requests for its status and for its work queue.
+    # Why its status and its work queue could not be read.
     status_error: str | None
     queue_error: str | None
 

@@ -62,7 +62,7 @@ class WorkQueue(t.TypedDict):
 
 
 class QueueResult(t.NamedTuple):
-    """The queue, or None if any part of it can't be read. `error` is only set if the leader has responded with one."""
+    """The queue, or None if any part of it can't be read. An older leader without the route gives no `error`."""
 
     queue: WorkQueue | None = None
     error: str | None = None
@@ -77,7 +77,8 @@ def read(address: str, health: Json, timeout: float) -> QueueResult:
         code, body, error = http.get_json(address, path, deadline - time.monotonic())
         history = (body or {}).get("history")
         if error or not isinstance(history, list):
-            return QueueResult(error=_server_error("/work/history", code, body))
+            no_response = f"/work/history of {error}" if code is None else None
+            return QueueResult(error=no_response or _server_error("/work/history", code, body))
         items += [item for item in history if isinstance(item, dict) and item.get("status") == status]
     # The times of the items are those of the leader's clock.
     now = epoch_seconds(health.get("timestamp")) or time.time()

@@ -25,7 +25,7 @@ _SEVERE = ("ERROR", "CRITICAL")
 # The orchestrator logs many exceptions at a low level. They count as warnings.
 _FAILURE = re.compile(r"[Ee]rror|[Ff]ailed|[Ee]xception")
 _FRAME = re.compile(r'\s+File "(?P<path>.*)", line (?P<line>\d+), in (?P<function>\S+)')
-_EXCEPTION = re.compile(r"[\w.]+(?:Error|Exception)\b")
+_EXCEPTION = re.compile(r"[\w.]*(?:Error|Exception)\b")
 # Two entries are the same error if they only differ in words with digits, such as IDs, times and most node names.
 _VARIABLE = re.compile(r"[\w./:-]*\d[\w./:-]*")
 # This selects the lines of systemd's journal that `_entries` can use.

@@ -47,9 +47,10 @@ def search(node: ObservedNode, text: str, max_age: float) -> list[str]:
 def recent_logs(node: ObservedNode, pattern: str, max_age: float) -> list[list[str]]:
     """Return the last lines of each log, without masking them. Raises TimeoutError.
 
-    Without a log file, these are the recent lines of systemd's journal that match the pattern.
+    If the process writes to no file, these include the recent lines of systemd's journal that match the pattern.
     """
-    return _file_logs(node) or [from_systemd(node, f"--since=-{max_age:.0f}s", f"--grep={pattern}")]
+    journal = [] if open_files(node) else from_systemd(node, f"--since=-{max_age:.0f}s", f"--grep={pattern}")
+    return [*_file_logs(node), journal]
 
 
 def _file_logs(node: ObservedNode) -> list[list[str]]:

@@ -184,7 +184,8 @@ class _Diagnosis:
         lost_time = _stalls.between_checks(delay, earlier["leaders_delay"])
         findings += _stalls.find_on_leader(leader, cluster, observed, settings, lost_time)
         findings += _leader_condition.find(leader, cluster, report, settings)
-        findings += _queue.unreadable_queue(leader, report, queue)
+        if not any(observation["halted"] for observation in connected.values()):
+            findings += _queue.unreadable_queue(leader, report, queue)
         return findings, {**activity, "leaders_delay": delay or earlier["leaders_delay"]}
 
     def _node(self, name: str, codes: list[Code]) -> NodeDiagnosis:

@@ -56,9 +56,11 @@ def find(queue: LeadersQueue, waiting: t.Mapping[str, Period], cluster: Cluster,
 
 
 def unreadable_queue(leader: str | None, report: SelfReport | None, queue: LeadersQueue | None) -> list[Finding]:
-    """Return a finding if the leader has responded to every request for its queue with a server error."""
+    """Return a finding if no node could read the queue of a leader that responds."""
     if queue or not (report and report["queue_error"]):
         return []
+    if "failed with status" not in report["queue_error"]:
+        return [_findings.make("PROBE_FAILED", leader, [report["queue_error"]], first=_catalogue.DIAGNOSE)]
     remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
     evidence = [f"{leader}: {report['queue_error']}"]
     return [_findings.make("WORK_STUCK", None, evidence, summary=QUEUE_FAILS, remedy=remedy, first=_catalogue.DIAGNOSE)]
@@ -140,6 +142,6 @@ def _stuck(work_type: str, queue: WorkQueue, period: Period | None, command: str
         evidence = f"the last {items['failed']} {work_type} items have failed"
         return [_findings.make("WORK_STUCK", None, [evidence, *error], summary=KEEPS_FAILING, first=command)]
     if has_failures and items["failed_attempts"] >= MIN_FAILED_ATTEMPTS:
-        lines = [f"{items['failed_attempts']} attempts at {work_type} items have failed since one completed", *error]
+        lines = [f"{items['failed_attempts']} attempts at {work_type} items have failed", *error]
         return [_findings.make("WORK_STUCK", None, lines, severity="medium", summary=KEEPS_FAILING, first=command)]
     return []

@@ -90,7 +90,10 @@ def check_advertised(node: str, observation: Observation, host: Host) -> list[Fi
     if not advertised or address.kind(advertised) != "loopback" or not (host["public_address"] or host["overlay"]):
         return []
     evidence = f"it advertises {advertised}, so a node that learns of it from others dials itself"
-    remedy = "Set RINGRIFT_P2P_ADVERTISE_HOST to its address in its `orchestrator_environment`, and run `stabilize`."
+    remedy = (
+        "Correct `--advertise-host` in its command. Without that option, set RINGRIFT_P2P_ADVERTISE_HOST in its "
+        "`orchestrator_environment`, and run `stabilize`."
+    )
     return [_findings.make("ENGINE_UNSAFE", node, [evidence], severity="medium", summary=LOOPBACK, remedy=remedy)]
 
 

@@ -74,7 +74,10 @@ def find(
             leaderless = _lost_leader(name, observation, queue) or leaderless
         if not finding and 0 < idle_limit <= idle_for:
             finding = _idle(name, observation, idle_for, idle_limit, queue)
-            finding = {**leaderless, "severity": "high"} if leaderless and finding["severity"] == "high" else finding
+            if leaderless and finding["severity"] == "high":
+                finding = {**leaderless, "severity": "high"}
+            elif leaderless and leaderless["severity"] == "medium":
+                finding = leaderless
         finding = finding or leaderless
         findings += [finding] if finding else []
     return findings + (_queue.find(queue, activity["waiting"], cluster, nodes) if queue else []), activity

@@ -549,8 +549,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
     "ENGINE_UNSAFE": CatalogueEntry(
         "high",
         "The node has a version or setting that is known to be unsafe",
-        "Upgrade or disable the component shown in the evidence. For a loopback address, set "
-        "RINGRIFT_P2P_ADVERTISE_HOST in the node's `orchestrator_environment`, and run `stabilize`.",
+        "Upgrade or disable the component shown in the evidence. For a loopback address, correct `--advertise-host` "
+        "or RINGRIFT_P2P_ADVERTISE_HOST.",
         "Runs continue. The evidence describes the risk.",
         traits=Trait.CAUSE,
         first=f"{DIAGNOSE} -l NODE",
@@ -763,7 +763,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "finding for the node, or set `p2p_idle_limit` to 0.",
         "RingRift's leader sends no jobs to a node whose disk is 70 % full or whose memory is 75 % full. It reads the "
         "hosts file for its work queue only once, so it must restart after a node is added or enabled.",
-        traits=Trait.WORKLOAD | Trait.NEEDS_CONNECTION,
+        traits=Trait.WORKLOAD | Trait.NEEDS_CONNECTION | Trait.NEEDS_QUEUE,
         probes=("view", "gpus", "jobs", "orchestrator", "torch", "halted", "processes"),
         first=SHOW_LOG,
         other_severity="low at first if no work is waiting, and low or medium if the node only lacks a leader "

@@ -57,7 +57,7 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
         return after["quorum"]["ok"]
     if code is None or CATALOGUE[code].probes == ():
         return True
-    if code in Trait.NEEDS_QUEUE.codes:
+    if code in Trait.NEEDS_QUEUE.codes and not (node and (after.get("has_queue") or _is_leader_out_of_reach(after))):
         return after.get("has_queue", False)
     if code in Trait.QUORUM.codes:
         return _has_spare_voter(after)
@@ -71,6 +71,11 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
     if node:
         return _is_resolved_on_node(code, node, report)
     return all(_was_checked(code, name, report) for name in _required_witnesses(report, witnesses))
+
+
+def _is_leader_out_of_reach(snapshot: ClusterSnapshot) -> bool:
+    """Return whether only the leader's heartbeats arrive, as from behind a router. Its queue can never be read then."""
+    return snapshot["leader_agreed"] and not any(node.get("acts_as_leader") for node in snapshot["nodes"].values())
 
 
 def _has_spare_voter(snapshot: ClusterSnapshot) -> bool:

@@ -149,7 +149,8 @@ argument_specs:
         description:
           - The cluster's token. Set it for all nodes or for none. If it is empty, the embedded orchestrator uses the
             token in C(p2p_secrets_file), and RingRift's software gets none.
-          - Once a run has given the token to a node with RingRift's software, runs without the token skip that node.
+          - Once a run has given the token to a node with RingRift's software, runs without the token skip that node,
+            unless they check all connected nodes and none uses a token.
         type: raw
         no_log: true
         default: ""

@@ -130,6 +130,7 @@ argument_specs:
       p2p_lag_limit_ms:
         description:
           - A node is reported if its event loop is blocked for more milliseconds than this (C(LOOP_BLOCKED)).
+            For RingRift's orchestrator, stalls below 2500 ms never count.
         type: float
         default: 1000
       p2p_clock_limit:

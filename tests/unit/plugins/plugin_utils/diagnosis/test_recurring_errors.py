@@ -166,11 +166,18 @@ def test_the_unmanaged_leader_reports_its_own_disk_and_memory(cluster, health, c
     assert [finding["severity"] for finding in found(cluster, code) if finding["node"] == MAC] == severities
 
 
-@pytest.mark.parametrize(("field", "code"), [("status_error", "STATUS_UNREADABLE"), ("queue_error", "WORK_STUCK")])
-def test_server_errors_of_the_unmanaged_leader_are_never_healthy(cluster, field, code):
+@pytest.mark.parametrize(
+    ("field", "error", "code"),
+    [
+        ("status_error", "/status failed with status 500", "STATUS_UNREADABLE"),
+        ("queue_error", "/work/history failed with status 500: no reason given", "WORK_STUCK"),
+        ("queue_error", "/work/history of 192.0.2.90:8770: timed out", "PROBE_FAILED"),
+    ],
+)
+def test_failed_requests_to_the_unmanaged_leader_are_never_healthy(cluster, field, error, code):
     with_report(cluster, MAC)
     assert cluster.judge()["before"]["healthy"]
-    cluster[WORKER]["self_reports"][MAC][field] = "status 500"
+    cluster[WORKER]["self_reports"][MAC][field] = error
     assert [finding["severity"] for finding in found(cluster, code)] == ["high"]
     assert not cluster.judge()["before"]["healthy"]
 

@@ -389,3 +389,24 @@ def test_a_node_that_advertises_a_loopback_address(cluster, host, found):
     assert [item["node"] for item in cluster.report["after"]["findings"] if item["code"] == "ENGINE_UNSAFE"] == [
         WORKER
     ] * found
+
+
+def test_a_node_without_work_is_only_resolved_once_the_queue_was_read(cluster):
+    for has_queue in (False, True):
+        assert not cluster.check(has_queue=has_queue)
+        assert _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report) is has_queue
+
+
+def test_an_empty_queue_does_not_hide_a_lost_leader(cluster):
+    leader = {"is_leaderless": True, "leader_unreachable_duration": 500}
+    report = self_report.summarize({}, {"fallback_status": {"leader_status": leader}}, None)
+    cluster[WORKER]["self_reports"] = {WORKER: report}
+    assert idle_checks(cluster, 3) == [["medium"]] * 3
+
+
+def test_a_leader_behind_a_router_does_not_keep_a_node_without_work_unresolved(cluster):
+    for seen in cluster.all():
+        seen["others"] = {MAC: None}
+    cluster.check(has_queue=False)
+    assert _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
+    assert not _resolution.is_resolved("WORK_STUCK", cluster.report)
