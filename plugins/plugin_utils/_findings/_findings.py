@@ -141,18 +141,17 @@ def with_node_names(command: str, nodes: t.Sequence[str]) -> str:
 
 def command_on_node(argv: t.Sequence[str]) -> str:
     """Return the Ansible command that runs `argv` on the node. `argv` may contain untrusted text from nodes."""
-    return _ad_hoc_command("command", shlex.join(argv))
+    return f"ansible NODE -b -m command -a {_quoted(shlex.join(argv))}"
 
 
 def script_on_node(script: str) -> str:
     """Return the Ansible command that runs a shell script on the node. Untrusted text in it must be quoted."""
-    return _ad_hoc_command("shell", script)
+    return f"ansible NODE -b -m shell -a {_quoted(script)}"
 
 
-def _ad_hoc_command(module: str, command_line: str) -> str:
+def _quoted(command_line: str) -> str:
     # Ansible would render braces.
-    command_line = command_line.replace("{{", "{ {").replace("{%", "{ %")
-    return f"ansible NODE -b -m {module} -a {shlex.quote(command_line)}"
+    return shlex.quote(command_line.replace("{{", "{ {").replace("{%", "{ %"))
 
 
 def health_command(address: str | None) -> str | None:
