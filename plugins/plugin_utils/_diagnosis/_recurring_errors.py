@@ -19,8 +19,12 @@ from .._findings import _findings
 from .._findings._findings import Finding
 from . import _machine
 
-# An error recurs if it was logged this often, within no less than MIN_SECONDS. A known cause needs one time fewer.
-MIN_COUNT, MIN_SECONDS = 3, 20.0
+# An error with a known cause recurs if it was logged this often, within no less than MIN_SECONDS.
+MIN_COUNT, MIN_SECONDS = 2, 20.0
+# A healthy orchestrator logs an odd error every few minutes. So any other must be this frequent, on average.
+MIN_UNKNOWN_COUNT, MAX_UNKNOWN_INTERVAL = 5, 120.0
+# A loop keeps failing after this many runs in a row, or after MIN_COUNT with a known cause.
+MIN_FAILED_RUNS = 3
 # It is over once it has been absent for this many seconds, and for this multiple of its usual interval.
 QUIET_SECONDS, QUIET_INTERVALS = 120.0, 2.5
 # The orchestrator has started all its loops after this many seconds.
@@ -63,11 +67,12 @@ CAUSES = (
         "Fix the code and update the nodes, or add `-e orchestrator_revision=<commit>` to return to an earlier one.",
     ),
 )
-# A healthy leader logs the first two: it lacks Prometheus, and gets no lease unless it is a voter. The others belong
-# to elections, or have findings of their own, on this node or on the one that it cannot reach.
+# A healthy leader logs the first two: it lacks Prometheus, and gets no lease unless it is a voter. The others belong to
+# elections or to the cleanup of jobs that have already ended, or have findings of their own, on this node or on the one
+# that it cannot reach.
 _EXPECTED = re.compile(
     r"Failed to start monitoring services|Failed to acquire voter lease quorum|Event loop blocked|SplitBrain|[Qq]uorum"
-    r"|No leader for|coverage below threshold|/coordinator failed with status 400"
+    r"|No leader for|coverage below threshold|/coordinator failed with status 400|No such process"
     r"|Cannot connect to host|Connect call failed|Server disconnected|Connection reset|Cannot write to closing"
 )
 # The orchestrator logs these once, and then runs without that part until it restarts.
@@ -171,14 +176,15 @@ def _companion(error: LoggedError, entries: t.Iterable[LoggedError]) -> str:
 
 
 def _recurs(logged: LoggedError, text: str, now: float) -> bool:
-    has_cause = _cause_of(text) is not None
-    if not has_cause and (logged["level"] == "warning" or _EXPECTED.search(text)):
-        return False
-    return logged["count"] >= MIN_COUNT - has_cause and _is_current(logged, now)
+    count, seconds = logged["count"], logged["last"] - logged["first"]
+    if _cause_of(text):
+        return count >= MIN_COUNT and _is_current(logged, now)
+    is_frequent = count >= MIN_UNKNOWN_COUNT and seconds <= MAX_UNKNOWN_INTERVAL * (count - 1)
+    return is_frequent and logged["level"] != "warning" and not _EXPECTED.search(text) and _is_current(logged, now)
 
 
 def _keeps_failing(loop: FailingLoop) -> bool:
     error = loop["error"] or ""
     if _cause_of(error):
-        return loop["failures"] >= MIN_COUNT - 1
-    return loop["failures"] >= MIN_COUNT and not _EXPECTED.search(error)
+        return loop["failures"] >= MIN_COUNT
+    return loop["failures"] >= MIN_FAILED_RUNS and not _EXPECTED.search(error)

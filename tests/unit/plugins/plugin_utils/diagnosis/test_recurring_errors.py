@@ -20,6 +20,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_f
 
 BUG = "A bug in the orchestrator's code keeps a part of it from working"
 GENERAL = "A part of the orchestrator keeps failing"
+OFTEN = (90, 75, 60, 45, 30)
 TRACEBACK = [
     "Traceback (most recent call last):",
     '  File "scripts/p2p/gossip.py", line 12, in merge',
@@ -56,25 +57,27 @@ def found(cluster, code="RECURRING_ERROR"):
 @pytest.mark.parametrize(
     ("level", "message", "ages", "expected"),
     [
-        ("ERROR", "sync {} failed", (90, 60, 30), ("medium", GENERAL)),
-        ("ERROR", "job abc{} failed to start", (90, 60, 30), ("high", GENERAL)),
+        ("ERROR", "sync {} failed", OFTEN, ("medium", GENERAL)),
+        ("ERROR", "job abc{} failed to start", OFTEN, ("high", GENERAL)),
         ("WARNING", "sync: 'X' object has no attribute 'y'", (320, 20), ("medium", BUG)),
         ("WARNING", "[worker_pull] database is locked", (60, 5), ("high", "The orchestrator cannot use one of its")),
-        ("ERROR", "network check failed", (90, 60, 30), ("medium", GENERAL)),
-        ("ERROR", "sync failed", (1200, 900, 600), ("medium", GENERAL)),
+        ("ERROR", "network check failed", OFTEN, ("medium", GENERAL)),
+        ("ERROR", "sync failed", (600, 500, 400, 300, 200), ("medium", GENERAL)),
+        ("ERROR", "sync failed", (1400, 900, 500, 100, 10), None),
+        ("ERROR", "killing stuck processes: [Errno 3] No such process", OFTEN, None),
         ("ERROR", "Task 'gossip' exceeded max restarts (5), giving up", (2900,), ("medium", GENERAL)),
         ("ERROR", "Fire-and-forget task 'loop_peer_cleanup' failed: no setter", (200,), ("medium", GENERAL)),
         ("ERROR", "sync: name 'x' is not defined", (30,), None),
-        ("ERROR", "sync failed", (2900, 2400, 30), None),
-        ("ERROR", "sync failed", (60, 30), None),
-        ("ERROR", "sync failed", (12, 11, 10, 9), None),
-        ("ERROR", "sync failed", (260, 230, 200), None),
+        ("ERROR", "sync failed", (2900, 2800, 60, 45, 30), None),
+        ("ERROR", "sync failed", OFTEN[1:], None),
+        ("ERROR", "sync failed", (13, 12, 11, 10, 9), None),
+        ("ERROR", "sync failed", (320, 290, 260, 230, 200), None),
         ("WARNING", "tailscale binary not found", range(300, 0, -10), None),
-        ("INFO", "Heartbeat error: name 'x' is not defined", (90, 60, 30), ("medium", BUG)),
-        ("INFO", "Cycle complete: {} errors", (90, 60, 30), None),
-        ("ERROR", "Failed to start monitoring services", (90, 60, 30), None),
-        ("ERROR", "Failed to acquire voter lease quorum after 3 attempts", (90, 60, 30), None),
-        ("ERROR", "job not sent: Cannot connect to host 192.0.2.1:8770", (90, 60, 30), None),
+        ("INFO", "Heartbeat error: name 'x' is not defined", OFTEN, ("medium", BUG)),
+        ("INFO", "Cycle complete: {} errors", OFTEN, None),
+        ("ERROR", "Failed to start monitoring services", OFTEN, None),
+        ("ERROR", "Failed to acquire voter lease quorum after 3 attempts", OFTEN, None),
+        ("ERROR", "job not sent: Cannot connect to host 192.0.2.1:8770", OFTEN, None),
     ],
 )
 def test_what_counts_in_the_log(cluster, level, message, ages, expected):
@@ -84,11 +87,11 @@ def test_what_counts_in_the_log(cluster, level, message, ages, expected):
 
 
 def test_a_traceback_names_the_code_although_only_the_first_failure_has_one(cluster):
-    first, *later = lines(cluster, "ERROR", "merge failed (attempt {})", (90, 60, 30))
+    first, *later = lines(cluster, "ERROR", "merge failed (attempt {})", OFTEN)
     log = [first, *TRACEBACK, *later]
     (finding,) = with_log(cluster, log, log)
     assert finding["summary"] == BUG
-    expected = "3 times in 60 s, in merge (scripts/p2p/gossip.py:12): merge failed (attempt 0) (KeyError: 'peer')"
+    expected = "5 times in 60 s, in merge (scripts/p2p/gossip.py:12): merge failed (attempt 0) (KeyError: 'peer')"
     assert finding["evidence"] == [expected]
 
 
@@ -103,22 +106,22 @@ def test_the_errors_of_a_disconnected_node_show_why_unless_it_is_still_joining(c
     assert not cluster.judge()["before"]["nodes"][WORKER]["connected"]
 
 
-@pytest.mark.parametrize(("ages", "is_quoted"), [((90, 60, 30), True), ((95, 50, 30), False)])
+@pytest.mark.parametrize(("ages", "is_quoted"), [(OFTEN, True), ((95, 75, 60, 45, 30), False)])
 def test_a_warning_that_comes_with_each_error_is_quoted(cluster, ages, is_quoted):
     warnings = lines(cluster, "WARNING", "script not found: /r/r/selfplay.py", ages)
-    (finding,) = with_log(cluster, warnings + lines(cluster, "ERROR", "Selfplay a{} failed: None", (90, 60, 30)))
+    (finding,) = with_log(cluster, warnings + lines(cluster, "ERROR", "Selfplay a{} failed: None", OFTEN))
     assert ("/r/r/selfplay.py" in finding["evidence"][0]) is is_quoted
 
 
 def test_errors_of_an_earlier_process_do_not_count(cluster):
-    assert not with_log(cluster, lines(cluster, "ERROR", "sync failed", (90, 60, 30)), uptime=50)
+    assert not with_log(cluster, lines(cluster, "ERROR", "sync failed", OFTEN), uptime=50)
 
 
 @pytest.mark.parametrize(("status", "reported"), [(500, True), (400, True), (403, False), (200, False)])
 def test_requests_that_keep_failing(cluster, status, reported):
     request = f'192.0.2.1 [29/Dec] "POST /start_job?id={{}} HTTP/1.1" {status} 500 "-" "-"'
-    findings = with_log(cluster, lines(cluster, "INFO", request, (90, 60, 30), "aiohttp.access"))
-    expected = [f"3 times in 60 s: POST /start_job failed with status {status}"]
+    findings = with_log(cluster, lines(cluster, "INFO", request, OFTEN, "aiohttp.access"))
+    expected = [f"5 times in 60 s: POST /start_job failed with status {status}"]
     assert [finding["evidence"] for finding in findings] == [expected] * reported
 
 
