@@ -17,6 +17,7 @@ from ...module_utils._release import pip_command
 from .._base import _providers, _text
 from .._base._settings import Settings
 from .._findings import _findings
+from .._findings._catalogue import Severity
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation import _facts, _presence
@@ -27,6 +28,8 @@ from ._activity import LeadersDelay
 STARTUP_SECONDS = 60.0
 # Stalls are reported if there were this many in the last hour, or one that was this long, or one during the check.
 MIN_COUNT, LONG_SECONDS = 3, 15.0
+# A healthy orchestrator now and then has a single stall that is shorter than this.
+SHORT_SECONDS = 5.0
 # After this many seconds without a heartbeat, RingRift's peers suspect a node.
 SEVERE_SECONDS = 60.0
 # The keeper notes a stall up to this many seconds after the orchestrator has logged it.
@@ -58,8 +61,9 @@ def find(node: str, observation: Observation, settings: Settings) -> list[Findin
     if _are_notable(blocked) or (current and not is_overloaded):
         is_severe = any(stall["seconds"] >= SEVERE_SECONDS for stall in blocked)
         evidence = [*current * (not is_overloaded), *_describe(blocked, observation["time"])]
-        first = profile_command(observation)
-        return [_findings.make("LOOP_BLOCKED", node, evidence, severity="high" if is_severe else None, first=first)]
+        is_isolated = not blocked and _is_one_short_stall(node, [observation])
+        severity: Severity = "high" if is_severe else "low" if is_isolated else "medium"
+        return [_findings.make("LOOP_BLOCKED", node, evidence, severity=severity, first=profile_command(observation))]
     if _are_notable(stalls):
         evidence = _describe(stalls, observation["time"])
         return [
@@ -113,7 +117,15 @@ def find_on_leader(
         "that blocks, install py-spy there, and run the command during a stall."
     )
     command = 'sudo py-spy dump --pid "$(pgrep -of p2p_orchestrator.py)"'
-    return [_findings.make("LOOP_BLOCKED", leader, evidence, remedy=remedy, first=command)] if evidence else []
+    is_isolated = len(evidence) == 1 and _is_one_short_stall(leader, observations.values())
+    severity: Severity = "low" if is_isolated else "medium"
+    finding = _findings.make("LOOP_BLOCKED", leader, evidence, severity=severity, remedy=remedy, first=command)
+    return [finding] if evidence else []
+
+
+def _is_one_short_stall(name: str, observations: t.Iterable[Observation]) -> bool:
+    seen = [stalls for observation in observations if (stalls := observation["stalls"].get(name))]
+    return bool(seen) and all(len(stalls) == 1 and stalls[0] < SHORT_SECONDS for stalls in seen)
 
 
 def _during_check(name: str, observations: t.Iterable[Observation], settings: Settings) -> list[str]:

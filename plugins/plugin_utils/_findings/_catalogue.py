@@ -431,7 +431,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Stalls stay reported for up to an hour. If the machine is overloaded, give it more CPU. On an unmanaged "
         "leader, run the printed command yourself during a stall.",
         first=node_command("uptime"),
-        other_severity="high if a recorded stall has lasted 60 s, and low if the machine was overloaded",
+        other_severity="high if a recorded stall has lasted 60 s, and low if the machine was overloaded "
+        "or the only known stall lasted less than 5 s",
     ),
     "CONFIG_DRIFT": CatalogueEntry(
         "medium",

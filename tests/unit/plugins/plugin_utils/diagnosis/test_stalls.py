@@ -89,3 +89,10 @@ def test_a_leader_that_stalls_between_its_heartbeats_is_blocked_and_not_down(clu
     evidence = ["it sends heartbeats and accepts connections, but did not respond for 15 s"]
     assert [finding["evidence"] for finding in found(cluster)] == [evidence] * has_heartbeats
     assert bool(found(cluster, "LEADER_DOWN")) is not has_heartbeats
+
+
+@pytest.mark.parametrize("name", [WORKER, MAC])
+@pytest.mark.parametrize(("stalls", "severity"), [([3.9], "low"), ([3.1, 3.9], "medium"), ([8.0], "medium")])
+def test_a_single_short_stall_is_only_a_note(cluster, name, stalls, severity):
+    cluster[WORKER].update(stalls={name: stalls})
+    assert [finding["severity"] for finding in found(cluster)] == [severity]
