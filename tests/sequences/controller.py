@@ -318,6 +318,8 @@ class Run:
         except Exception as error:
             # Actions report any exception as the failure of a node.
             raise NotSimulated(f"the module {name} has crashed on {task.node}") from error
+        else:
+            raise NotSimulated(f"the module {name} has returned without a result on {task.node}")
         self.calls.append((task.node, name, result))
         if self.is_cancelled():
             raise Cancelled

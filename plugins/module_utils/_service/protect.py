@@ -93,7 +93,7 @@ def _lacks_permission(running: t.Iterable[local_processes.Orchestrator]) -> bool
 def _wait_for(name: str, message: str, ignored: t.Iterable[procfs.Process] = ()) -> None:
     """Wait for a process of the keeper. A watcher exits at once if the keeper has taken over in the meantime."""
     deadline, ignored_pids = time.monotonic() + START_TIMEOUT, {process.pid for process in ignored}
-    while not {process.pid for each in {name, keeper.MAIN} for process in keeper.processes_named(each)} - ignored_pids:
+    while not {process.pid for each in (name, keeper.MAIN) for process in keeper.processes_named(each)} - ignored_pids:
         if time.monotonic() > deadline:
             raise ServiceError(message)
         time.sleep(0.1)

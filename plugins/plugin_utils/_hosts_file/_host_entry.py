@@ -86,7 +86,7 @@ class Entry:
                     self._add_error(key, str(exc))
         self.values = t.cast(EntryValues, values)
         # RingRift compares roles in lower case.
-        self.role = t.cast("HostRole | None", (self.values.get("role") or "").lower() or None)
+        self.role = t.cast(HostRole | None, (self.values.get("role") or "").lower() or None)
         self.provider, self.provider_evidence = _providers.detect(name, values, patterns)
 
     def _add_error(self, key: str, message: str, line_of: str | None = None, accepted: bool = False) -> None:

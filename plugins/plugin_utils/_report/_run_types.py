@@ -320,7 +320,8 @@ class RequiredPart(VotersPart, WorkPart, LeaderPart):
     expects_leader: bool
 
 
-class RunPlan(RequiredPart, HostsFilePart, OptionalPart):
+# pylint takes the bases of all TypedDicts for the same class.
+class RunPlan(RequiredPart, HostsFilePart, OptionalPart):  # pylint: disable=duplicate-bases
     """The result of evaluating the whole cluster: the findings, and the work that a run does about them."""
 
     before: DiagnosisSummary

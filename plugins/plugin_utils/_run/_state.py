@@ -91,7 +91,11 @@ class RunState:
     @classmethod
     def load(cls, task_vars: _Variables) -> RunState:
         """Return the state that a task finds in its variables."""
-        return cls(task_vars, lambda name: task_vars["hostvars"].raw_get(name))
+
+        def variables_of(name: str) -> _Variables:
+            return t.cast(_Variables, task_vars["hostvars"].raw_get(name))
+
+        return cls(task_vars, variables_of)
 
     def _loop_results(self, name: str) -> list[t.Any]:
         return list((self._variables.get(name) or {}).get("results") or ())

@@ -56,11 +56,8 @@ def ignored_files(folder: pathlib.Path, known: t.Collection[str]) -> t.Iterator[
     for path in sorted(folder.glob("[!.]*")):
         name = path.stem if path.suffix in extensions and path.name not in known else path.name
         if name in known:
-            used = next(
-                candidate
-                for extension in extensions
-                if (candidate := folder / f"{name}{extension}").exists() or candidate == path
-            )
+            candidates = (folder / f"{name}{extension}" for extension in extensions)
+            used = next((candidate for candidate in candidates if candidate.exists() or candidate == path), path)
             reason = None if used == path else f"it only reads {used.name}"
         elif re.search(r"(~|\.(bak|orig|old|example|sample|disabled|off|swp))$", path.name):
             reason = None

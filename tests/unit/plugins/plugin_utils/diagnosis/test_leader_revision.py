@@ -16,7 +16,9 @@ OLD, NEW = "0a1b2c3d4e" * 4, "5f6a7b8c9d" * 4
 MAC = "mac-studio"
 
 
-def find(version, running, requested=None, *, responds=True, heard=True, scope=clusters.NODES, release=None, **entry):
+def find(
+    version, running, requested=None, *, responds=True, heard=True, scope=tuple(clusters.NODES), release=None, **entry
+):
     """Return the findings about the revision of a leader that reports `version` as RingRift's orchestrator does."""
     status = {"node_id": MAC, "role": "leader", "leader_id": MAC, "self": {"version": version}}
     leader_view = view_from_samples(MAC, [{"time": 0.0, "status": status if responds else None, "health": None}])

@@ -73,7 +73,7 @@ def cluster():
 
 def idle_checks(cluster, count, **arguments):
     cluster[WORKER]["jobs"] = {"training": 0}
-    return [[item["severity"] for item in cluster.check(HOUR / 2, **arguments)] for _ in range(count)]
+    return [[item["severity"] for item in cluster.check(HOUR / 2, **arguments)] for _number in range(count)]
 
 
 def test_a_gpu_that_is_idle_for_an_hour_while_work_waits_changes_the_headline(cluster):
@@ -126,7 +126,7 @@ def test_only_the_type_of_work_that_stands_still_is_reported_with_its_last_error
 
 def test_waiting_is_remembered_although_the_leader_replaces_its_items(cluster):
     found = []
-    for _ in range(4):
+    for _number in range(4):
         cluster.items = []
         cluster.add("training", "pending", 0)
         found.append([item["severity"] for item in cluster.check(HOUR)])
@@ -234,7 +234,7 @@ def test_runaway_selfplay_is_reported(cluster, count, codes):
 @pytest.mark.parametrize(("waiting", "is_stuck"), [(3, False), (work_queue.MAX_ITEMS, True)])
 def test_new_items_at_the_end_of_a_long_queue_do_not_hide_that_it_stands_still(cluster, waiting, is_stuck):
     cluster.add("selfplay", "completed", 9 * HOUR)
-    for _ in range(waiting):
+    for _number in range(waiting):
         cluster.add("selfplay", "pending", 60)
     assert bool(cluster.check()) is is_stuck
 
