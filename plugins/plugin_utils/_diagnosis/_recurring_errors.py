@@ -62,6 +62,7 @@ CAUSES = (
         r"has no attribute|is not defined|cannot access local variable|referenced before assignment|cannot import name"
         r"|unexpected keyword argument|positional argument|is not (subscriptable|callable|iterable|JSON serializable)"
         r"|unsupported operand|not supported between|can't be used in 'await'|unrecognized arguments|invalid choice"
+        r"|cannot unpack|values to unpack|index out of range|object (is not|has no)|invalid literal|unhashable type"
         r"|\b(Attribute|Name|Type|Key|Index|Syntax|Import|UnboundLocal|ZeroDivision)Error\b",
         "A bug in the orchestrator's code keeps a part of it from working",
         "Fix the code and update the nodes, or add `-e orchestrator_revision=<commit>` to return to an earlier one.",
@@ -75,6 +76,8 @@ _EXPECTED = re.compile(
     r"|No leader for|coverage below threshold|/coordinator failed with status 400|No such process"
     r"|Cannot connect to host|Connect call failed|Server disconnected|Connection reset|Cannot write to closing"
 )
+# A job that has exited with an error is only logged as a warning. Negative codes are kills, which are routine.
+_FAILED_JOB = re.compile(r"job \S+ failed \(exit code [1-9]")
 # The orchestrator logs these once, and then runs without that part until it restarts.
 _GIVEN_UP = re.compile(
     r"LoopManager: loop registration failed|task 'loop_\w+' failed|Task '.*' exceeded max restarts"
@@ -180,7 +183,8 @@ def _recurs(logged: LoggedError, text: str, now: float) -> bool:
     if _cause_of(text):
         return count >= MIN_COUNT and _is_current(logged, now)
     is_frequent = count >= MIN_UNKNOWN_COUNT and seconds <= MAX_UNKNOWN_INTERVAL * (count - 1)
-    return is_frequent and logged["level"] != "warning" and not _EXPECTED.search(text) and _is_current(logged, now)
+    is_error = logged["level"] != "warning" or bool(_FAILED_JOB.search(text))
+    return is_frequent and is_error and not _EXPECTED.search(text) and _is_current(logged, now)
 
 
 def _keeps_failing(loop: FailingLoop) -> bool:
