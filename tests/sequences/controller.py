@@ -309,6 +309,7 @@ class Run:
             assert not validated.error_messages, validated.error_messages
             instance.params, instance.check_mode = validated.validated_parameters, task.check_mode
 
+        result = None
         try:
             machine = self.cluster.machines.get(task.node)
             with self.cluster.confined_to(machine), replaced([(AnsibleModule, "__init__", begin)]):
@@ -318,7 +319,7 @@ class Run:
         except Exception as error:
             # Actions report any exception as the failure of a node.
             raise NotSimulated(f"the module {name} has crashed on {task.node}") from error
-        else:
+        if result is None:
             raise NotSimulated(f"the module {name} has returned without a result on {task.node}")
         self.calls.append((task.node, name, result))
         if self.is_cancelled():
