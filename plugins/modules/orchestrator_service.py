@@ -525,7 +525,7 @@ def main() -> None:
     problem, result = restart.run(run_check), restart.result
     if local.store and not module.check_mode:
         if result["touched"]:
-            requested_restart.note(os.path.dirname(parameters["state_dir"].rstrip("/")))
+            requested_restart.note(os.path.dirname(parameters["state_dir"].rstrip("/")), by_run=True)
         with contextlib.suppress(*NODE_ERRORS):
             state = local.manager.state()
             keeper_state.remember(state.pid, state.keeper)

@@ -51,8 +51,13 @@ class SelfReport(t.TypedDict):
 
 
 def loops_of(status: Json) -> Loops | None:
-    """Return the loops in a response to `/status`, or None if a busy orchestrator has not collected them."""
-    loops = {name: as_mapping(loop) for name, loop in as_mapping(status.get("background_loops")).items()}
+    """Return the loops in a response to `/status`, or None if the orchestrator has not collected them."""
+    section = status.get("background_loops")
+    error = section.get("error") if isinstance(section, dict) else None
+    if isinstance(error, str) and error not in ("timeout", "not_collected"):
+        # The orchestrator reports this instead of its loops if their manager is missing or fails.
+        return {"failing": [_stopped_manager(error)], "accounted_seconds": None}
+    loops = {name: as_mapping(loop) for name, loop in as_mapping(section).items()}
     if not loops:
         return None
     failing = [failure for failure in map(_failure, loops, loops.values()) if failure]
@@ -95,6 +100,10 @@ def percentage(value: object) -> float | None:
 
 def _count(value: object) -> float:
     return min(max(as_number(value) or 0.0, 0.0), _MAX_NUMBER)
+
+
+def _stopped_manager(error: str) -> FailingLoop:
+    return {"name": "all", "stopped": True, "failures": 0, "error": secrets.mask_text(error)[:MAX_LENGTH]}
 
 
 def _failure(name: str, loop: t.Mapping[str, t.Any]) -> FailingLoop | None:

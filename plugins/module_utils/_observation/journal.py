@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Probe what has happened to the orchestrator between checks: its exits, hangs, stalls and lost jobs."""
+"""Probe what has happened to the orchestrator between checks: its starts, exits, hangs, stalls and lost jobs."""
 
 from __future__ import annotations
 
@@ -35,6 +35,7 @@ def journal(node: ObservedNode) -> Journal:
     """Return the keeper's journal, together with the events that the orchestrator has logged."""
     stored = _read(node)
     return {
+        "starts": _events(stored.get("starts"), lambda event: _number(event["time"]), MAX_AGE),
         "exits": _events(stored.get("exits"), _exit, MAX_AGE),
         "hangs": _events(stored.get("hangs"), lambda event: _number(event["time"]), MAX_AGE),
         "stalls": _events(stored.get("stalls"), _stall, MAX_STALL_AGE) + _logged_stalls(node),
@@ -42,6 +43,7 @@ def journal(node: ObservedNode) -> Journal:
         "errors": logged_errors.of_running_process(node),
         "forced": [logged_at for logged_at, _line in _logged(node, FORCED_MESSAGE, MAX_FORCED_AGE)][-MAX_EVENTS:],
         "requested_at": requested_restart.last(node.files.real(RECORDS_FOLDER)),
+        "run_restart_at": requested_restart.last(node.files.real(RECORDS_FOLDER), by_run=True),
     }
 
 

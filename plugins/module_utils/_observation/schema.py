@@ -424,6 +424,8 @@ class LoggedError(t.TypedDict):
 class Journal(t.TypedDict):
     """What has happened to the orchestrator between checks."""
 
+    # These are the times at which the keeper has started it.
+    starts: list[float]
     exits: list[Exit]
     # These are the times at which the keeper has killed a hung orchestrator.
     hangs: list[float]
@@ -432,8 +434,9 @@ class Journal(t.TypedDict):
     errors: list[LoggedError]
     # These are the times in the last minutes at which a request has forced it to lead.
     forced: list[float]
-    # This is when a run or the operator last stopped or restarted it.
+    # This is when a run or the operator last stopped or restarted it, and when a run last did.
     requested_at: float | None
+    run_restart_at: float | None
 
 
 class Protection(t.TypedDict):

@@ -31,10 +31,11 @@ STOP_SECONDS = 100.0 + WATCHER_DELAY
 # systemd logs this at the start limit. The unit's `Result` has the reason for the last failure instead.
 START_REFUSED = "Start request repeated too quickly"
 AFTER_CHANGE = "The orchestrator keeps crashing since a run changed its code or settings"
+FROM_OUTSIDE = "Something keeps restarting the orchestrator, although it does not crash"
 
 
 def find(node: str, observation: Observation) -> list[Finding]:
-    """Return a finding if the orchestrator keeps crashing, or has crashed within a day."""
+    """Return a finding if the orchestrator keeps crashing or being restarted, or has crashed within a day."""
     service, crashes = observation["service"], recent_crashes(observation)
     logged = _machine.last_logged(observation)
     if _hit_start_limit(service):
@@ -47,6 +48,8 @@ def find(node: str, observation: Observation) -> list[Finding]:
     evidence += [f"killed since: {_text.join_names([job['script'] for job in lost], 3)}"] if lost else []
     show_log, loop = _machine.log_command(observation), _loop(observation, crashes)
     if not loop:
+        if restarted := _restarted_from_outside(node, observation):
+            return [restarted]
         # Only systemd knows how an orchestrator has exited that the keeper did not start.
         show_log = None if crashes and crashes[-1]["status"] is None and observation["init"] == "systemd" else show_log
         return [_findings.make("CRASH_RECOVERED", node, evidence, first=show_log)] if crashes else []
@@ -84,16 +87,45 @@ def _hit_start_limit(service: Service) -> bool:
 
 def _loop(observation: Observation, crashes: t.Sequence[Exit]) -> str | None:
     """Return what shows that the orchestrator is in a restart loop now, or None."""
-    service, age = observation["service"], process_age(observation)
+    service = observation["service"]
     in_window = _before(observation["time"], crashes)
-    last_lifetime = (in_window[-1]["seconds"] or 0.0) if in_window else 0.0
-    if age is not None and age >= max(LOOP_SECONDS, 2 * last_lifetime):
+    if _is_over(observation, (in_window[-1]["seconds"] or 0.0) if in_window else 0.0):
         return None
     if len(in_window) >= LOOP_CRASHES:
         return f"crashed {len(in_window)} times in {_text.format_duration(observation['time'] - in_window[0]['time'])}"
     if service["state"] in ("BACKOFF", "FATAL"):
         return f"its state in supervisord is {service['state']}"
     return f"restarted {service['restarts']} times" if (service["restarts"] or 0) >= LOOP_RESTARTS else None
+
+
+def _is_over(observation: Observation, last_lifetime: float) -> bool:
+    return (process_age(observation) or 0.0) >= max(LOOP_SECONDS, 2 * last_lifetime)
+
+
+def _restarted_from_outside(node: str, observation: Observation) -> Finding | None:
+    """Return a finding if the keeper keeps starting the orchestrator without a crash, a hang or a run as the reason."""
+    journal, now = observation["journal"], observation["time"]
+    oldest = max(now - LOOP_WINDOW, journal["run_restart_at"] or 0.0)
+    failures = [*(crash["time"] for crash in journal["exits"]), *journal["hangs"]]
+    lifetimes = [
+        (began, ended)
+        for began, ended in zip(journal["starts"], journal["starts"][1:])
+        if ended > oldest and not any(began <= moment <= ended for moment in failures)
+    ]
+    if len(lifetimes) < LOOP_CRASHES or _is_over(observation, lifetimes[-1][1] - lifetimes[-1][0]):
+        return None
+    duration = _text.format_duration(max(0.0, now - lifetimes[0][1]))
+    return _findings.make(
+        "RESTART_LOOP",
+        node,
+        [f"restarted {len(lifetimes)} times in {duration} by `systemctl`, a signal to the keeper or a reboot"],
+        severity="medium",
+        summary=FROM_OUTSIDE,
+        remedy="If you did not restart it, stop what does: a healer on another node, a cron job or a timer.",
+        first=_findings.command_on_node(["sh", "-c", "journalctl --since=-1h | grep -E -B5 'Stopping|Reloading'"])
+        if observation["init"] == "systemd"
+        else _machine.log_command(observation),
+    )
 
 
 def _before(moment: float, exits: t.Iterable[Exit]) -> list[Exit]:

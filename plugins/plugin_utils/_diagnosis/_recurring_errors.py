@@ -105,7 +105,9 @@ def find(node: str, observation: Observation | None, report: SelfReport | None) 
     stopped = [loop["name"] for loop in loops if loop["stopped"]]
     errors = [*logged]
     if stopped:
-        errors.append(_Error(" ".join(stopped), f"stopped background loops: {_text.join_names(stopped, 4)}"))
+        reason = next((f" ({loop['error']})" for loop in loops if loop["stopped"] and loop["error"]), "")
+        evidence = f"stopped background loops: {_text.join_names(stopped, 4)}{reason}"
+        errors.append(_Error(" ".join(stopped) + reason, evidence))
     for loop in filter(_keeps_failing, loops):
         if not any(f"[{loop['name']}]" in error.text for error in logged):
             evidence = f"the background loop {loop['name']} has failed {loop['failures']} times in a row"

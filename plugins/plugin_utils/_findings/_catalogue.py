@@ -697,7 +697,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         traits=Trait.DELAYS_JOINING,
         symptom_of="service",
         first=SHOW_LOG,
-        other_severity="critical if it began after a run changed the code or the settings",
+        other_severity="critical if it began after a run changed the code or the settings, and medium if the restarts "
+        "are requested from outside",
     ),
     "DESCRIPTORS_LOW": CatalogueEntry(
         "medium",

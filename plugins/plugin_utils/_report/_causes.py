@@ -27,6 +27,8 @@ def _is_symptom(finding: ReportedFinding, of_node: t.Sequence[ReportedFinding], 
     if code in OUTAGE_SYMPTOMS:
         explains = (Trait.JOINING | Trait.PREVENTS_JOINING | Trait.DELAYS_JOINING).codes | {"START_LIMIT_HIT"}
         return any(other["code"] in explains and other["severity"] in SEVERE for other in others)
+    if code == "SEED_DEAD":
+        return "LEADER_DOWN" in codes
     if code == "STALE_LOCK":
         return any(other["code"] in ("RESTART_LOOP", "IMPORTS_BROKEN") for other in others)
     if code in Trait.DRIFT.codes:

@@ -75,6 +75,10 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
 
 def _is_leader_out_of_reach(snapshot: ClusterSnapshot) -> bool:
     """Return whether only the leader's heartbeats arrive, as from behind a router. Its queue can never be read then."""
+    if any(
+        finding["code"] == "LOOP_BLOCKED" and finding["node"] == snapshot["leader"] for finding in snapshot["findings"]
+    ):
+        return False
     return snapshot["leader_agreed"] and not any(node.get("acts_as_leader") for node in snapshot["nodes"].values())
 
 

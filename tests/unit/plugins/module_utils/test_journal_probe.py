@@ -38,7 +38,12 @@ def probe(tmp_path, monkeypatch):
 
 
 def test_format_1_is_read_whole(probe):
-    assert probe(SAMPLE, **{"/var/lib/ringrift-p2p/requested.json": '{"format": 1, "time": 5.0}'}) == {
+    requests = {
+        "/var/lib/ringrift-p2p/requested.json": '{"format": 1, "time": 5.0}',
+        "/var/lib/ringrift-p2p/requested-by-run.json": '{"format": 1, "time": 3.0}',
+    }
+    assert probe(SAMPLE, **requests) == {
+        "starts": [NOW - 499],
         "exits": [
             {"time": NOW - 1000, "since": NOW - 2000, "status": 1, "seconds": 60.0, "error": "KeyError: 'x'"},
             {"time": NOW - 500, "since": NOW - 2000, "status": None, "seconds": None, "error": None},
@@ -49,6 +54,7 @@ def test_format_1_is_read_whole(probe):
         "errors": [],
         "forced": [],
         "requested_at": 5.0,
+        "run_restart_at": 3.0,
     }
 
 
@@ -65,8 +71,8 @@ def test_format_1_is_read_whole(probe):
     ids=["empty", "list", "nested", "later format", "wrong types", "too old or in the future"],
 )
 def test_what_cannot_be_used_is_left_out(probe, text):
-    empty = {"exits": [], "hangs": [], "stalls": [], "lost_jobs": [], "errors": [], "forced": [], "requested_at": None}
-    assert probe(text) == empty
+    empty = {"exits": [], "hangs": [], "stalls": [], "lost_jobs": [], "errors": [], "forced": [], "starts": []}
+    assert probe(text) == {**empty, "requested_at": None, "run_restart_at": None}
 
 
 def test_the_stalls_that_the_orchestrator_has_logged_in_the_last_hour_are_added(probe):

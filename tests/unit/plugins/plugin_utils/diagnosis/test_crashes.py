@@ -103,3 +103,28 @@ def test_the_terminal_shows_an_error_although_the_nodes_crash_with_different_one
         for crash in crashing(cluster, name, [160, 90, 20] + [10] * (error[-2] == "b"))["journal"]["exits"]:
             crash["error"] = error
     assert "last error: KeyError: 'a'" in " ".join(_screen.report_lines(test_failover.report_of(cluster.judge())))
+
+
+@pytest.mark.parametrize(
+    ("starts", "others", "is_reported"),
+    [
+        ([5000, 620, 320, 20], {}, True),
+        ([5000, 2700, 1800, 900], {}, True),
+        ([620, 320, 20], {}, False),
+        ([9000, 5000, 320, 20], {}, False),
+        ([5000, 900, 800, 700], {}, False),
+        ([5000, 620, 320, 20], {"run_restart_at": 600}, False),
+        ([5000, 620, 320, 20], {"hang": 325}, False),
+        ([5000, 620, 320, 20], {"crash": 325}, False),
+    ],
+    ids=["often", "every 15 minutes", "first start", "too old", "over", "by a run", "after a hang", "after a crash"],
+)
+def test_restarts_from_outside_are_a_loop(cluster, starts, others, is_reported):
+    seen = crashing(cluster, test_failover.WORKER, [others.get("crash", 2 * DAY)], uptime=starts[-1])
+    seen["journal"].update(
+        starts=[seen["time"] - age for age in starts],
+        hangs=[seen["time"] - others.get("hang", DAY)],
+        run_restart_at=seen["time"] - others.get("run_restart_at", DAY),
+    )
+    loops = [item for item in _crashes.find(test_failover.WORKER, seen) if item["code"] == "RESTART_LOOP"]
+    assert [(item["severity"], item["summary"]) for item in loops] == [("medium", _crashes.FROM_OUTSIDE)] * is_reported

@@ -199,3 +199,12 @@ def test_a_finding_about_the_unmanaged_leader_is_only_resolved_once_it_has_respo
     assert is_resolved()
     cluster.mac_died()
     assert not is_resolved()
+
+
+@pytest.mark.parametrize("name", [WORKER, MAC])
+def test_an_orchestrator_without_a_manager_for_its_loops_is_reported(cluster, name):
+    with_report(cluster, name)
+    status = {"background_loops": {"error": "LoopManager not initialized"}}
+    cluster[WORKER]["self_reports"][name]["loops"] = self_report.loops_of(status)
+    expected = ["stopped background loops: all (LoopManager not initialized)"]
+    assert [(finding["node"], finding["evidence"]) for finding in found(cluster)] == [(name, expected)]

@@ -410,3 +410,6 @@ def test_a_leader_behind_a_router_does_not_keep_a_node_without_work_unresolved(c
     cluster.check(has_queue=False)
     assert _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
     assert not _resolution.is_resolved("WORK_STUCK", cluster.report)
+    # A leader that is merely stalled will respond again.
+    cluster.report["after"]["findings"].append({"code": "LOOP_BLOCKED", "node": MAC})
+    assert not _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
