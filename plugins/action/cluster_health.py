@@ -18,6 +18,8 @@ display = Display()
 
 # Seconds for which one call of the module samples. A line of progress follows each call.
 SLICE = 5.0
+# The wait can't end before the stable period has passed, so the first call may cover it, up to this many seconds.
+FIRST_SLICE = 15.0
 
 
 def progress_line(host: str, state: StabilityResult, stable_for: float) -> str:
@@ -49,7 +51,8 @@ class ActionModule(_module_action.ModuleAction):
         watch = cluster_health.watch_of(parameters)
         host = (task_vars or {}).get("inventory_hostname", self._play_context.remote_addr)
         end = time.monotonic() + parameters["timeout"]
-        interval, stable_for, wanted = parameters["interval"], parameters["stable_for"], SLICE
+        interval, stable_for = parameters["interval"], parameters["stable_for"]
+        wanted = max(SLICE, min(FIRST_SLICE, stable_for + 2 * interval))
 
         while True:
             # Long enough for two samples: a single one can't show a heartbeat moving.

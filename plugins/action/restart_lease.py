@@ -9,8 +9,10 @@ import os
 import typing as t
 
 from ansible.errors import AnsibleActionFail
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ..module_utils._cluster.lease import LeaseAction, identity, proven_dead
+from ..modules import restart_lease
 from ..plugin_utils._base import _module_action
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 
@@ -26,14 +28,22 @@ class ActionModule(_module_action.ModuleAction):
             raise AnsibleActionFail("This run has ended, so it takes and releases no lease.")
         own = identity(run.pid, arguments.get("run_id"))
         arguments = {"holder": own, **arguments}
-        answer = super().run_module(arguments, task_vars)
+        answer = self._call(arguments, task_vars)
         lease = answer.get("lease")
         holder = lease.get("holder") if isinstance(lease, dict) else None
         refused = t.cast(LeaseAction, answer.get("decision")) == "refuse"
         if refused and isinstance(holder, dict) and proven_dead(holder, own):
-            answer = super().run_module({**arguments, "dead": [*(arguments.get("dead") or []), holder]}, task_vars)
+            answer = self._call({**arguments, "dead": [*(arguments.get("dead") or []), holder]}, task_vars)
         if isinstance(answer.get("diff"), dict):
             # The task is delegated: name the node to which the difference belongs.
             where = f"lease of restarts on {self._task.delegate_to or (task_vars or {}).get('inventory_hostname')}"
             answer["diff"].update(before_header=where, after_header=where)
         return answer
+
+    def _call(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
+        """Run the module. The controller's own lease needs no new interpreter, which would take most of a second."""
+        is_controller = self._task.delegate_to == "localhost" and self._connection.transport == "local"
+        validated = ArgumentSpecValidator(restart_lease.ARGUMENTS).validate(dict(arguments))
+        if not is_controller or self._connection.become or validated.error_messages:
+            return super().run_module(arguments, task_vars)
+        return self.filter_result(restart_lease.run(validated.validated_parameters, self._task.check_mode))

@@ -76,12 +76,23 @@ last_error:
 import contextlib
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import address
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import options
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import NODE_ERRORS, local_node
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import exit_reasons
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes, options
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.operation import ServiceParameters
 
 RESPONSE_SECONDS = 10.0
+
+
+def last_error(parameters: ServiceParameters) -> str | None:
+    """Return the last error in the service's log."""
+    # Compiling these takes longer than the whole check, which is repeated on every restarted node before each wave.
+    from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import NODE_ERRORS, local_node
+    from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import exit_reasons
+
+    with contextlib.suppress(*NODE_ERRORS):
+        return next(reversed(exit_reasons(local_node(parameters).manager.log())), None)
+    return None
 
 
 def main() -> None:
@@ -90,18 +101,14 @@ def main() -> None:
     specification.update({name: {"type": "int", "required": True} for name in ("pid", "start_ticks")})
     module = AnsibleModule(argument_spec=specification, supports_check_mode=True)
     parameters = options.with_defaults(**module.params)
-    node = local_node(parameters)
-    running = node.processes.start_ticks(module.params["pid"]) == module.params["start_ticks"]
+    running = local_processes.start_ticks(module.params["pid"]) == module.params["start_ticks"]
     responds = False
-    for process in node.processes.orchestrators(parameters["port"], parameters["name"]) if running else ():
+    for process in local_processes.orchestrators(parameters["port"], parameters["name"]) if running else ():
         if process.pid == module.params["pid"]:
             own_address = address.join_host_port(process.host, parameters["port"])
-            responds = not node.web.get_json(own_address, "/health", RESPONSE_SECONDS)[2]
-    errors: list[str] = []
-    if not responds:
-        with contextlib.suppress(*NODE_ERRORS):
-            errors = exit_reasons(node.manager.log())
-    module.exit_json(changed=False, running=running, responds=responds, last_error=errors[-1] if errors else None)
+            responds = not http.get_json(own_address, "/health", RESPONSE_SECONDS)[2]
+    error = None if responds else last_error(parameters)
+    module.exit_json(changed=False, running=running, responds=responds, last_error=error)
 
 
 if __name__ == "__main__":

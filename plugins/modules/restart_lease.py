@@ -132,6 +132,15 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.lease import
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import files
 
+ARGUMENTS = {
+    "state": {"type": "str", "choices": ["acquired", "released"], "default": "acquired"},
+    "path": {"type": "path", "default": "/run/ringrift-p2p/restart.lease"},
+    "run_id": {"type": "str"},
+    "holder": {"type": "dict"},
+    "dead": {"type": "list", "elements": "dict", "default": []},
+    "time_to_live": {"type": "float", "default": 900},
+    "wait": {"type": "float", "default": 300},
+}
 # The text for the report. Other decisions change nothing.
 DONE: dict[LeaseAction, str] = {
     "acquire": "took the restart lease",
@@ -167,20 +176,8 @@ def apply(parameters: t.Mapping[str, t.Any], check_mode: bool) -> tuple[Decision
         return verdict, current, new
 
 
-def main() -> None:
-    module = AnsibleModule(
-        argument_spec={
-            "state": {"type": "str", "choices": ["acquired", "released"], "default": "acquired"},
-            "path": {"type": "path", "default": "/run/ringrift-p2p/restart.lease"},
-            "run_id": {"type": "str"},
-            "holder": {"type": "dict"},
-            "dead": {"type": "list", "elements": "dict", "default": []},
-            "time_to_live": {"type": "float", "default": 900},
-            "wait": {"type": "float", "default": 300},
-        },
-        supports_check_mode=True,
-    )
-    parameters = module.params
+def run(parameters: dict[str, t.Any], check_mode: bool) -> dict[str, t.Any]:
+    """Return the module's result. The action plugin also calls this, for the controller's own lease."""
     holder = parameters["holder"] = dict(parameters["holder"] or {})
     if parameters["run_id"]:
         holder["run_id"] = parameters["run_id"]
@@ -191,14 +188,14 @@ def main() -> None:
         faults.append("path must be absolute")
     result = {"run_id": holder.get("run_id"), "held": False, "lease": None}
     if faults:
-        module.fail_json(msg=f"Wrong parameters: {'; '.join(faults)}.", **result)
+        return {**result, "failed": True, "msg": f"Wrong parameters: {'; '.join(faults)}."}
 
     path = parameters["path"]
     try:
-        verdict, current, wanted = apply(parameters, module.check_mode)
+        verdict, current, wanted = apply(parameters, check_mode)
     except (OSError, ValueError) as problem:
         message = f"The lease {path} can't be used: {problem}. If no other run is in progress, remove the file."
-        module.fail_json(msg=message, **result)
+        return {**result, "failed": True, "msg": message}
 
     decision = verdict["decision"]
     result.update(verdict, lease=wanted, held=parameters["state"] == "acquired" and decision != "refuse")
@@ -207,10 +204,18 @@ def main() -> None:
             f"Another run is in progress: the lease {path} is {verdict['reason']}. Nothing was changed. "
             "Wait for that run to finish."
         )
-        module.fail_json(msg=message, other_run=describe(current or {}, node_clock()), **result)
+        return {**result, "failed": True, "msg": message, "other_run": describe(current or {}, node_clock())}
     result.update(changed=decision in DONE, done=[DONE[decision].format(**verdict)] if decision in DONE else [])
     if decision in DONE:
         result["diff"] = {"before": summary(current), "after": summary(wanted)}
+    return result
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    result = run(module.params, module.check_mode)
+    if result.pop("failed", False):
+        module.fail_json(**result)
     module.exit_json(**result)
 
 
