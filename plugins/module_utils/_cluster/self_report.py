@@ -44,6 +44,8 @@ class SelfReport(t.TypedDict):
     memory_percent: float | None
     # If it knows no leader, it last saw one this many seconds ago.
     leaderless_seconds: float | None
+    # If it counts a training as running, this is the start of the newest one that it has a record of.
+    training_started_at: float | None
     loops: Loops | None
     # Why its status and its work queue could not be read.
     status_error: str | None
@@ -86,6 +88,7 @@ def summarize(
         "disk_percent": percentage(health.get("disk_percent")),
         "memory_percent": percentage(health.get("memory_percent")),
         "leaderless_seconds": leaderless_seconds(status),
+        "training_started_at": _training_start(status),
         "loops": loops,
         "status_error": status_error,
         "queue_error": queue_error,
@@ -100,6 +103,17 @@ def percentage(value: object) -> float | None:
 
 def _count(value: object) -> float:
     return min(max(as_number(value) or 0.0, 0.0), _MAX_NUMBER)
+
+
+def _training_start(status: Json) -> float | None:
+    records = map(as_mapping, as_mapping(status.get("local_jobs")).values())
+    starts = [
+        _count(record.get("started_at"))
+        for record in records
+        if (record.get("job_type"), record.get("status")) == ("training", "running")
+    ]
+    is_counted = _count(as_mapping(status.get("self")).get("training_jobs")) > 0
+    return (max(starts, default=0.0) or None) if is_counted else None
 
 
 def _stopped_manager(error: str) -> FailingLoop:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 import signal
 import typing as t
@@ -15,7 +16,7 @@ from .._base import _text
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._observation import _failure_detector
-from .._observation._facts import process_age
+from .._observation._facts import process_age, responds
 from . import _machine
 
 # A loop is this many restarts by systemd, or this many crashes in the keeper's journal within LOOP_WINDOW seconds.
@@ -30,6 +31,9 @@ WATCHER_DELAY = 10.0
 STOP_SECONDS = 100.0 + WATCHER_DELAY
 # systemd logs this at the start limit. The unit's `Result` has the reason for the last failure instead.
 START_REFUSED = "Start request repeated too quickly"
+# A crash within this many seconds belongs to the start. No setting or file of a node causes these exceptions.
+START_SECONDS = 60.0
+_BUG = re.compile(r"(Name|UnboundLocal|Syntax|Indentation)Error: |AttributeError: (?!'NoneType')")
 AFTER_CHANGE = "The orchestrator keeps crashing since a run changed its code or settings"
 FROM_OUTSIDE = "Something keeps restarting the orchestrator, although it does not crash"
 
@@ -55,7 +59,8 @@ def find(node: str, observation: Observation) -> list[Finding]:
         return [_findings.make("CRASH_RECOVERED", node, evidence, first=show_log)] if crashes else []
     change = _causing_change(observation)
     if not change:
-        return [_findings.make("RESTART_LOOP", node, [loop, *evidence], first=show_log)]
+        bug = [] if responds(observation) else _bug_at_start(node, crashes)
+        return [_findings.make("RESTART_LOOP", node, [loop, *evidence], first=show_log), *bug]
     kinds = " and ".join(change["kinds"])
     finding = _findings.make(
         "RESTART_LOOP",
@@ -96,6 +101,14 @@ def _loop(observation: Observation, crashes: t.Sequence[Exit]) -> str | None:
     if service["state"] in ("BACKOFF", "FATAL"):
         return f"its state in supervisord is {service['state']}"
     return f"restarted {service['restarts']} times" if (service["restarts"] or 0) >= LOOP_RESTARTS else None
+
+
+def _bug_at_start(node: str, crashes: t.Sequence[Exit]) -> list[Finding]:
+    """Return a finding if the last starts have all failed with the same bug, against which a restart is useless."""
+    last = crashes[-LOOP_CRASHES:]
+    errors = {crash["error"] or "" if (crash["seconds"] or 0.0) <= START_SECONDS else "" for crash in last}
+    is_bug = len(last) == LOOP_CRASHES and len(errors) == 1 and all(map(_BUG.match, errors))
+    return [_machine.broken_code(node, errors.pop())] if is_bug else []
 
 
 def _is_over(observation: Observation, last_lifetime: float) -> bool:

@@ -31,7 +31,9 @@ DESCRIPTOR_LEAK = 5000
 ZOMBIE_LIMIT = 20
 # RingRift itself calls this many self-play processes a runaway.
 RUNAWAY_LIMIT = 128
-RUNAWAY = "Self-play processes are accumulating on the node"
+# A node takes no further work while one training runs, so this many were left behind or started by mistake.
+RUNAWAY_TRAININGS = 16
+RUNAWAY = "Jobs are piling up on the node"
 SAFE_PYSYNCOBJ = (0, 3, 16)
 # The log file in a container whose original startup configuration is unknown.
 CONTAINER_LOG = "/var/log/ringrift/orchestrator.log"
@@ -95,11 +97,11 @@ def check_resources(node: str, observation: Observation, settings: Settings) -> 
             findings.append(_findings.make("DESCRIPTORS_LOW", node, [evidence], remedy=remedy, first=RESTART))
     if (usage["zombies"] or 0) >= ZOMBIE_LIMIT:
         add("ZOMBIES", f"{usage['zombies']} zombies", severity="medium" if usage["zombies"] >= RUNAWAY_LIMIT else None)
-    selfplay = observation["jobs"].get("selfplay") or 0
-    if selfplay >= RUNAWAY_LIMIT:
-        remedy = "Find out what starts them. Kill those that no longer make progress."
-        oldest = _findings.command_on_node(["sh", "-c", "ps -eo etime,time,ppid,args --sort=-etimes | grep self.*play"])
-        evidence = f"{selfplay} of them run"
+    jobs = {kind: count for kind, count in observation["jobs"].items() if count}
+    if sum(jobs.values()) >= RUNAWAY_LIMIT or jobs.get("training", 0) >= RUNAWAY_TRAININGS:
+        remedy = "Find out what starts them. Kill those that no longer make progress, because they block new work."
+        oldest = _findings.command_on_node(["sh", "-c", "ps -eo etime,time,ppid,args --sort=-etimes | grep python"])
+        evidence = f"running jobs: {', '.join(f'{count} {kind}' for kind, count in sorted(jobs.items()))}"
         findings.append(
             _findings.make("ZOMBIES", node, [evidence], severity="medium", summary=RUNAWAY, remedy=remedy, first=oldest)
         )
@@ -144,11 +146,7 @@ def check_imports(node: str, observation: Observation) -> list[Finding]:
     evidence = f"{orchestrator['interpreter']} with PYTHONPATH={path}: {missing}"
     if result["own"] == "there" and not result["missing"]:
         # Python has found the module, so the path is right.
-        summary = "The orchestrator's code is broken, so it cannot start"
-        remedy = "Update it to a revision that works, or add `-e orchestrator_revision=<commit>` for an earlier one."
-        return [
-            _findings.make("IMPORTS_BROKEN", node, [str(result["error"])], summary=summary, remedy=remedy, first=UPDATE)
-        ]
+        return [broken_code(node, str(result["error"]))]
     if result["own"] == "there":
         summary = "The orchestrator cannot find its own code"
         remedy = "`stabilize` starts the service with its code directory in PYTHONPATH."
@@ -160,6 +158,13 @@ def check_imports(node: str, observation: Observation) -> list[Finding]:
     module = str(result["missing"] or "").partition(".")[0]
     first = _install(observation, PACKAGES.get(module, module)) if module else None
     return [_findings.make("IMPORTS_BROKEN", node, [evidence], first=first)]
+
+
+def broken_code(node: str, error: str) -> Finding:
+    """Return the finding for an orchestrator that only other code can bring back."""
+    summary = "The orchestrator's code is broken, so it cannot start"
+    remedy = "Update it to a revision that works, or add `-e orchestrator_revision=<commit>` for an earlier one."
+    return _findings.make("IMPORTS_BROKEN", node, [error], summary=summary, remedy=remedy, first=UPDATE)
 
 
 def _broken_venv(node: str, folder: str, is_running: bool) -> Finding:

@@ -9,13 +9,13 @@ import shlex
 import typing as t
 
 from ...module_utils._cluster.self_report import SelfReport
-from ...module_utils._cluster.work_queue import LONG_WAIT_SECONDS, WorkQueue
+from ...module_utils._cluster.work_queue import LONG_WAIT_SECONDS, WorkQueue, WorkType
 from .._base import _text
 from .._base._host import Host
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
-from .._observation._facts import Observations
+from .._observation._facts import Observations, has_no_job
 from .._plan import _reachability
 from . import _activity, _machine
 from ._activity import Activity, Period
@@ -38,6 +38,8 @@ MIN_FAILURES = 3
 MIN_FAILED_ATTEMPTS = 5
 # A node has fetched the data for a training, and started its process, within this many seconds.
 LOST_TRAINING_SECONDS = 1800.0
+# Other types of work may run inside the orchestrator's own process.
+RUN_AS_PROCESS = ("selfplay", "training")
 KEEPS_FAILING = "A type of work keeps failing"
 QUEUE_FAILS = "The leader's work queue fails"
 LOST_TRAINING = "The leader waits for a training on this node, but no job runs there"
@@ -73,16 +75,26 @@ def leaders_queue(leader: str | None, observations: Observations) -> LeadersQueu
     return (leader, queue) if leader and queue else None
 
 
-def waiting_periods(queue: WorkQueue, earlier: Activity, now: float) -> dict[str, Period]:
+def waiting_periods(queue: WorkQueue, earlier: Activity, nodes: Observations, now: float) -> dict[str, Period]:
     """Return the types of work that wait while none of it runs, since the last time that any was known to progress."""
     periods = {}
     for work_type, items in queue["types"].items():
-        if items["waiting"] and not items["running"]:
+        if items["waiting"] and (not items["running"] or _only_runs_in_queue(work_type, items, nodes)):
             since = _activity.extended(earlier["waiting"].get(work_type), now)["since"]
             since = min(since, now - (items["oldest_waiting_age"] or 0.0), now - (items["abandoned_age"] or 0.0))
             completed_age = items["last_completed_age"]
             periods[work_type] = Period(since=since if completed_age is None else now - completed_age, seen=now)
     return periods
+
+
+def _only_runs_in_queue(work_type: str, items: WorkType, nodes: Observations) -> bool:
+    """Return whether nothing has completed for long, and no node that holds an item of this type runs a job."""
+    holders, completed_age = items["running_on"], items["last_completed_age"] or 0.0
+    if work_type not in RUN_AS_PROCESS or not holders or completed_age < DELAYED_SECONDS:
+        return False
+    # The process of a single item may not have started yet.
+    have_had_time = items["running"] > len(holders) or min(holders.values()) >= LOST_TRAINING_SECONDS
+    return have_had_time and all(name in nodes and has_no_job(nodes[name]) for name in holders)
 
 
 def _failures_command(leader: Host | None) -> str | None:
@@ -98,7 +110,7 @@ def _lost_trainings(queue: WorkQueue, nodes: Observations) -> list[Finding]:
     running_on = queue["types"]["training"]["running_on"] if "training" in queue["types"] else {}
     findings = []
     for name, seconds in running_on.items():
-        if name in nodes and seconds >= LOST_TRAINING_SECONDS and all(n == 0 for n in nodes[name]["jobs"].values()):
+        if name in nodes and seconds >= LOST_TRAINING_SECONDS and has_no_job(nodes[name]):
             evidence = f"the leader has counted its training as running for {_text.format_duration(seconds)} or more"
             remedy = "Read in its log why the training has ended. The leader only hands it out again when it times out."
             show_log = _machine.log_command(nodes[name], only_errors=True)
@@ -136,6 +148,11 @@ def _stuck(work_type: str, queue: WorkQueue, period: Period | None, command: str
         if items["abandoned_age"] is not None:
             age = _text.format_duration(items["abandoned_age"])
             error.insert(0, f"{items['abandoned']} more started at least {age} ago, and never ended")
+        if items["running"]:
+            holders = _text.join_names(sorted(items["running_on"]), 3)
+            error.insert(
+                0, f"{items['running']} more are assigned to {holders}, where no job runs: their results are lost"
+            )
         lines = [evidence, *error, *_main_refusal(queue)]
         return [_findings.make("WORK_STUCK", None, lines, severity=None if is_stuck else "medium", first=command)]
     if keeps_failing:

@@ -14,11 +14,15 @@ from ...module_utils._cluster.view import ClusterState
 from .._base import _providers, _text
 from .._base._changes import TaskFailure
 from .._base._host import Host
+from .._base._resource_limits import NO_RESPONSE_IN_TIME
 from .._findings import _findings
 from .._findings._catalogue import Code
 from .._findings._findings import Finding
 
 ONLY_SSH = "The node is up and only SSH fails. Check its address, port, user and key in the hosts file, and firewalls."
+
+TOO_SLOW = "The node accepts SSH, but is too slow to be checked, so it is probably overloaded"
+TOO_SLOW_REMEDY = "Find the processes that use its CPU or wait for a mount, and stop those that are not needed."
 
 BLOCKED = "something blocks SSH from this machine"
 BLOCKED_REMEDY = (
@@ -30,6 +34,18 @@ BLOCKED_REMEDY = (
 def find(name: str, code: Code, failure: TaskFailure, state: ClusterState) -> Finding:
     """Return the finding with this code for a node that could not be observed."""
     remedy, node = failure.cause.remedy if failure.cause else None, state["nodes"][name]
+    if code == "OBSERVATION_INVALID" and NO_RESPONSE_IN_TIME in failure.message:
+        # This needs no Python on the node.
+        busiest = "ansible NODE -m raw -a 'uptime; ps -eo pcpu,stat,args --sort=-pcpu | head -n 20'"
+        return _findings.make(
+            code,
+            name,
+            [failure.message],
+            summary=TOO_SLOW,
+            remedy=TOO_SLOW_REMEDY,
+            first=busiest,
+            missed=node["connected"],
+        )
     if not node["connected"]:
         finding = _findings.make(code, name, [failure.message], remedy=remedy, first=failure.command)
         return _findings.with_cause(finding, failure.cause)

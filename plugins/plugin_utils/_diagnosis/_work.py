@@ -14,7 +14,7 @@ from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation import _failure_detector
-from .._observation._facts import Observations, is_upstream, process_age
+from .._observation._facts import Observations, has_no_job, is_upstream, process_age
 from .._plan._types import NatStatus
 from . import _activity, _gpus, _mac_commands, _machine, _queue, _recurring_errors
 from ._activity import Activity, LeadersList, Period
@@ -29,11 +29,14 @@ UNHEALTHY = "The node tells the leader that it is unhealthy, so the leader sends
 REFUSED = "The leader refuses the node's requests for work until the leader restarts"
 NOTHING_WAITS = "A ready GPU has no job, and no work is waiting"
 LEADERLESS = "The node mostly knows no leader, and only asks for work while it knows one"
+DEAD_TRAINING = "The node asks for no work, because it counts a training that no longer runs"
 NOT_DIALLED = "No node can connect to this one, so it knows no leader and gets no work"
 # A node is reported if it named no leader in all but one of this many checks, with a process that was this old.
 LEADERLESS_CHECKS, SETTLED_SECONDS = 5, 300.0
 # A follower learns of the leader with each heartbeat, every 15 s.
 LOST_LEADER_SECONDS = 120.0
+# By this age, an orchestrator has dropped the records of jobs that ended before its start.
+CLEANUP_SECONDS = 60.0
 # An empty queue is no fault. It only becomes one if GPUs stay idle for this multiple of `p2p_idle_limit`.
 EMPTY_QUEUE_FACTOR = 6
 
@@ -55,7 +58,7 @@ def find(
     is_halted = any(observation["halted"] for observation in nodes.values())
     activity: Activity = {
         "idle": {} if is_halted else _idle_periods(cluster, nodes, earlier, now),
-        "waiting": _queue.waiting_periods(queue[1], earlier, now) if queue else earlier["waiting"],
+        "waiting": _queue.waiting_periods(queue[1], earlier, nodes, now) if queue else earlier["waiting"],
         "leaders_list": _leaders_list(cluster, queue, earlier["leaders_list"], now),
         "leaders_delay": earlier["leaders_delay"],
         "leaderless": _leaderless_checks(cluster, nodes, earlier) if queue else earlier["leaderless"],
@@ -67,6 +70,7 @@ def find(
         period = activity["idle"].get(name)
         idle_for = now - period["since"] if period else 0.0
         finding = _unhealthy(name, observation, cluster["hosts"][name])
+        finding = finding or _dead_training(name, observation, cluster["hosts"][name])
         finding = finding or (_refused(name, cluster, activity["leaders_list"], nodes) if queue else None)
         finding = finding or (_not_dialled(name, observation, cluster, nat.get(name)) if queue else None)
         leaderless = _leaderless(name, activity["leaderless"].get(name, []))
@@ -185,7 +189,7 @@ def _unhealthy(name: str, observation: Observation, host: Host) -> Finding | Non
             f"Free disk space until less than {DISK_PERCENT:.0f} % is used.",
         )
         command = ["du", "-xh", "-t", "1G", observation["orchestrator"]["path"] or "/"]
-    elif memory >= MEMORY_PERCENT and all(count == 0 for count in observation["jobs"].values()):
+    elif memory >= MEMORY_PERCENT and has_no_job(observation):
         evidence = f"{memory:.0f} % of its memory is in use, although it runs no job"
         remedy = f"Stop what holds the memory, until less than {MEMORY_PERCENT:.0f} % is used."
         command = ["sh", "-c", "ps -eo rss,pid,comm --sort=-rss | head"]
@@ -193,6 +197,18 @@ def _unhealthy(name: str, observation: Observation, host: Host) -> Finding | Non
         return None
     first = _findings.command_on_node(command)
     return _findings.make("NO_WORK", name, [evidence], summary=UNHEALTHY, remedy=remedy, first=first)
+
+
+def _dead_training(name: str, observation: Observation, host: Host) -> Finding | None:
+    """Return a finding about a record that has outlived a restart. A newer one's training may have only just ended."""
+    report, uptime = observation["self_reports"].get(name), process_age(observation) or 0.0
+    started_at = report["training_started_at"] if report else None
+    age = observation["time"] - started_at if started_at else 0.0
+    if not (CLEANUP_SECONDS <= uptime < age and has_no_job(observation) and _takes_work(observation, host)):
+        return None
+    evidence = f"its record of a training that began {_text.format_duration(age)} ago says running, but no job runs"
+    remedy = "Update the orchestrator: current revisions drop the record of a process that no longer exists."
+    return _findings.make("NO_WORK", name, [evidence], summary=DEAD_TRAINING, remedy=remedy, first=_machine.UPDATE)
 
 
 def _refused(name: str, cluster: Cluster, known: LeadersList | None, nodes: Observations) -> Finding | None:

@@ -716,7 +716,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Restart their parent process. Start containers with an init process.",
         "Each zombie holds a process ID. When none are left, no new process can start.",
         first=node_command("ps -eo ppid,stat,comm"),
-        other_severity="medium from 128 zombies, or if it reports as many running self-play processes instead",
+        other_severity="medium from 128 zombies, or if it reports as many running jobs, or 16 trainings, instead",
     ),
     "GPU_UNUSABLE": CatalogueEntry(
         "high",

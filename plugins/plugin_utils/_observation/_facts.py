@@ -139,3 +139,8 @@ def was_stopped(observation: Observation) -> bool:
     has_keeper_files = protection is not None and protection["hang_seconds"] is not None
     has_failed = (service["state"] or "").startswith(("failed", "FATAL", "EXITED"))
     return has_keeper_files and not (service["active"] or has_failed or observation["running"]["pid"])
+
+
+def has_no_job(observation: Observation) -> bool:
+    """Return whether the node is known to run no job."""
+    return all(count == 0 for count in observation["jobs"].values())

@@ -93,6 +93,7 @@ HELD = (
     + """\
     - ringrift.p2p.restart_lease:
         path: {path}
+      delegate_to: {delegate}
       register: lease
     - ansible.builtin.copy:
         content: "{{{{ lease | to_json }}}}"
@@ -104,20 +105,26 @@ HELD = (
 )
 
 
-def start_run(play, folder, name):
+def start_run(play, folder, name, delegate):
     """A run of a playbook that takes the lease, tells what it got, and lives on while a file of its name is there."""
     answer = folder / f"{name}.json"
     text = HELD.format(
-        path=folder / "restart.lease", answer=answer, hold=folder / f"{name}.hold", python=sys.executable
+        path=folder / "restart.lease",
+        answer=answer,
+        hold=folder / f"{name}.hold",
+        python=sys.executable,
+        delegate=delegate,
     )
     return play(textwrap.dedent(text), name), answer
 
 
-def test_the_lease_dies_with_the_process_of_its_run(play, tmp_path):
+# For `localhost`, the action plugin does the work itself. Otherwise it runs the module.
+@pytest.mark.parametrize("delegate", ["localhost", "127.0.0.1"])
+def test_the_lease_dies_with_the_process_of_its_run(play, tmp_path, delegate):
     """A second operator is refused while the first run lives, and goes on at once after `kill -9` of it."""
     hold = tmp_path / "first.hold"
     hold.touch()
-    first, answer = start_run(play, tmp_path, "first")
+    first, answer = start_run(play, tmp_path, "first", delegate)
     try:
         end = time.monotonic() + LIMIT
         while not answer.exists() and first.poll() is None and time.monotonic() < end:
@@ -125,13 +132,13 @@ def test_the_lease_dies_with_the_process_of_its_run(play, tmp_path):
         held = json.loads(answer.read_text())
         assert held["held"] and held["lease"]["holder"]["pid"] == first.pid
 
-        second, unused = start_run(play, tmp_path, "second")
+        second, unused = start_run(play, tmp_path, "second", delegate)
         output = second.communicate(timeout=LIMIT)[0]
         assert second.returncode != 0 and "Another run is in progress" in output and held["run_id"] in output
 
         first.kill()
         first.wait()
-        third, answer = start_run(play, tmp_path, "third")
+        third, answer = start_run(play, tmp_path, "third", delegate)
         output = third.communicate(timeout=LIMIT)[0]
         assert third.returncode == 0, output
         assert json.loads(answer.read_text())["decision"] == "take_over"

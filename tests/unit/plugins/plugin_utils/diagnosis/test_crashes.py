@@ -128,3 +128,23 @@ def test_restarts_from_outside_are_a_loop(cluster, starts, others, is_reported):
     )
     loops = [item for item in _crashes.find(test_failover.WORKER, seen) if item["code"] == "RESTART_LOOP"]
     assert [(item["severity"], item["summary"]) for item in loops] == [("medium", _crashes.FROM_OUTSIDE)] * is_reported
+
+
+@pytest.mark.parametrize(
+    ("error", "seconds", "is_bug"),
+    [
+        ("NameError: name 'os' is not defined", 3.0, True),
+        ("AttributeError: 'Peer' object has no attribute 'port'", 3.0, True),
+        ("NameError: name 'os' is not defined", 200.0, False),
+        ("AttributeError: 'NoneType' object has no attribute 'get'", 3.0, False),
+        ("OSError: [Errno 98] Address already in use", 3.0, False),
+    ],
+)
+def test_a_bug_at_the_start_needs_other_code_and_no_repair(cluster, error, seconds, is_bug):
+    seen = crashing(cluster, test_failover.WORKER, [50, 35, 20])
+    for crash in seen["journal"]["exits"]:
+        crash.update(error=error, seconds=seconds)
+    assert [finding["code"] for finding in _crashes.find(test_failover.WORKER, seen)] == ["RESTART_LOOP"]
+    seen.update(health=None, view=None)
+    codes = [finding["code"] for finding in _crashes.find(test_failover.WORKER, seen)]
+    assert codes == ["RESTART_LOOP", *["IMPORTS_BROKEN"] * is_bug]

@@ -72,6 +72,12 @@ def test_a_diagnosis_does_not_change_the_observations():
     assert observations == kept
 
 
+def test_a_node_that_is_too_slow_for_the_check_is_inspected_without_python():
+    result = diagnose({"gpu1": None}, invalid={"gpu1": "it sent no complete response within 240 s"})
+    (finding,) = (finding for finding in result["findings"] if finding["node"] == "gpu1")
+    assert "overloaded" in finding["summary"] and "-m raw" in finding["first"]
+
+
 def test_an_invalid_response_of_one_node_is_a_finding_and_not_an_error():
     result = diagnose({"gpu1": None}, invalid={"gpu1": "observation.time: expected a number"})
     assert codes(result, "gpu1") == ["OBSERVATION_INVALID"] and result["state"]["connected"] == len(NODES) - 1

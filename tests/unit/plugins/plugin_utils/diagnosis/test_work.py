@@ -413,3 +413,54 @@ def test_a_leader_behind_a_router_does_not_keep_a_node_without_work_unresolved(c
     # A leader that is merely stalled will respond again.
     cluster.report["after"]["findings"].append({"code": "LOOP_BLOCKED", "node": MAC})
     assert not _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
+
+
+@pytest.mark.parametrize(
+    ("work_type", "ages", "completed", "jobs", "is_stuck"),
+    [
+        ("selfplay", [20, 40], 4 * HOUR, 0, True),
+        ("selfplay", [HOUR], 4 * HOUR, 0, True),
+        ("selfplay", [20], 4 * HOUR, 0, False),
+        ("selfplay", [20, 40], HOUR / 2, 0, False),
+        ("selfplay", [20, 40], 4 * HOUR, 1, False),
+        ("selfplay", [20, 40], 4 * HOUR, None, False),
+        ("gauntlet", [20, 40], 4 * HOUR, 0, False),
+    ],
+)
+def test_items_on_a_node_without_jobs_are_not_running(cluster, work_type, ages, completed, jobs, is_stuck):
+    cluster.add(work_type, "pending", HOUR)
+    cluster.add(work_type, "completed", completed)
+    claimed = {"work_type": work_type, "status": "claimed", "claimed_by": WORKER}
+    cluster.items += [{**claimed, "claimed_at": cluster.now - age} for age in ages]
+    cluster[WORKER]["jobs"] = {"selfplay": jobs}
+    assert [f"{WORKER}, where no job runs" in item["evidence"][1] for item in cluster.check()] == [True] * is_stuck
+
+
+@pytest.mark.parametrize(
+    ("age", "uptime", "counted", "jobs", "is_dead"),
+    [
+        (HOUR, 300, 1, 0, True),
+        (HOUR, 20, 1, 0, False),
+        (200, 300, 1, 0, False),
+        (HOUR, 300, 0, 0, False),
+        (HOUR, 300, 1, 1, False),
+    ],
+)
+def test_the_record_of_a_dead_training_blocks_work(cluster, age, uptime, counted, jobs, is_dead):
+    seen = cluster[WORKER]
+    record = {"job_type": "training", "status": "running", "started_at": cluster.now - age}
+    status = {"self": {"training_jobs": counted}, "local_jobs": {"7c41": record}}
+    seen["self_reports"] = {WORKER: self_report.summarize({}, status, None)}
+    seen["running"]["started_at"] = seen["processes"][0]["started_at"] = cluster.now - uptime
+    seen["jobs"] = {"training": jobs}
+    assert ["no longer runs" in item["summary"] for item in cluster.check()] == [True] * is_dead
+
+
+@pytest.mark.parametrize(
+    ("jobs", "is_reported"),
+    [({"selfplay": 90, "gauntlet": 38}, True), ({"training": 16}, True), ({"selfplay": 90, "training": 8}, False)],
+)
+def test_jobs_of_any_kind_can_pile_up(cluster, jobs, is_reported):
+    cluster[WORKER]["jobs"] = jobs
+    cluster.check()
+    assert ("ZOMBIES" in cluster.report["after"]["nodes"][WORKER]["findings"]) is is_reported
