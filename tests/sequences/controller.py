@@ -286,7 +286,8 @@ class Run:
         plugin_class = importlib.import_module(f"{PLUGINS}.action.{name.rpartition('.')[2]}").ActionModule
         loaders = types.SimpleNamespace(action_loader=types.SimpleNamespace(get=self._plugin))
         loaders.module_loader = types.SimpleNamespace(add_directory=lambda _folder: None)
-        plugin = plugin_class(task, None, types.SimpleNamespace(remote_addr=task.node), self.loader, templar, loaders)
+        connection, context = types.SimpleNamespace(transport="simulated"), types.SimpleNamespace(remote_addr=task.node)
+        plugin = plugin_class(task, connection, context, self.loader, templar, loaders)
         plugin._shared_loader_obj = loaders
         return plugin
 
