@@ -42,7 +42,7 @@ class SelfReport(t.TypedDict):
     advertised_host: str | None
     disk_percent: float | None
     memory_percent: float | None
-    # If it knows no leader, it last saw one this many seconds ago.
+    # If it knows no leader, it last saw one at most this many seconds ago. Heartbeats don't reset this counter.
     leaderless_seconds: float | None
     # If it counts a training as running, this is the start of the newest one that it has a record of.
     training_started_at: float | None

@@ -26,7 +26,8 @@ FILE, FORMAT, MAX_EVENTS, MAX_BYTES = "logs/ringrift-p2p/journal.json", 1, 50, 2
 MAX_AGE, MAX_STALL_AGE = 2 * 86400.0, 3600.0
 # RingRift's orchestrator logs this, but only watches its event loop for 0.1 s in every 5 s.
 STALL_MESSAGE = "Event loop blocked for"
-FORCED_MESSAGE, MAX_FORCED_AGE = "FORCED LEADERSHIP:", 300.0
+# It logs these when a request forces it to lead, and when it learns of a leader after it had none.
+FORCED_MESSAGE, ADOPTED_MESSAGE, MAX_LEADERSHIP_AGE = "FORCED LEADERSHIP:", "leader_id=None->", 300.0
 
 _Event = t.TypeVar("_Event")
 
@@ -34,6 +35,7 @@ _Event = t.TypeVar("_Event")
 def journal(node: ObservedNode) -> Journal:
     """Return the keeper's journal, together with the events that the orchestrator has logged."""
     stored = _read(node)
+    adoptions = _logged(node, ADOPTED_MESSAGE, MAX_LEADERSHIP_AGE)
     return {
         "starts": _events(stored.get("starts"), lambda event: _number(event["time"]), MAX_AGE),
         "exits": _events(stored.get("exits"), _exit, MAX_AGE),
@@ -41,7 +43,8 @@ def journal(node: ObservedNode) -> Journal:
         "stalls": _events(stored.get("stalls"), _stall, MAX_STALL_AGE) + _logged_stalls(node),
         "lost_jobs": lost_jobs(node),
         "errors": logged_errors.of_running_process(node),
-        "forced": [logged_at for logged_at, _line in _logged(node, FORCED_MESSAGE, MAX_FORCED_AGE)][-MAX_EVENTS:],
+        "forced": [logged_at for logged_at, _line in _logged(node, FORCED_MESSAGE, MAX_LEADERSHIP_AGE)][-MAX_EVENTS:],
+        "adopted_at": max((logged_at for logged_at, line in adoptions if "None->None" not in line), default=None),
         "requested_at": requested_restart.last(node.files.real(RECORDS_FOLDER)),
         "run_restart_at": requested_restart.last(node.files.real(RECORDS_FOLDER), by_run=True),
     }

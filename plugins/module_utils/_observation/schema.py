@@ -434,6 +434,8 @@ class Journal(t.TypedDict):
     errors: list[LoggedError]
     # These are the times in the last minutes at which a request has forced it to lead.
     forced: list[float]
+    # This is the last time in these minutes at which it has learned of a leader after it had none.
+    adopted_at: float | None
     # This is when a run or the operator last stopped or restarted it, and when a run last did.
     requested_at: float | None
     run_restart_at: float | None

@@ -272,6 +272,7 @@ def test_one_check_shows_that_a_node_has_lost_the_leader(cluster, is_leaderless,
     leader = {"is_leaderless": is_leaderless, "leader_unreachable_duration": seconds}
     report = self_report.summarize({}, {"fallback_status": {"leader_status": leader}}, None)
     cluster[WORKER]["self_reports"], cluster.leader_started = {WORKER: report}, cluster.now - leader_uptime
+    cluster[WORKER]["view"].update(leader_id=None, leaders_seen=[])
     logged = {"level": "warning", "message": "Cannot set leader", "count": 9, "first": cluster.now - 90}
     cluster[WORKER]["journal"]["errors"] = [{**empty_record(LoggedError), **logged, "last": cluster.now}]
     expected = [f"it has seen no leader for 3 min, although {MAC} leads", "logged 9 times: Cannot set leader"]
@@ -401,7 +402,18 @@ def test_an_empty_queue_does_not_hide_a_lost_leader(cluster):
     leader = {"is_leaderless": True, "leader_unreachable_duration": 500}
     report = self_report.summarize({}, {"fallback_status": {"leader_status": leader}}, None)
     cluster[WORKER]["self_reports"] = {WORKER: report}
+    cluster[WORKER]["view"].update(leader_id=None, leaders_seen=[])
     assert idle_checks(cluster, 3) == [["medium"]] * 3
+
+
+@pytest.mark.parametrize(("adopted", "leaders_seen", "found"), [(20, [], False), (200, [MAC], False), (200, [], True)])
+def test_a_node_that_learns_of_the_leader_from_heartbeats_has_not_lost_it(cluster, adopted, leaders_seen, found):
+    leader = {"is_leaderless": True, "leader_unreachable_duration": 500}
+    report = self_report.summarize({}, {"fallback_status": {"leader_status": leader}}, None)
+    cluster[WORKER]["self_reports"] = {WORKER: report}
+    cluster[WORKER]["view"].update(leader_id=None, leaders_seen=leaders_seen)
+    cluster[WORKER]["journal"]["adopted_at"] = cluster.now - adopted
+    assert bool(cluster.check()) is found
 
 
 def test_a_leader_behind_a_router_does_not_keep_a_node_without_work_unresolved(cluster):
