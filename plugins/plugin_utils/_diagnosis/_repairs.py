@@ -28,7 +28,10 @@ Subject = t.Tuple[t.Optional[str], Code]
 
 def defer(finding: Finding) -> Finding:
     """Return a copy of the finding that is left to the node's next start."""
-    remedy = "No action is needed. The node is connected, and gets the planned configuration at its next start."
+    remedy = (
+        "No action is needed. The node is connected, and uses the planned configuration at its next start, once a run "
+        "has written it."
+    )
     return {**_findings.without_repair(finding), "severity": "info", "remedy": remedy}
 
 

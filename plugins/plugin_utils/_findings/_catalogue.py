@@ -320,7 +320,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
     "STALE_LOCK": CatalogueEntry(
         "high",
         "A stale lock keeps the orchestrator from starting",
-        "`stabilize` resets the lock, or moves it to quarantine if it is a PID file. Every later start does the same.",
+        "`stabilize` resets a lock that names its manager, and moves any other to quarantine. Every later start does "
+        "the same.",
         "The lock could not be cleared, or a process that died has left a new one.",
         repair="configure",
         tag="locks",

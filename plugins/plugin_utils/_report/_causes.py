@@ -107,7 +107,7 @@ def _label(group: FindingGroup, snapshot: ClusterSnapshot) -> str:
     """Return what the cause does to its nodes, or else its severity."""
     code = group["code"]
     states = {_node_table.state_of(snapshot["nodes"][name]) for name in group["nodes"] if name in snapshot["nodes"]}
-    if code in Trait.NO_ACCESS.codes or code == "PROBE_FAILED":
+    if code in Trait.NO_ACCESS.codes or code in ("PROBE_FAILED", "GPU_UNKNOWN"):
         return "UNKNOWN"
     if group["severity"] != "low" and (code in Trait.WORKLOAD.codes or code == "GPU_COORDINATOR"):
         return "NO WORK"
