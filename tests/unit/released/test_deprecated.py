@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import pytest
 import yaml
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 
@@ -23,6 +24,7 @@ def test_all_filters_and_lookups_that_no_playbook_uses_are_routed_as_deprecated(
     assert {kind: {*names} for kind, names in RUNTIME["plugin_routing"].items()} == there
 
 
+@pytest.mark.slow
 def test_ansible_warns_of_a_filter_and_of_an_option(tmp_path):
     old = {"ringrift.p2p.stale_locks": {"process_pattern": "p2p_orchestrator"}}
     tasks = [{"ansible.builtin.debug": {"msg": "{{ 'a b' | ringrift.p2p.environment_value }}"}}, old]

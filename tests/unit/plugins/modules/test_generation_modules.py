@@ -124,11 +124,13 @@ def test_check_mode_reports_the_same_as_the_run(ran):
     assert not results["again"]["changed"]
 
 
+@pytest.mark.slow
 def test_no_output_contains_secrets(ran):
     _results, shown, _folder = ran
     assert "very-secret-token" not in shown and "node.conf" in shown and "RINGRIFT_P2P_PORT=1" in shown
 
 
+@pytest.mark.slow
 def test_all_faults_are_reported_at_once(ran):
     results, _shown, _folder = ran
     assert (
@@ -138,6 +140,7 @@ def test_all_faults_are_reported_at_once(ran):
     )
 
 
+@pytest.mark.slow
 def test_a_rollback_restores_everything_once(ran):
     results, _shown, folder = ran
     assert results["back"]["changed"] and not results["back_again"]["changed"]
@@ -147,6 +150,7 @@ def test_a_rollback_restores_everything_once(ran):
     }
 
 
+@pytest.mark.slow
 def test_a_bundle_is_copied_and_installed_once(ran):
     results, _shown, folder = ran
     assert (
@@ -160,6 +164,7 @@ def test_a_bundle_is_copied_and_installed_once(ran):
     assert os.listdir(str(folder / "remote")) == []
 
 
+@pytest.mark.slow
 def test_check_mode_installs_no_bundle_and_reports_an_unknown_machine(ran):
     results, _shown, folder = ran
     assert (
