@@ -27,6 +27,7 @@ minor_changes:
   - >-
     Crashes - the keeper records crashes, hangs, stalls and lost jobs. ``CRASH_RECOVERED`` is new, ``RESTART_LOOP`` no longer needs systemd, and
     ``HANG_RECOVERED`` names the code that blocked. A loop that begins after a change leads to the rollback of that run.
+    ``RESTART_LOOP`` also reports repeated restarts from outside.
   - >-
     Hosts file - the new playbook ``fetch_hosts_file`` takes a node's newer file, with a backup and the differences. The manual now links the
     file, and no longer advises a copy or a commit. A file whose hosts are all excluded causes a warning.
