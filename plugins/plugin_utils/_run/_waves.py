@@ -12,6 +12,7 @@ from ...module_utils._service.operation import STEPS_AFTER_STOP
 from .._base import _changes
 from .._base._outcome import NodeOutcome, OutcomeStatus
 from .._base._task_results import FailedStep, RestartResult
+from .._findings._catalogue import SEVERE
 from .._plan import _wave_order
 from .._report._run_types import RestartRecord, RunPlan
 from . import _leader_forecast
@@ -171,6 +172,14 @@ def failed_nodes(state: RunState) -> dict[str, str]:
     return {name: reason for name, reason in reasons.items() if reason}
 
 
+def _kept_crashing(run_plan: RunPlan, name: str) -> bool:
+    """Return whether the node was in a crash loop before the run. A minor loop consists of requested restarts."""
+    return any(
+        (finding["code"], finding["node"]) == ("RESTART_LOOP", name) and finding["severity"] in SEVERE
+        for finding in run_plan["before"]["findings"]
+    )
+
+
 def stops_run(state: RunState, name: str) -> bool:
     """Return whether this node's failed restart prevents all further waves."""
     run_plan, step = state.plan, state.outcome(name).failure.get("failed_at")
@@ -184,7 +193,7 @@ def stops_run(state: RunState, name: str) -> bool:
         return step != "startup"
     if step in STEPS_AFTER_RESTART and run_plan["nodes"][name]["changes"]:
         # It had come up with the change, so its earlier state is no excuse, unless it kept crashing then too.
-        return "RESTART_LOOP" not in run_plan["before"]["nodes"][name]["findings"]
+        return not _kept_crashing(run_plan, name)
     return step not in STEPS_BEFORE_STOP and not _is_disconnected_worker(run_plan, name)
 
 
