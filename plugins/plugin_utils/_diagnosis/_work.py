@@ -117,7 +117,9 @@ def _lost_leader(name: str, observation: Observation, queue: LeadersQueue) -> Fi
     """Return a finding if the node has not seen the running leader for minutes, which one check can tell."""
     report = observation["self_reports"].get(name)
     seconds = min((report["leaderless_seconds"] or 0.0) if report else 0.0, queue[1]["leader_uptime"] or 0.0)
-    # The node's own counter keeps running while it only learns of the leader from heartbeats.
+    # The node's own counter keeps running while it only learns of the leader from heartbeats, so its log is needed.
+    if "journal" in observation["errors"]:
+        return None
     seconds = min(seconds, observation["time"] - (observation["journal"]["adopted_at"] or 0.0))
     if seconds < LOST_LEADER_SECONDS or (observation["view"] and any(observation["view"]["leaders_seen"])):
         return None

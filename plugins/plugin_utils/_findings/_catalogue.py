@@ -767,7 +767,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "RingRift's leader sends no jobs to a node whose disk is 70 % full or whose memory is 75 % full. It reads the "
         "hosts file for its work queue only once, so it must restart after a node is added or enabled.",
         traits=Trait.WORKLOAD | Trait.NEEDS_CONNECTION | Trait.NEEDS_QUEUE,
-        probes=("view", "gpus", "jobs", "orchestrator", "torch", "halted", "processes"),
+        probes=("view", "gpus", "jobs", "orchestrator", "torch", "halted", "processes", "journal"),
         first=SHOW_LOG,
         other_severity="low at first if no work is waiting, and low or medium if the node only lacks a leader "
         "or has lost a training",

@@ -476,3 +476,11 @@ def test_jobs_of_any_kind_can_pile_up(cluster, jobs, is_reported):
     cluster[WORKER]["jobs"] = jobs
     cluster.check()
     assert ("ZOMBIES" in cluster.report["after"]["nodes"][WORKER]["findings"]) is is_reported
+
+
+def test_an_unread_log_neither_shows_a_lost_leader_nor_resolves_one(cluster):
+    leader = {"is_leaderless": True, "leader_unreachable_duration": 500}
+    report = self_report.summarize({}, {"fallback_status": {"leader_status": leader}}, None)
+    cluster[WORKER].update(self_reports={WORKER: report}, errors={"journal": "timed out"})
+    cluster[WORKER]["view"].update(leader_id=None, leaders_seen=[])
+    assert not cluster.check() and not _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
