@@ -31,9 +31,12 @@ WATCHER_DELAY = 10.0
 STOP_SECONDS = 100.0 + WATCHER_DELAY
 # systemd logs this at the start limit. The unit's `Result` has the reason for the last failure instead.
 START_REFUSED = "Start request repeated too quickly"
-# A crash within this many seconds belongs to the start. No setting or file of a node causes these exceptions.
+# A crash within this many seconds belongs to the start.
 START_SECONDS = 60.0
-_BUG = re.compile(r"(Name|UnboundLocal|Syntax|Indentation)Error: |AttributeError: (?!'NoneType')")
+# A missing attribute of a built-in type is left out, because a malformed settings file causes that too.
+_BUG = re.compile(
+    r"(Name|UnboundLocal|Syntax|Indentation)Error: |AttributeError: (?!'(NoneType|str|list|dict|int|float|bool)')"
+)
 AFTER_CHANGE = "The orchestrator keeps crashing since a run changed its code or settings"
 FROM_OUTSIDE = "Something keeps restarting the orchestrator, although it does not crash"
 

@@ -137,6 +137,8 @@ def test_restarts_from_outside_are_a_loop(cluster, starts, others, is_reported):
         ("AttributeError: 'Peer' object has no attribute 'port'", 3.0, True),
         ("NameError: name 'os' is not defined", 200.0, False),
         ("AttributeError: 'NoneType' object has no attribute 'get'", 3.0, False),
+        ("AttributeError: 'list' object has no attribute 'items'", 3.0, False),
+        ("AttributeError: 'str' object has no attribute 'get'", 3.0, False),
         ("OSError: [Errno 98] Address already in use", 3.0, False),
     ],
 )
