@@ -150,9 +150,7 @@ def _stuck(work_type: str, queue: WorkQueue, period: Period | None, command: str
             error.insert(0, f"{items['abandoned']} more started at least {age} ago, and never ended")
         if items["running"]:
             holders = _text.join_names(sorted(items["running_on"]), 3)
-            error.insert(
-                0, f"{items['running']} more are assigned to {holders}, where no job runs: their results are lost"
-            )
+            error.insert(0, f"{items['running']} more are assigned to {holders}, where no job runs")
         lines = [evidence, *error, *_main_refusal(queue)]
         return [_findings.make("WORK_STUCK", None, lines, severity=None if is_stuck else "medium", first=command)]
     if keeps_failing:

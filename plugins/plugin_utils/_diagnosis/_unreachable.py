@@ -21,7 +21,7 @@ from .._findings._findings import Finding
 
 ONLY_SSH = "The node is up and only SSH fails. Check its address, port, user and key in the hosts file, and firewalls."
 
-TOO_SLOW = "The node accepts SSH, but is too slow to be checked, so it is probably overloaded"
+TOO_SLOW = "The check of the node did not finish in time. It may be overloaded, or its connection may have stalled"
 TOO_SLOW_REMEDY = "Find the processes that use its CPU or wait for a mount, and stop those that are not needed."
 
 BLOCKED = "something blocks SSH from this machine"
