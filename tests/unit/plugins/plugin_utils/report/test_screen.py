@@ -193,3 +193,9 @@ def test_the_quick_status_allows_for_followers_that_name_no_leader_for_a_moment(
     for item in list(observed.values())[leaderless]:
         item["observation"]["view"].update(voting=None, leader_id=None, leaders_seen=[])
     assert _quick_status.snapshot(cluster, setup, observed)["leader_agreed"] is is_agreed
+
+
+@pytest.mark.parametrize("is_leader_down", [False, True])
+def test_a_dead_seed_gets_no_block_while_the_leader_is_down(is_leader_down):
+    findings = [make("SEED_DEAD", None, ["x"]), *[make("LEADER_DOWN", None, ["x"])] * is_leader_down]
+    assert ("SEED_DEAD" in "".join(screen(report(findings, [])))) is not is_leader_down
