@@ -103,8 +103,22 @@ def resources(node: ObservedNode) -> Resources:
         "descriptors_limit": int(limit.group(1)) if limit else None,
         "zombies": sum(state.exited and state.state == "Z" for state in states if state),
         "load_per_core": load_per_core(),
+        "memory_percent": _memory_percent(node),
+        "main_thread_seconds": _main_thread_seconds(node, pid),
         "killed_jobs": killed_jobs.recent(node),
     }
+
+
+def _memory_percent(node: ObservedNode) -> float | None:
+    sizes = dict(re.findall(r"^(MemTotal|MemAvailable):\s+(\d+)", node.files.text("/proc/meminfo") or "", re.MULTILINE))
+    total = int(sizes.get("MemTotal", 0))
+    return round(100 - 100 * int(sizes["MemAvailable"]) / total, 1) if total and "MemAvailable" in sizes else None
+
+
+def _main_thread_seconds(node: ObservedNode, pid: int) -> float | None:
+    # The 12th and 13th fields after the program's name are the clock ticks in user mode and in the kernel.
+    ticks = (node.files.text(f"/proc/{pid}/task/{pid}/stat") or "").rpartition(")")[2].split()[11:13]
+    return sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK") if ticks else None
 
 
 def memory_kills(node: ObservedNode) -> list[str]:

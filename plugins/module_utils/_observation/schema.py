@@ -95,6 +95,10 @@ class Resources(t.TypedDict):
     zombies: int
     # Above `_cluster.probe.OVERLOADED_LOAD_PER_CORE`, the node responds late and processes heartbeats late.
     load_per_core: float | None
+    # The share of the machine's memory that is not available, computed as RingRift's orchestrator should.
+    memory_percent: float | None
+    # The CPU time of the orchestrator's main thread, which runs its event loop.
+    main_thread_seconds: float | None
     # These are the log lines of the last day in which the orchestrator's orphan cleaner reports a killed training.
     killed_jobs: list[str]
 

@@ -38,6 +38,8 @@ _BUG = re.compile(
     r"(Name|UnboundLocal|Syntax|Indentation)Error: |AttributeError: (?!'(NoneType|str|list|dict|int|float|bool)')"
 )
 AFTER_CHANGE = "The orchestrator keeps crashing since a run changed its code or settings"
+AGAIN = "The orchestrator has crashed twice in a row with the same error"
+AGAIN_REMEDY = "Fix the error in the evidence, or it will probably crash again."
 FROM_OUTSIDE = "Something keeps restarting the orchestrator, although it does not crash"
 
 
@@ -59,6 +61,18 @@ def find(node: str, observation: Observation) -> list[Finding]:
             return [restarted]
         # Only systemd knows how an orchestrator has exited that the keeper did not start.
         show_log = None if crashes and crashes[-1]["status"] is None and observation["init"] == "systemd" else show_log
+        if _has_same_crash_again(observation, crashes):
+            return [
+                _findings.make(
+                    "CRASH_RECOVERED",
+                    node,
+                    evidence,
+                    severity="medium",
+                    summary=AGAIN,
+                    remedy=AGAIN_REMEDY,
+                    first=show_log,
+                )
+            ]
         return [_findings.make("CRASH_RECOVERED", node, evidence, first=show_log)] if crashes else []
     change = _causing_change(observation)
     if not change:
@@ -104,6 +118,19 @@ def _loop(observation: Observation, crashes: t.Sequence[Exit]) -> str | None:
     if service["state"] in ("BACKOFF", "FATAL"):
         return f"its state in supervisord is {service['state']}"
     return f"restarted {service['restarts']} times" if (service["restarts"] or 0) >= LOOP_RESTARTS else None
+
+
+def _has_same_crash_again(observation: Observation, crashes: t.Sequence[Exit]) -> bool:
+    """Return whether two recent crashes have the same error, and the process has not outlived them yet."""
+    last = _before(observation["time"], crashes)[-2:]
+    is_same = (
+        len(last) == 2 and bool(last[0]["error"]) and _error_without_digits(last[0]) == _error_without_digits(last[1])
+    )
+    return is_same and not _is_over(observation, last[1]["seconds"] or 0.0)
+
+
+def _error_without_digits(crash: Exit) -> str:
+    return re.sub(r"\d", "", crash["error"] or "")
 
 
 def _bug_at_start(node: str, crashes: t.Sequence[Exit]) -> list[Finding]:

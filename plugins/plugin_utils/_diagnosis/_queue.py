@@ -42,6 +42,7 @@ LOST_TRAINING_SECONDS = 1800.0
 RUN_AS_PROCESS = ("selfplay", "training")
 KEEPS_FAILING = "A type of work keeps failing"
 QUEUE_FAILS = "The leader's work queue fails"
+QUEUE_HANGS = "The leader responds, but its work queue does not, so requests for work probably time out"
 LOST_TRAINING = "The leader waits for a training on this node, but no job runs there"
 
 LeadersQueue = tuple[str, WorkQueue]
@@ -62,7 +63,11 @@ def unreadable_queue(leader: str | None, report: SelfReport | None, queue: Leade
     if queue or not (report and report["queue_error"]):
         return []
     if "failed with status" not in report["queue_error"]:
-        return [_findings.make("PROBE_FAILED", leader, [report["queue_error"]], first=_catalogue.DIAGNOSE)]
+        finding = _findings.make("PROBE_FAILED", leader, [report["queue_error"]], first=_catalogue.DIAGNOSE)
+        if report["status_error"] or "timed out" not in report["queue_error"]:
+            return [finding]
+        remedy = f"Check again. If it stays so, search the log on {leader} for `timed out`, and restart the leader."
+        return [{**finding, "summary": QUEUE_HANGS, "remedy": remedy}]
     remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
     evidence = [f"{leader}: {report['queue_error']}"]
     return [_findings.make("WORK_STUCK", None, evidence, summary=QUEUE_FAILS, remedy=remedy, first=_catalogue.DIAGNOSE)]

@@ -37,6 +37,9 @@ SAME_STALL_SECONDS = 6.0
 # The background loops of a healthy orchestrator start within this many seconds, and then lose about 3 % of their time.
 LOOPS_START_SECONDS = 20.0
 MIN_LOST_SECONDS, MIN_LOST_SHARE = 30.0, 0.1
+# An event loop that has used this share of a core since its start, at least this many seconds ago, is saturated.
+BUSY_SHARE, BUSY_SECONDS = 0.6, 120.0
+BUSY_LOOP = "The orchestrator's event loop is computing most of the time, so it will respond late"
 OVERLOADED = "The machine was overloaded, so the orchestrator responded late"
 OVERLOADED_REMEDY = "Run fewer jobs on the machine, or give it more CPU and memory."
 SHOWN_FRAMES = 3
@@ -69,7 +72,16 @@ def find(node: str, observation: Observation, settings: Settings) -> list[Findin
         return [
             _findings.make("LOOP_BLOCKED", node, evidence, severity="low", summary=OVERLOADED, remedy=OVERLOADED_REMEDY)
         ]
-    return []
+    return _busy_loop(node, observation)
+
+
+def _busy_loop(node: str, observation: Observation) -> list[Finding]:
+    """Return a finding if the event loop never rests, for example because one of its tasks does not sleep."""
+    age, computing = _facts.process_age(observation) or 0.0, observation["resources"]["main_thread_seconds"] or 0.0
+    if age < BUSY_SECONDS or computing < BUSY_SHARE * age:
+        return []
+    evidence = f"its main thread has used {100 * computing / age:.0f} % of a core for {_text.format_duration(age)}"
+    return [_findings.make("LOOP_BLOCKED", node, [evidence], summary=BUSY_LOOP, first=profile_command(observation))]
 
 
 def leaders_delay(leader: str | None, report: SelfReport | None, observations: Observations) -> LeadersDelay | None:

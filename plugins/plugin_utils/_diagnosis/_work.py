@@ -22,6 +22,8 @@ from ._queue import LeadersQueue
 
 # From these percentages, RingRift's orchestrator reports itself as unhealthy, unless the operator has changed them.
 DISK_PERCENT, MEMORY_PERCENT = 70.0, 75.0
+# It reads the same figures as the check, so its memory use is wrong if it is this many percentage points higher.
+WRONG_MEMORY_POINTS = 30.0
 # Two measurements of the leader's start may differ by this many seconds, because of clocks and the check's length.
 SAME_START = 300.0
 RESTART = f"{_catalogue.STABILIZE_NODE} -e p2p_force_restart=true"
@@ -29,6 +31,7 @@ UNHEALTHY = "The node tells the leader that it is unhealthy, so the leader sends
 REFUSED = "The leader refuses the node's requests for work until the leader restarts"
 NOTHING_WAITS = "A ready GPU has no job, and no work is waiting"
 LEADERLESS = "The node mostly knows no leader, and only asks for work while it knows one"
+WRONG_LEADER = "The node asks another node than the leader for work"
 DEAD_TRAINING = "The node asks for no work, because it counts a training that no longer runs"
 NOT_DIALLED = "No node can connect to this one, so it knows no leader and gets no work"
 # A node is reported if it named no leader in all but one of this many checks, with a process that was this old.
@@ -76,6 +79,7 @@ def find(
         leaderless = _leaderless(name, activity["leaderless"].get(name, []))
         if queue and _takes_work(observation, cluster["hosts"][name]):
             leaderless = _lost_leader(name, observation, queue) or leaderless
+            leaderless = _absent_leader(name, observation, queue, cluster, nodes) or leaderless
         if not finding and 0 < idle_limit <= idle_for:
             finding = _idle(name, observation, idle_for, idle_limit, queue)
             if leaderless and finding["severity"] == "high":
@@ -125,6 +129,22 @@ def _lost_leader(name: str, observation: Observation, queue: LeadersQueue) -> Fi
         return None
     evidence = f"it has seen no leader for {_text.format_duration(seconds)}, although {queue[0]} leads"
     return _leaderless_finding(name, [evidence, *_recurring_errors.related_entry(observation, "leader")], "medium")
+
+
+def _absent_leader(
+    name: str, observation: Observation, queue: LeadersQueue, cluster: Cluster, nodes: Observations
+) -> Finding | None:
+    """Return a finding if a worker only names a leader that is not connected. LEADER_ASTRAY covers the voters."""
+    named = observation["view"]["leaders_seen"] if observation["view"] else []
+    # Gossip brings a former leader back for some time.
+    has_settled = (queue[1]["leader_uptime"] or 0.0) >= SETTLED_SECONDS or not cluster["hosts"].keys() & set(named)
+    if name in cluster["voters"] or not (named and has_settled) or {queue[0], *nodes} & set(named):
+        return None
+    evidence = f"it follows {_text.join_names(named, 3)}, but {queue[0]} leads"
+    remedy = "Restart its orchestrator. If it returns to that leader, update its code."
+    return _findings.make(
+        "NO_WORK", name, [evidence], severity="medium", summary=WRONG_LEADER, remedy=remedy, first=RESTART
+    )
 
 
 def _leaderless_finding(name: str, evidence: t.Sequence[str], severity: _catalogue.Severity) -> Finding:
@@ -187,6 +207,12 @@ def _unhealthy(name: str, observation: Observation, host: Host) -> Finding | Non
     if not health or health["healthy"] is not False or not _takes_work(observation, host):
         return None
     disk, memory = health["disk_percent"] or 0.0, health["memory_percent"] or 0.0
+    measured = observation["resources"]["memory_percent"]
+    is_wrong = measured is not None and memory >= max(MEMORY_PERCENT, measured + WRONG_MEMORY_POINTS)
+    if is_wrong and disk < DISK_PERCENT and has_no_job(observation):
+        evidence = f"it reports that {memory:.0f} % of its memory is in use, but the kernel reports {measured:.0f} %"
+        remedy = "Check again, in case a job has just ended. If the difference stays, update its code."
+        return _findings.make("NO_WORK", name, [evidence], summary=UNHEALTHY, remedy=remedy, first=_catalogue.DIAGNOSE)
     if disk >= DISK_PERCENT:
         evidence, remedy = (
             f"its disk is {disk:.0f} % full",

@@ -769,7 +769,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         traits=Trait.WORKLOAD | Trait.NEEDS_CONNECTION | Trait.NEEDS_QUEUE,
         probes=("view", "gpus", "jobs", "orchestrator", "torch", "halted", "processes", "journal"),
         first=SHOW_LOG,
-        other_severity="low at first if no work is waiting, and low or medium if the node only lacks a leader "
+        other_severity="low at first if no work is waiting, and low or medium if the node only lacks the leader "
         "or has lost a training",
     ),
     "WORK_STUCK": CatalogueEntry(
@@ -897,6 +897,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Check the node for MEMORY_KILLS and RIVAL_MANAGER. Frequent crashes become RESTART_LOOP.",
         probes=("journal",),
         first=SHOW_LOG,
+        other_severity="medium after a second crash with the same error, until the orchestrator stays up",
     ),
     "HANG_RECOVERED": CatalogueEntry(
         "low",

@@ -150,3 +150,19 @@ def test_a_bug_at_the_start_needs_other_code_and_no_repair(cluster, error, secon
     seen.update(health=None, view=None)
     codes = [finding["code"] for finding in _crashes.find(test_failover.WORKER, seen)]
     assert codes == ["RESTART_LOOP", *["IMPORTS_BROKEN"] * is_bug]
+
+
+@pytest.mark.parametrize(
+    ("ages", "first_error", "uptime", "severity"),
+    [
+        ([90, 20], "KeyError: 'x'", 10.0, "medium"),
+        ([90, 20], "OSError: y", 10.0, "low"),
+        ([990, 920], "KeyError: 'x'", 900.0, "low"),
+        ([9000, 20], "KeyError: 'x'", 10.0, "low"),
+    ],
+    ids=["again", "another error", "stays up", "far apart"],
+)
+def test_the_same_crash_twice_in_a_row_is_more_than_a_note(cluster, ages, first_error, uptime, severity):
+    seen = crashing(cluster, test_failover.WORKER, ages, uptime=uptime)
+    seen["journal"]["exits"][0]["error"] = first_error
+    assert [(item["code"], item["severity"]) for item in _crashes.find("a", seen)] == [("CRASH_RECOVERED", severity)]

@@ -156,7 +156,7 @@ def test_the_leader_must_restart_to_give_work_to_a_node_that_it_does_not_know(cl
 def test_a_node_that_mostly_names_no_leader(cluster, named, count):
     for digit in named:
         leader = MAC if digit == "1" else None
-        cluster[WORKER]["view"].update(leader_id=leader, leaders_seen=[leader])
+        cluster[WORKER]["view"].update(leader_id=leader, leaders_seen=[leader] if leader else [])
         found = cluster.check(600)
     assert len(found) == count
 
@@ -484,3 +484,37 @@ def test_an_unread_log_neither_shows_a_lost_leader_nor_resolves_one(cluster):
     cluster[WORKER].update(self_reports={WORKER: report}, errors={"journal": "timed out"})
     cluster[WORKER]["view"].update(leader_id=None, leaders_seen=[])
     assert not cluster.check() and not _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
+
+
+@pytest.mark.parametrize(
+    ("named", "leader_uptime", "found"),
+    [(["gone"], 20, True), ([MAC], HOUR, False), (["gone", MAC], HOUR, False), ([VOTERS[0]], HOUR, False)],
+    ids=["unknown node", "the leader", "both", "connected node"],
+)
+def test_a_worker_that_follows_an_absent_leader_gets_no_work(cluster, named, leader_uptime, found):
+    cluster[WORKER]["view"].update(leader_id=named[-1], leaders_seen=named)
+    cluster.leader_started = cluster.now - leader_uptime
+    assert [item["evidence"] for item in cluster.check()] == [[f"it follows gone, but {MAC} leads"]] * found
+
+
+@pytest.mark.parametrize(("measured", "is_wrong"), [(12.0, True), (90.0, False), (None, False)])
+def test_reported_memory_use_is_compared_with_the_kernels(cluster, measured, is_wrong):
+    cluster[WORKER]["health"].update(healthy=False, disk_percent=20, memory_percent=99)
+    cluster[WORKER]["resources"]["memory_percent"], cluster[WORKER]["jobs"] = measured, {"training": 0}
+    assert ["the kernel reports 12 %" in item["evidence"][0] for item in cluster.check()] == [is_wrong]
+
+
+@pytest.mark.parametrize(("age", "computing", "found"), [(600, 540, True), (600, 60, False), (10, 9, False)])
+def test_an_event_loop_that_never_rests_is_reported(cluster, age, computing, found):
+    seen = cluster[WORKER]
+    seen["running"]["started_at"] = seen["processes"][0]["started_at"] = cluster.now - age
+    seen["resources"]["main_thread_seconds"] = computing
+    cluster.check()
+    assert ("LOOP_BLOCKED" in cluster.report["after"]["nodes"][WORKER]["findings"]) is found
+
+
+@pytest.mark.parametrize(("error", "hangs"), [("timed out", True), ("Connection reset", False)])
+def test_a_queue_that_hangs_on_a_responding_leader_is_named(error, hangs):
+    report = self_report.summarize({}, {}, None, queue_error=f"/work/history of mac:8770: {error}")
+    (finding,) = _queue.unreadable_queue(MAC, report, None)
+    assert finding["code"] == "PROBE_FAILED" and (finding["summary"] == _queue.QUEUE_HANGS) is hangs
