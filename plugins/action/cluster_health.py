@@ -9,10 +9,12 @@ import time
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.utils.display import Display
 
+from ..module_utils._cluster import health_wait
 from ..module_utils._cluster.view import StabilityResult, check_stability
 from ..modules import cluster_health
-from ..plugin_utils._base import _module_action, _module_output
+from ..plugin_utils._base import _module_output
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
+from ..plugin_utils._node_files._direct_call import DirectAction
 
 display = Display()
 
@@ -39,8 +41,11 @@ def progress_line(host: str, state: StabilityResult, stable_for: float) -> str:
     )
 
 
-class ActionModule(_module_action.ModuleAction):
+class ActionModule(DirectAction):
     """Calls the module repeatedly, judges all samples together, and shows the progress in between."""
+
+    ENTRY_POINT = "_cluster.health_wait"
+    OPTIONS = cluster_health.ARGUMENTS
 
     def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         validated = ArgumentSpecValidator(cluster_health.ARGUMENTS).validate(dict(arguments))
@@ -48,7 +53,7 @@ class ActionModule(_module_action.ModuleAction):
         if faults:
             return {"failed": True, "msg": f"Parameters can't be used: {'; '.join(faults)}."}
         parameters = validated.validated_parameters
-        watch = cluster_health.watch_of(parameters)
+        watch = health_wait.watch_of(parameters)
         host = (task_vars or {}).get("inventory_hostname", self._play_context.remote_addr)
         end = time.monotonic() + parameters["timeout"]
         interval, stable_for = parameters["interval"], parameters["stable_for"]

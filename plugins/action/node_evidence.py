@@ -12,21 +12,26 @@ import typing as t
 
 from ansible.errors import AnsibleActionFail, AnsibleError
 
+from ..modules import node_evidence
 from ..plugin_utils._base import _changes, _module_output, _text
-from ..plugin_utils._base._module_action import ActionResult, ModuleAction, Variables
+from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._resource_limits import LimitExceeded, limit_resources
 from ..plugin_utils._base._task_results import TaskResult
+from ..plugin_utils._node_files._direct_call import DirectAction
 from ..plugin_utils._report import _evidence, _report_files
 
 # The memory in bytes that processing one response may use.
 MAX_MEMORY_GROWTH = 96 * 1024 * 1024
 
 
-class ActionModule(ModuleAction):
+class ActionModule(DirectAction):
     """Queries the node, and archives its validated response under a name that the node can't choose.
 
     Problems are returned in `missing` and never fail the task, so that the repair of the node continues.
     """
+
+    ENTRY_POINT = "_observation.evidence"
+    OPTIONS = node_evidence.ARGUMENTS
 
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         arguments = dict(self._task.args)

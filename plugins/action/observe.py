@@ -5,23 +5,19 @@
 
 from __future__ import annotations
 
-import pathlib
-import tempfile
 import typing as t
 
-from ansible import constants as C
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ..module_utils._observation import bootstrap
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
-from ..plugin_utils._node_files import _observation_code, _paths
+from ..plugin_utils._node_files import _direct_call, _packed_code, _paths
 from ..plugin_utils._run import _probe_plan
 from ..plugin_utils._run._state import RunState
 from . import node_info
 
-# The code that is sent to nodes. Ansible loads this plugin once, before it forks a process for each node.
-PROGRAM = b"#!/usr/bin/python3\n" + pathlib.Path(bootstrap.__file__).read_bytes()
-CODE = _observation_code.packed()
+ENTRY_POINT = "_observation.probe_runner"
+# Ansible loads this plugin once, before it forks a process for each node. These then share the packed code.
+_packed_code.packed(ENTRY_POINT)
 OPTIONS = {name: {"type": "bool", "default": False} for name in ("updates", "quick")}
 QUICK = {"probes": ["view", "processes", "disk", "gpus", "pause"], "patience": 0, "files": [], "candidates": []}
 
@@ -33,7 +29,7 @@ class ActionModule(node_info.ActionModule):
     node. A dozen expressions would take the controller longer than everything else in an observation.
     """
 
-    MODULE = "ansible.legacy.ringrift_look"
+    MODULE = _direct_call.MODULE
 
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         task_vars = task_vars or {}
@@ -42,11 +38,8 @@ class ActionModule(node_info.ActionModule):
         return super().run(tmp, task_vars)
 
     def _query(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
-        # Ansible needs a module file that starts with a shebang, and ansible-test forbids such a file here.
-        with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as folder:
-            pathlib.Path(folder, "ringrift_look.py").write_bytes(PROGRAM)
-            self._shared_loader_obj.module_loader.add_directory(folder)
-            return super()._query({**arguments, "code": CODE}, task_vars)
+        with _direct_call.prepared(self, ENTRY_POINT, arguments) as call:
+            return super()._query(call, task_vars)
 
     def options_for(self, task_vars: Variables) -> Arguments:
         _validation, arguments = self.validate_argument_spec(OPTIONS)
@@ -71,8 +64,9 @@ class ActionModule(node_info.ActionModule):
             "candidates": setup["candidates"],
             "window": settings["p2p_window"],
             "patience": _probe_plan.FIRST_CHECK_SECONDS,
-            # A diagnosis samples for longer, because that shows stalls.
+            # A diagnosis samples for longer, because that shows stalls. In an outage, a quick result matters more.
             "brief": state.is_verifying or bool(task_vars.get("__p2p_repair_follows")),
+            "brief_without_leader": True,
             "time_limit": settings["p2p_window"] + settings["p2p_answer_limit"],
             # Only nodes that watch others need the names: sending a thousand names to a thousand nodes is slow.
             "expected": state.expected_nodes() if queries_others or name in setup["watch"] else [],

@@ -11,14 +11,18 @@ import typing as t
 from ansible.errors import AnsibleActionFail
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
+from ..module_utils._cluster import lease_request
 from ..module_utils._cluster.lease import LeaseAction, identity, proven_dead
 from ..modules import restart_lease
-from ..plugin_utils._base import _module_action
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
+from ..plugin_utils._node_files._direct_call import DirectAction
 
 
-class ActionModule(_module_action.ModuleAction):
+class ActionModule(DirectAction):
     """Gives the module the identity of this run, and proof if the run that holds the lease has ended here."""
+
+    ENTRY_POINT = "_cluster.lease_request"
+    OPTIONS = restart_lease.ARGUMENTS
 
     def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         # A task runs in a child process, which survives if the run is killed. It must not take leases after that: they
@@ -46,4 +50,4 @@ class ActionModule(_module_action.ModuleAction):
         validated = ArgumentSpecValidator(restart_lease.ARGUMENTS).validate(dict(arguments))
         if not is_controller or self._connection.become or validated.error_messages:
             return super().run_module(arguments, task_vars)
-        return self.filter_result(restart_lease.run(validated.validated_parameters, self._task.check_mode))
+        return self.filter_result(lease_request.run(validated.validated_parameters, self._task.check_mode))

@@ -189,20 +189,11 @@ rounds:
   elements: dict
 """
 
-import time
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.http import (
-    sample_round,
-    validate_endpoints,
-    with_port,
-)
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import (
-    ClusterMonitor,
-    check_stability,
-    reduce_sample,
-)
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import health_wait
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.http import validate_endpoints
 
 ARGUMENTS = {
     "endpoints": {"type": "dict", "required": True},
@@ -233,44 +224,13 @@ def parameter_faults(parameters: t.Mapping[str, t.Any]) -> list[str]:
     return faults
 
 
-def watch_of(parameters: t.Mapping[str, t.Any]) -> ClusterMonitor:
-    """The Watch for these parameters."""
-    expected = parameters["expected"] if parameters["expected"] is not None else list(parameters["endpoints"])
-    return ClusterMonitor(
-        expected,
-        parameters["voters"],
-        parameters["without"],
-        parameters["min_connected"],
-        parameters["window"],
-        parameters["listed"],
-        parameters["leader"],
-    )
-
-
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
     parameters = module.params
     faults = parameter_faults(parameters)
     if faults:
         module.fail_json(msg=f"Wrong parameters: {'; '.join(faults)}.")
-
-    endpoints = with_port(parameters["endpoints"], parameters["port"])
-    watch = watch_of(parameters)
-    end = time.monotonic() + parameters["timeout"]
-    rounds = []
-    while True:
-        started = time.monotonic()
-        sampled = sample_round(endpoints, parameters["request_timeout"])
-        sampled["nodes"] = {name: reduce_sample(sample) for name, sample in sampled["nodes"].items()}
-        rounds.append(sampled)
-        state = check_stability(watch.add(sampled), parameters["stable_for"])
-        now = time.monotonic()
-        pause = max(0.0, started + parameters["interval"] - now)
-        if state["reached"] or now + pause > end:
-            break
-        time.sleep(pause)
-    # The action plugin evaluates the rounds of several calls together, and removes them from the result.
-    module.exit_json(changed=False, rounds=rounds, **state)
+    module.exit_json(**health_wait.run(parameters, module.check_mode))
 
 
 if __name__ == "__main__":

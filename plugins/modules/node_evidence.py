@@ -101,23 +101,22 @@ missing:
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import evidence
 
+ARGUMENTS = {
+    "node_id": {"type": "str", "required": True},
+    "destination": {"type": "path", "required": True},
+    "run": {"type": "str"},
+    "path": {"type": "str"},
+    "user": {"type": "str"},
+    "port": {"type": "int", "default": 8770},
+    "service": {"type": "str", "default": "ringrift-p2p"},
+    "lock_paths": {"type": "list", "elements": "str"},
+}
+
 
 def main() -> None:
     """Run the module. The action plugin writes its result to the controller."""
-    module = AnsibleModule(
-        argument_spec={
-            "node_id": {"type": "str", "required": True},
-            "destination": {"type": "path", "required": True},
-            "run": {"type": "str"},
-            "path": {"type": "str"},
-            "user": {"type": "str"},
-            "port": {"type": "int", "default": 8770},
-            "service": {"type": "str", "default": "ringrift-p2p"},
-            "lock_paths": {"type": "list", "elements": "str"},
-        },
-        supports_check_mode=True,
-    )
-    module.exit_json(changed=False, evidence=evidence.collect(module.params))
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    module.exit_json(**evidence.run(module.params, module.check_mode))
 
 
 if __name__ == "__main__":

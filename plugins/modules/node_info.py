@@ -79,6 +79,11 @@ options:
     type: bool
     default: false
     version_added: 1.5.0
+  brief_without_leader:
+    description: Whether O(brief) applies once the heartbeats of the leader have stopped.
+    type: bool
+    default: false
+    version_added: 1.5.0
   expected:
     description: Names of the nodes whose new heartbeats end O(window) early.
     type: list
@@ -236,6 +241,7 @@ def main() -> None:
             "window": {"type": "float", "default": 0.0},
             "patience": {"type": "float"},
             "brief": {"type": "bool", "default": False},
+            "brief_without_leader": {"type": "bool", "default": False},
             "expected": {"type": "list", "elements": "str", "default": []},
             "watch": {"type": "list", "elements": "str", "default": []},
             "others": {"type": "dict", "default": {}},

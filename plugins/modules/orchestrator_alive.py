@@ -73,42 +73,19 @@ last_error:
   type: str
 """
 
-import contextlib
-
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http
-from ansible_collections.ringrift.p2p.plugins.module_utils._node import address
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes, options
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.operation import ServiceParameters
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import alive, options
 
-RESPONSE_SECONDS = 10.0
-
-
-def last_error(parameters: ServiceParameters) -> str | None:
-    """Return the last error in the service's log."""
-    # Compiling these takes longer than the whole check, which is repeated on every restarted node before each wave.
-    from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import NODE_ERRORS, local_node
-    from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import exit_reasons
-
-    with contextlib.suppress(*NODE_ERRORS):
-        return next(reversed(exit_reasons(local_node(parameters).manager.log())), None)
-    return None
+ARGUMENTS = {
+    **{name: options.ARGUMENTS[name] for name in ("name", "manager", "supervisor_command", "port")},
+    **{name: {"type": "int", "required": True} for name in ("pid", "start_ticks")},
+}
 
 
 def main() -> None:
     """Run the module."""
-    specification = {name: options.ARGUMENTS[name] for name in ("name", "manager", "supervisor_command", "port")}
-    specification.update({name: {"type": "int", "required": True} for name in ("pid", "start_ticks")})
-    module = AnsibleModule(argument_spec=specification, supports_check_mode=True)
-    parameters = options.with_defaults(**module.params)
-    running = local_processes.start_ticks(module.params["pid"]) == module.params["start_ticks"]
-    responds = False
-    for process in local_processes.orchestrators(parameters["port"], parameters["name"]) if running else ():
-        if process.pid == module.params["pid"]:
-            own_address = address.join_host_port(process.host, parameters["port"])
-            responds = not http.get_json(own_address, "/health", RESPONSE_SECONDS)[2]
-    error = None if responds else last_error(parameters)
-    module.exit_json(changed=False, running=running, responds=responds, last_error=error)
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    module.exit_json(**alive.run(module.params, module.check_mode))
 
 
 if __name__ == "__main__":

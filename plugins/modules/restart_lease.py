@@ -111,26 +111,8 @@ lease:
   type: dict
 """
 
-import contextlib
-import os
-import typing as t
-
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.lease import (
-    Decision,
-    Lease,
-    LeaseAction,
-    decide,
-    decide_release,
-    describe,
-    exclusive,
-    new_lease,
-    node_clock,
-    read_lease,
-    validate_holder,
-    write_lease,
-)
-from ansible_collections.ringrift.p2p.plugins.module_utils._node import files
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import lease_request
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["acquired", "released"], "default": "acquired"},
@@ -141,79 +123,11 @@ ARGUMENTS = {
     "time_to_live": {"type": "float", "default": 900},
     "wait": {"type": "float", "default": 300},
 }
-# The text for the report. Other decisions change nothing.
-DONE: dict[LeaseAction, str] = {
-    "acquire": "took the restart lease",
-    "take_over": "took the restart lease over: {reason}",
-    "release": "released the restart lease",
-}
-
-
-def summary(lease: Lease | None) -> str:
-    """A lease for the diff."""
-    return f"held by: {lease['holder'].get('run_id') if lease else 'nobody'}\n"
-
-
-def apply(parameters: t.Mapping[str, t.Any], check_mode: bool) -> tuple[Decision, Lease | None, Lease | None]:
-    """Decides and changes the file. Returns the decision, the old and the new lease. Raises OSError, ValueError."""
-    path, holder, acquires = parameters["path"], parameters["holder"], parameters["state"] == "acquired"
-    writes = not check_mode and (acquires or os.path.exists(path))
-    with exclusive(path, parameters["wait"]) if writes else contextlib.nullcontext():
-        current = read_lease(path)
-        if not acquires:
-            verdict = decide_release(current, holder["run_id"])
-            released = verdict["decision"] == "release"
-            if writes and released:
-                files.remove(path)
-            return verdict, current, None if released else current
-        clock = node_clock()
-        verdict = decide(current, holder, clock, parameters["dead"])
-        if verdict["decision"] == "refuse":
-            return verdict, current, current
-        new = new_lease(current, verdict["decision"], holder, clock, parameters["time_to_live"])
-        if writes:
-            write_lease(path, new)
-        return verdict, current, new
-
-
-def run(parameters: dict[str, t.Any], check_mode: bool) -> dict[str, t.Any]:
-    """Return the module's result. The action plugin also calls this, for the controller's own lease."""
-    holder = parameters["holder"] = dict(parameters["holder"] or {})
-    if parameters["run_id"]:
-        holder["run_id"] = parameters["run_id"]
-    faults = validate_holder(holder)
-    if parameters["time_to_live"] <= 0:
-        faults.append("time_to_live must be above 0")
-    if not os.path.isabs(parameters["path"]):
-        faults.append("path must be absolute")
-    result = {"run_id": holder.get("run_id"), "held": False, "lease": None}
-    if faults:
-        return {**result, "failed": True, "msg": f"Wrong parameters: {'; '.join(faults)}."}
-
-    path = parameters["path"]
-    try:
-        verdict, current, wanted = apply(parameters, check_mode)
-    except (OSError, ValueError) as problem:
-        message = f"The lease {path} can't be used: {problem}. If no other run is in progress, remove the file."
-        return {**result, "failed": True, "msg": message}
-
-    decision = verdict["decision"]
-    result.update(verdict, lease=wanted, held=parameters["state"] == "acquired" and decision != "refuse")
-    if decision == "refuse":
-        message = (
-            f"Another run is in progress: the lease {path} is {verdict['reason']}. Nothing was changed. "
-            "Wait for that run to finish."
-        )
-        return {**result, "failed": True, "msg": message, "other_run": describe(current or {}, node_clock())}
-    result.update(changed=decision in DONE, done=[DONE[decision].format(**verdict)] if decision in DONE else [])
-    if decision in DONE:
-        result["diff"] = {"before": summary(current), "after": summary(wanted)}
-    return result
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    result = run(module.params, module.check_mode)
+    result = lease_request.run(module.params, module.check_mode)
     if result.pop("failed", False):
         module.fail_json(**result)
     module.exit_json(**result)

@@ -317,7 +317,7 @@ class Cluster:
             (voters.Clock, "now", staticmethod(now)),
             (voters.Clock, "sleep", staticmethod(self.sleep)),
             (TrialStore.__init__, "__defaults__", (now, None)),
-            (http.sample_node, "__defaults__", (now,)),
+            (http.sample_node, "__defaults__", (now, False)),
             # The collection syncs every file and folder that it writes, which is when they get their time.
             (os, "fsync", lambda descriptor: os.utime(descriptor, (self.now, self.now))),
             (os, "stat", stat),
@@ -354,13 +354,13 @@ class Cluster:
         return 200, body, None, self.now
 
     def _network(self):
-        def sample_round(endpoints, timeout, now=None):
+        def sample_round(endpoints, timeout, now=None, uncached=()):
             return {"time": self.now, "nodes": {name: http.sample_node(endpoints[name], timeout) for name in endpoints}}
 
         return [
             (http, "_open", self._connect),
             (http, "_request", self._request),
-            *((owner, "sample_round", sample_round) for owner in (http, modules.cluster_health)),
+            (http, "sample_round", sample_round),
             (socket, "gethostname", lambda: self.current.name if self.current else "controller"),
             (socket, "socket", _refuse),
         ]

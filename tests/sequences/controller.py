@@ -296,14 +296,14 @@ class Run:
     def is_cancelled(self):
         return self.cancelled_at is not None and self.cluster.now >= self.cancelled_at
 
-    def _module(self, task, module_name, arguments):
-        name = "node_info" if module_name else task.action.rpartition(".")[2]
+    def _module(self, task, arguments):
+        name = task.action.rpartition(".")[2].replace("observe", "node_info")
         module = importlib.import_module(f"{PLUGINS}.modules.{name}")
         if self.is_cancelled():
             raise Cancelled
         if self.cancel_in and (name, sum(call[1] == name for call in self.calls)) == self.cancel_in[:2]:
             self.cancelled_at = self.cluster.now + self.cancel_in[2]
-        arguments = json.loads(json.dumps({key: value for key, value in arguments.items() if key != "code"}))
+        arguments = json.loads(json.dumps(arguments["parameters"] if "code" in arguments else arguments))
 
         def begin(instance, argument_spec, **_others):
             validated = ArgumentSpecValidator(argument_spec).validate(arguments)
@@ -331,8 +331,8 @@ class Run:
         def finish(_module, msg=None, **result):
             raise ModuleExit({**result, "failed": True, "msg": msg} if msg else result)
 
-        def execute_module(plugin, module_name=None, module_args=None, **_others):
-            return self._module(plugin._task, module_name, module_args)
+        def execute_module(plugin, module_args, **_others):
+            return self._module(plugin._task, module_args)
 
         holder = {"run_id": self.id, "user": "operator", "controller": "controller", "machine_id": "controller"}
         holder.update(boot_id="1", pid_namespace="1", pid=2, pid_start=1)

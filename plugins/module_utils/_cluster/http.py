@@ -303,15 +303,18 @@ def try_health(address: str, timeout: float) -> tuple[ConnectResult, float, Json
     return connection, connect_seconds, health, error
 
 
-def sample_node(addresses: t.Sequence[str], timeout: float, now: t.Callable[[], float] = time.monotonic) -> RawSample:
+def sample_node(
+    addresses: t.Sequence[str], timeout: float, now: t.Callable[[], float] = time.monotonic, uncached: bool = False
+) -> RawSample:
     """Take one sample of a node, and try its `addresses` in order.
 
     `/status` has everything that a view needs, so `/health` is only requested if `/status` returns an error, or if it
     may be outdated: RingRift's orchestrator caches it for 5 s, which prolongs a follower's short gaps without a leader.
+    `uncached` bypasses that cache, which costs the orchestrator as much as the first request.
     """
     errors = []
     for address in addresses:
-        code, status, error, clock = _get(address, "/status", timeout)
+        code, status, error, clock = _get(address, "/status?no_cache=true" if uncached else "/status", timeout)
         if error is None:
             sample: RawSample = {"time": now(), "clock": clock, "status": status, "health": None, "error": None}
             facts = reduce_sample(sample)
@@ -331,10 +334,12 @@ def sample_node(addresses: t.Sequence[str], timeout: float, now: t.Callable[[], 
     return {"time": now(), "clock": None, "status": None, "health": None, "error": message}
 
 
-def sample_round(endpoints: Endpoints, timeout: float, now: t.Callable[[], float] = time.monotonic) -> SampleRound:
-    """Sample all nodes in parallel."""
+def sample_round(
+    endpoints: Endpoints, timeout: float, now: t.Callable[[], float] = time.monotonic, uncached: t.Collection[str] = ()
+) -> SampleRound:
+    """Sample all nodes in parallel. Those in `uncached` must compute a new status."""
     from concurrent.futures import ThreadPoolExecutor  # Imported here, because observing a node does not need it.
 
     with ThreadPoolExecutor(32) as pool:
-        responses = pool.map(lambda addresses: sample_node(addresses, timeout, now), endpoints.values())
+        responses = pool.map(lambda name: sample_node(endpoints[name], timeout, now, name in uncached), endpoints)
         return {"time": now(), "nodes": dict(zip(endpoints, responses))}

@@ -95,6 +95,7 @@ class ObserverWatch:
     - `group`: the state shared with concurrent watches.
     - `brief`: whether to use the ages of heartbeats in place of new ones, if the observer reports them. A watcher then
       only waits for a leader that is not silent, and the controller decides for whose heartbeats it has to wait.
+    - `brief_without_leader`: whether the watch becomes brief once the heartbeats of the leader have stopped.
 
     Watches in a group do not wait for a node whose heartbeat one of them has received, or that does not respond itself.
     If they disagree on the leader, each continues until it has reported the same leader for LEADER_STABLE_SECONDS, or
@@ -112,9 +113,10 @@ class ObserverWatch:
         group: WatchGroup | None = None,
         max_seconds: float | None = None,
         brief: bool = False,
+        brief_without_leader: bool = False,
     ) -> None:
         self.observer = observer
-        self.brief = brief
+        self.brief, self._brief_without_leader = brief, brief_without_leader
         self.window = window
         self.duration = window if max_seconds is None else min(window, max_seconds)
         self.silence_timeout = max(window, min(window * load / OVERLOADED_LOAD_PER_CORE, MAX_SILENCE_TIMEOUT))
@@ -134,6 +136,8 @@ class ObserverWatch:
         self._leadership_seconds = self._leadership_since = 0.0
         # Every peer that has called itself leader has missed its heartbeats, so waiting for a leader is pointless.
         self._has_lost_leader = False
+        # The observer names a leader while another live peer calls itself leader. A brief watch can't outlast that.
+        self._sees_two_leaders = False
 
     @property
     def moved(self) -> set[str]:
@@ -179,6 +183,9 @@ class ObserverWatch:
         self.quiet_for = {name: quiet for name, quiet in quiet_for.items() if quiet <= timeouts.get(name, -1.0)}
         leaders_quiet_for = [quiet_for.get(name, 0.0) for name in sample["leading_peers"]]
         self._has_lost_leader = min(leaders_quiet_for, default=0.0) > RECENT_HEARTBEAT_SECONDS
+        rivals = views.recent_peers(sample, RECENT_HEARTBEAT_SECONDS).intersection(sample["leading_peers"])
+        self._sees_two_leaders = sample["leader_id"] is not None and bool(rivals - {sample["leader_id"]})
+        self.brief = self.brief or (self._brief_without_leader and self._has_lost_leader)
         silent = {
             name
             for name, heartbeat in last_heartbeat.items()
@@ -201,6 +208,7 @@ class ObserverWatch:
                 or self._leadership_seconds >= LEADER_STABLE_SECONDS
             )
             leader_is_clear = leader_is_clear or len(self.group.stable_leaders) > 1
+            leader_is_clear = leader_is_clear or (self.brief and self._sees_two_leaders)
             settled = self.moved | self.silent | self.group.alive | self.group.unresponsive
             awaits_leader = self._leadership[1] is None and not self._has_lost_leader
             ages_suffice = self.brief and bool(self.quiet_for) and not awaits_leader
@@ -282,13 +290,27 @@ class _StallWatch:
         self._blocked_since = None
 
 
+def with_dropped_leader(sample: Sample, dropped_leader: t.Callable[[], str | None]) -> Sample:
+    """Return the sample of a follower in a gap (`MAX_LEADER_GAP`) with the leader that it will adopt again."""
+    leaders = views.recent_peers(sample, RECENT_HEARTBEAT_SECONDS).intersection(sample["leading_peers"])
+    if (sample["role"], sample["leader_id"]) != ("follower", None) or not leaders:
+        return sample
+    leader = dropped_leader()
+    return {**sample, "leader_id": leader} if leader in leaders else sample
+
+
 def sample_view(
-    node_address: str, watch: ObserverWatch, blocked_since: float | None = None, is_reachable: bool = True
+    node_address: str,
+    watch: ObserverWatch,
+    blocked_since: float | None = None,
+    is_reachable: bool = True,
+    dropped_leader: t.Callable[[], str | None] = lambda: None,
 ) -> NodeReport:
     """Sample `/status` at `node_address` until the watch is finished.
 
     `blocked_since` is the monotonic time of an earlier, cheap request that has timed out. `is_reachable` is false if
-    an earlier attempt to connect has failed.
+    an earlier attempt to connect has failed. `dropped_leader` returns the leader whose lease has only just expired on
+    the node, so that a brief watch does not have to wait for the next heartbeat of that leader.
     """
     started = time.monotonic()
     interval = sample_interval(watch.duration)
@@ -306,6 +328,7 @@ def sample_view(
         status = response.get("status") or status
         loops = self_report.loops_of(status) or loops
         sample = views.reduce_sample(response)
+        sample = with_dropped_leader(sample, dropped_leader) if watch.brief else sample
         samples.append(sample)
         if sample["answers"]:
             watch.add(sample)

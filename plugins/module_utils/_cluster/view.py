@@ -315,6 +315,18 @@ def reduce_sample(sample: RawSample | Sample) -> Sample:
     }
 
 
+def recent_peers(sample: Sample, seconds: float) -> set[str]:
+    """Return the peers of RingRift's orchestrator whose last heartbeat is at most `seconds` old."""
+    clock, heartbeats = sample["clock"], sample["peers"] or {}
+    return {
+        peer
+        for peer in sample["patience"]
+        if clock is not None
+        and (beat := heartbeats.get(peer)) is not None
+        and -MAX_CLOCK_SKEW <= clock - beat <= seconds
+    }
+
+
 def _peers(samples: t.Iterable[Sample | None]) -> dict[str, PeerStatus]:
     """Return what one observer's records prove about each peer. `samples` is ordered oldest first."""
     heartbeats = HeartbeatTracker()
@@ -571,7 +583,7 @@ class ClusterMonitor:
         self.samples += 1
         views = self._fill_leader_gaps(self.views(), now)
         state, problems = self._evaluate(views)
-        # Only new heartbeats prove health, but the stable period does not have to wait for the first of them.
+        # Health needs new heartbeats and a reported leader, but the stable period does not have to wait for the first.
         likely, likely_problems = self._evaluate(self._with_recent_heartbeats(views)) if problems else (state, problems)
         if likely_problems or likely["leader"] != self._leader:
             self._healthy_since = None
@@ -597,18 +609,20 @@ class ClusterMonitor:
     def _with_recent_heartbeats(self, views: t.Mapping[str, View]) -> dict[str, View]:
         """Return the views with recent heartbeats counted as new ones, except those of nodes that do not respond.
 
-        That only applies to RingRift's orchestrator, which reports how long it waits for each peer.
+        A follower without a leader gets the only one that sends such heartbeats, because it adopts that with the next.
+        All this only applies to RingRift's orchestrator, which reports how long it waits for each peer.
         """
         limit, result = min(RECENT_HEARTBEAT_SECONDS, self.window), {}
         unresponsive = {name for name, view in views.items() if not view["answers"]}
         for name, view in views.items():
             sample, peers = self._rounds[-1][1][name], dict(view["peers"])
-            for peer in sample["patience"].keys() - unresponsive:
-                clock, heartbeat = sample["clock"], (sample["peers"] or {}).get(peer)
-                if clock is not None and heartbeat is not None and -MAX_CLOCK_SKEW <= clock - heartbeat <= limit:
-                    peers[peer] = {"moved": True, "silent": False, "quiet_for": None}
+            recent = recent_peers(sample, limit) - unresponsive
+            peers.update(dict.fromkeys(recent, PeerStatus(moved=True, silent=False, quiet_for=None)))
+            leaders = recent.intersection(sample["leading_peers"])
             result[name] = view.copy()
             result[name]["peers"] = peers
+            if view["role"] == "follower" and view["leader_id"] is None and len(leaders) == 1:
+                result[name]["leader_id"] = leaders.pop()
         return result
 
     def _fill_leader_gaps(self, views: dict[str, View], now: float) -> dict[str, View]:

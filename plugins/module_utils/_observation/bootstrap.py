@@ -1,10 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The bootstrap program that observes a node like the module `node_info`, but without Ansible's module library.
+"""The bootstrap program that runs a module's code without Ansible's module library (see `_direct_call`).
 
-Loading that library would take a node longer than the observation's own code. Ansible calls this kind of file a
-JSONARGS module, and replaces the marker at its end with the arguments.
+Ansible calls this kind of file a JSONARGS module, and replaces the marker at its end with the arguments.
 """
 
 import sys
@@ -15,6 +14,7 @@ if __name__ == "__main__":
 
 import base64
 import gc
+import importlib
 import json
 import os
 import types
@@ -45,19 +45,18 @@ class MemoryImporter:
 
 
 def main(arguments: "dict[str, object]") -> None:
-    """Print the observation. `code` comes from `_observation_code`; the other arguments are options of `node_info`."""
-    # Garbage collection would be wasted, because nearly every object is needed until the observation is complete.
+    """Print the result of the entry point. The arguments come from `_direct_call`."""
+    # Garbage collection would be wasted, because nearly every object is needed until the end.
     gc.set_threshold(100_000)
-    # The probes only use plain HTTP. This entry keeps `http.client` from loading the TLS library.
+    # Nodes only use plain HTTP. This entry keeps `http.client` from loading the TLS library.
     sys.modules["ssl"] = None  # type: ignore[assignment]
     sys.meta_path.insert(0, MemoryImporter(json.loads(zlib.decompress(base64.b64decode(str(arguments["code"]))))))
-    from ringrift_node._observation import probe_runner  # type: ignore[import-not-found]
-
-    sys.stdout.write(json.dumps({"changed": False, "observation": probe_runner.observe(arguments)}))
+    entry_point = importlib.import_module(f"ringrift_node.{arguments['entry_point']}")
+    sys.stdout.write(json.dumps(entry_point.run(arguments["parameters"], bool(arguments.get("_ansible_check_mode")))))
 
 
 if __name__ == "__main__":
     main(json.loads(r"""<<INCLUDE_ANSIBLE_MODULE_JSON_ARGS>>"""))
     sys.stdout.flush()
-    # An observation has nothing to clean up, and must not wait for a hung probe.
+    # There is nothing to clean up, and a hung probe must not delay the exit.
     os._exit(0)

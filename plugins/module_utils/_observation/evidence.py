@@ -55,6 +55,11 @@ class EvidenceFile(t.NamedTuple):
 MissingParts = t.Dict[str, str]
 
 
+def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, object]:
+    """Return the result of the module `node_evidence`."""
+    return {"changed": False, "evidence": collect(parameters)}
+
+
 def collect(parameters: t.Mapping[str, t.Any], tree: files.Files | None = None) -> dict[str, t.Any]:
     """Collect the evidence of this node. `parameters` are those of the module `node_evidence`. Never raises.
 

@@ -12,6 +12,7 @@ import re
 import time
 import typing as t
 
+from .._cluster.view import MAX_LEADER_GAP
 from .._generation.managed_files import RECORDS_FOLDER
 from .._node import formats, secrets
 from .._release import installed
@@ -28,6 +29,8 @@ MAX_AGE, MAX_STALL_AGE = 2 * 86400.0, 3600.0
 STALL_MESSAGE = "Event loop blocked for"
 # It logs these when a request forces it to lead, and when it learns of a leader after it had none.
 FORCED_MESSAGE, ADOPTED_MESSAGE, MAX_LEADERSHIP_AGE = "FORCED LEADERSHIP:", "leader_id=None->", 300.0
+# It logs this whenever its leader changes, and gives this reason if it has merely got no lease from the leader.
+_CHANGE_MESSAGE, _DROPPED = "LeaderSet", re.compile(r"leader_id=(\S+)->None, reason=stale_remote_lease")
 
 _Event = t.TypeVar("_Event")
 
@@ -48,6 +51,16 @@ def journal(node: ObservedNode) -> Journal:
         "requested_at": requested_restart.last(node.files.real(RECORDS_FOLDER)),
         "run_restart_at": requested_restart.last(node.files.real(RECORDS_FOLDER), by_run=True),
     }
+
+
+def dropped_leader(node: ObservedNode) -> str | None:
+    """Return the leader that the running orchestrator has dropped within MAX_LEADER_GAP, because its lease expired."""
+    started_at = (node.main["started_at"] if node.main else None) or math.inf
+    with contextlib.suppress(TimeoutError):
+        lines = orchestrator_log.search(node, _CHANGE_MESSAGE, min(MAX_LEADER_GAP, max(0.0, time.time() - started_at)))
+        dropped = [match[1] for line in lines if orchestrator_log.time_of(line) and (match := _DROPPED.search(line))]
+        return dropped[-1] if dropped else None
+    return None
 
 
 def lost_jobs(node: ObservedNode) -> list[LostJob]:

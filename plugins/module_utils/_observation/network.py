@@ -12,7 +12,7 @@ import typing as t
 from .._cluster import self_report
 from .._node import address
 from .._service import job_processes
-from . import host, port_owner, process
+from . import host, journal, port_owner, process
 from .observed_node import ObservedNode
 from .schema import Health, ProbeName
 
@@ -43,9 +43,11 @@ def start_probes(node: ObservedNode) -> None:
             group=probe.WatchGroup(),
             max_seconds=max_seconds,
             brief=bool(node.parameters.get("brief")),
+            brief_without_leader=bool(node.parameters.get("brief_without_leader")),
         )
         watch = new_watch(node.node_id, expected, window, watchers, uptime, host.load_per_core())
-        start_query("view", timeout, probe.sample_view, process.own_address(node), watch)
+        sample_view = functools.partial(probe.sample_view, dropped_leader=lambda: journal.dropped_leader(node))
+        start_query("view", timeout, sample_view, process.own_address(node), watch)
         for name, addresses in (node.parameters.get("others") or {}).items():
             start_query("others", timeout, _sample_other_node, addresses, new_watch(name, expected, window), of=name)
     candidates = node.parameters.get("candidates")

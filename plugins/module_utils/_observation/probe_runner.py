@@ -80,6 +80,11 @@ PROBE_NAMES = tuple(
 )
 
 
+def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, object]:
+    """Return the result of the module `node_info`."""
+    return {"changed": False, "observation": observe(parameters)}
+
+
 def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Observation:
     """Observe this node. `parameters` are those of the module `node_info`. A problem on the node never raises."""
     node = ObservedNode(parameters, files)
@@ -109,9 +114,9 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
 
 def _run_probes(selection: t.Iterable[Probe], node: ObservedNode) -> None:
     parts = t.cast("dict[ProbeName, object]", node.observation)
-    for name, run, timeout in selection:
+    for name, probe, timeout in selection:
         if _REQUESTED_AS.get(name, name) in node.requested_probes:
-            parts[name] = node.run_with_timeout(name, functools.partial(run, node), parts[name], timeout)
+            parts[name] = node.run_with_timeout(name, functools.partial(probe, node), parts[name], timeout)
 
 
 def _initial_observation(node: ObservedNode) -> Observation:

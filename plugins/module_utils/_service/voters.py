@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 import typing as t
 
@@ -16,6 +17,9 @@ from .operation import ServiceParameters, ServiceResult, StepFailure
 RESET_MESSAGE = "cleared the forced-leader flag"
 # For this many seconds, the voters must respond to every query and keep one leader. Heartbeats get the whole window.
 STEADY_SECONDS = 10.0
+# RingRift's orchestrator caches its status for 5 s, which hides new heartbeats, because computing it can block a busy
+# node. So the cache is only bypassed for so many seconds, and on nodes that have always responded within this time.
+UNCACHED_SECONDS, FAST_RESPONSE_SECONDS = 20.0, 0.5
 
 
 class Web(t.Protocol):
@@ -32,7 +36,9 @@ class Web(t.Protocol):
     def try_connect(self, address: str, timeout: float) -> http.ConnectResult:
         """Open and close a connection."""
 
-    def sample_round(self, endpoints: http.Endpoints, timeout: float, now: t.Callable[[], float]) -> SampleRound:
+    def sample_round(
+        self, endpoints: http.Endpoints, timeout: float, now: t.Callable[[], float], uncached: t.Collection[str]
+    ) -> SampleRound:
         """Query each node once."""
 
 
@@ -67,6 +73,8 @@ class Voters:
         self._watch = self._new_watch()
         # The time of the oldest response on which the guard's verdict rests.
         self._oldest_response_at = 0.0
+        # The longest time that each node has taken to respond. A failed request counts as infinite.
+        self._slowest: dict[str, float] = {}
 
     def use_host(self, host: str) -> None:
         """Query this node's orchestrator at the host on which it listens."""
@@ -91,9 +99,18 @@ class Voters:
         voters = [name for names in self.voter_lists for name in names]
         return ClusterMonitor(voters, voters, window=self.parameters["window"])
 
-    def _query(self, watch: ClusterMonitor, endpoints: http.Endpoints) -> SampleRound:
-        """Query every node once, and add the responses to `watch`."""
-        latest: SampleRound = self.web.sample_round(endpoints, self.parameters["request_timeout"], self.clock.now)
+    def _query(self, watch: ClusterMonitor, endpoints: http.Endpoints, awaited_for: float = -math.inf) -> SampleRound:
+        """Query every node once, and add the responses to `watch`.
+
+        `awaited_for` is for how many seconds a new heartbeat could have ended the wait.
+        """
+        fast = [name for name, seconds in self._slowest.items() if seconds <= FAST_RESPONSE_SECONDS]
+        uncached = [name for name in fast if name != self.node and 0 < awaited_for <= UNCACHED_SECONDS]
+        began = self.clock.now()
+        latest = self.web.sample_round(endpoints, self.parameters["request_timeout"], self.clock.now, uncached)
+        for name, sample in latest["nodes"].items():
+            seconds = math.inf if sample.get("error") else sample["time"] - began
+            self._slowest[name] = max(seconds, self._slowest.get(name, 0.0))
         watch.add(latest)
         return latest
 
@@ -152,7 +169,9 @@ class Voters:
         start, endpoints = self.clock.now(), self.endpoints
         while True:
             began = self.clock.now()
-            latest = self._query(self._watch, endpoints)
+            latest = self._query(
+                self._watch, endpoints, began - start + parameters["interval"] - 0.9 * self.steady_seconds
+            )
             views = self._watch.views(self.steady_seconds)
             verdict = guard.may_stop_jointly(
                 self.node,
@@ -235,7 +254,7 @@ class Voters:
         parameters, began = self.parameters, self.clock.now()
         watch = self._new_watch()
         while True:
-            self._query(watch, self.endpoints)
+            self._query(watch, self.endpoints, self.clock.now() - began if watch.samples else 0.0)
             verdict = guard.check_joined(
                 self.node,
                 watch.views(),

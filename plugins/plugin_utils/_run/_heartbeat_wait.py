@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
+import math
 import typing as t
 
+from ...module_utils._cluster.heartbeats import RECENT_HEARTBEAT_SECONDS
 from ...module_utils._cluster.view import LEADER_STABLE_SECONDS, View
 from .._base._task_results import ObserveResult, observation_of
 from .._diagnosis import _cluster_state
@@ -21,6 +23,8 @@ MAX_QUERIED_NODES = 32
 # them. Nodes send a heartbeat every 10 to 15 s.
 QUORUM_WAIT_SECONDS = 60.0
 SHORT_WAIT_SECONDS = 20.0
+# A shorter wait could only see the status that RingRift's orchestrator has cached.
+MIN_WAIT_SECONDS = 6.0
 # The minimum wait if several nodes claim to lead: long enough to confirm that they do, plus one more response.
 SPLIT_BRAIN_WAIT_SECONDS = LEADER_STABLE_SECONDS + 5.0
 
@@ -108,15 +112,39 @@ def plan_wait(
     _views, state = _cluster_state.views_and_state(views, None, setup["expected"], setup["voters"])
     expected, timeout = _wait_condition(setup, observed, awaited, state["quorum"]["ok"])
     timeout = min(timeout, QUORUM_WAIT_SECONDS) if final else timeout
+    cluster = _inputs.read_cluster(text, source, setup["settings"])
+    if awaited and not to_query:
+        addresses = _inputs.endpoints(awaited, cluster)
+        timeout = min(timeout, max(_until_dead(name, addresses.get(name, ()), observed, views) for name in awaited))
     if len(claimed_leaders(views)) > 1 and not leaders_known:
         timeout = max(timeout, SPLIT_BRAIN_WAIT_SECONDS)
-    cluster = _inputs.read_cluster(text, source, setup["settings"])
     return {
         "asked": querying_node,
         "others": _inputs.endpoints(others, cluster),
         "expected": expected,
         "patience": timeout,
     }
+
+
+def _until_dead(
+    name: str, addresses: t.Collection[str], observed: t.Mapping[str, ObserveResult], views: t.Mapping[str, View | None]
+) -> float:
+    """Return the seconds until a node whose machine refuses connections has also missed two heartbeats.
+
+    The result is infinite for any other node: it may just be out of reach, with rare heartbeats.
+    """
+    attempts = [
+        attempt
+        for observation in _inputs.observations(observed).values()
+        for address, attempt in observation["candidates"].items()
+        if address in addresses
+    ]
+    refuses = any(attempt["refused"] and "Connection refused" in (attempt["error"] or "") for attempt in attempts)
+    if not refuses or any(attempt["tcp"] for attempt in attempts):
+        return math.inf
+    peers = [view["peers"][name] for view in _cluster_state.responses_by_node(views).values() if name in view["peers"]]
+    quiet_for = min((peer["quiet_for"] for peer in peers if peer["quiet_for"] is not None), default=0.0)
+    return max(MIN_WAIT_SECONDS, RECENT_HEARTBEAT_SECONDS - quiet_for)
 
 
 def _wait_condition(

@@ -10,6 +10,7 @@ import signal
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import alive
 from ansible_collections.ringrift.p2p.plugins.modules import orchestrator_alive
 
 pytestmark = pytest.mark.slow
@@ -19,7 +20,7 @@ def test_a_process_is_recognized_by_its_start_time_and_its_response(cluster, run
     nodes = cluster("a")
     pid, port = nodes.processes["a"].pid, nodes.ports["a"]
     ticks = procfs.start_ticks(pid)
-    monkeypatch.setattr(orchestrator_alive, "RESPONSE_SECONDS", 3.0)
+    monkeypatch.setattr(alive, "RESPONSE_SECONDS", 3.0)
 
     def check(start_ticks=ticks):
         result = run_module(orchestrator_alive, manager="on_start", port=port, pid=pid, start_ticks=start_ticks)

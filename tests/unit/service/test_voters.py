@@ -22,6 +22,7 @@ class Cluster:
         self.refusing, self.hanging, self.unseen = set(refusing), set(hanging), set()
         self.voter_list, self.forced = names, False
         self.rounds, self.requests, self.events = [], [], {}
+        self.uncached = []
         self.on_post = lambda: (200, {}, None)
 
     def voters(self, expected=(), **changes):
@@ -53,8 +54,9 @@ class Cluster:
             "peers": {peer: {"last_heartbeat": self.time} for peer in sorted(seen)},
         }
 
-    def sample_round(self, endpoints, timeout, now):
+    def sample_round(self, endpoints, timeout, now, uncached):
         assert timeout == 3 and now() == self.time
+        self.uncached.append("".join(sorted(uncached)))
         self.rounds.append((self.elapsed, "".join(sorted(endpoints))))
         nodes = {name: {"time": self.time, "status": self.body(name)} for name in endpoints}
         for name in (self.refusing | self.hanging) & set(endpoints):
@@ -293,3 +295,24 @@ def test_a_node_that_nobody_sees_fails_at_the_timeout():
 def test_a_voter_needs_a_leader_to_rejoin_unless_it_is_exempt(exemption):
     assert failure_of(Cluster(leader=None).voters(join_timeout=1.0).wait_until_joined, list)[0] == "join"
     Cluster(leader=None).voters(join_timeout=1.0, **exemption).wait_until_joined(list)
+
+
+def test_the_cache_is_only_bypassed_for_a_while_and_on_other_nodes_that_respond_quickly():
+    cluster = Cluster(FIVE, refusing="e")
+    cluster.unseen = {"a"}
+    sample = cluster.sample_round
+
+    def slow_once(*arguments):
+        latest = sample(*arguments)
+        latest["nodes"]["d"]["time"] += len(cluster.rounds) == 2
+        return latest
+
+    cluster.sample_round = slow_once
+    assert failure_of(cluster.voters(join_timeout=30.0).wait_until_joined, lambda: None)[0] == "join"
+    assert cluster.uncached[:3] == ["", "bcd", "bc"] and cluster.uncached[-1] == ""
+
+
+def test_the_guard_only_bypasses_the_cache_at_the_end_of_its_steady_period():
+    cluster = Cluster()
+    cluster.voters(window=180.0, interval=1.0).check_guard()
+    assert cluster.elapsed == 9 and cluster.uncached == [*[""] * 9, "bc"]

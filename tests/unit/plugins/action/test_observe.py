@@ -12,6 +12,16 @@ import sys
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import node_info, observe
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _packed_code
+
+
+def program_for(parameters: dict[str, object]) -> str:
+    call = {
+        "entry_point": observe.ENTRY_POINT,
+        "code": _packed_code.packed(observe.ENTRY_POINT),
+        "parameters": parameters,
+    }
+    return _direct_call.PROGRAM.decode().replace("<<INCLUDE_ANSIBLE_MODULE_JSON_ARGS>>", json.dumps(call))
 
 
 @pytest.mark.parametrize("piped", [True, False])
@@ -20,9 +30,8 @@ def test_the_program_responds_like_the_module_and_runs_nothing_from_its_working_
 ) -> None:
     for name in ("base64", "json", "ringrift_node"):
         (tmp_path / f"{name}.py").write_text("raise SystemExit('planted')")
-    arguments = {"node_id": 'a "quoted" \\ name', "port": 1, "probes": ["addresses"], "code": observe.CODE}
-    program = observe.PROGRAM.decode()
-    program = program.replace("<<INCLUDE_ANSIBLE_MODULE_JSON_ARGS>>", json.dumps(arguments))
+    arguments = {"node_id": 'a "quoted" \\ name', "port": 1, "probes": ["addresses"]}
+    program = program_for(arguments)
     (tmp_path / "look.py").write_text(program)
     done = subprocess.run(
         [sys.executable, "-" if piped else "look.py"],
@@ -39,10 +48,10 @@ def test_the_program_responds_like_the_module_and_runs_nothing_from_its_working_
 
 
 def test_a_node_with_full_disks_can_be_checked(tmp_path: pathlib.Path) -> None:
-    arguments = {"node_id": "a", "port": 1, "probes": ["addresses"], "code": observe.CODE}
+    arguments = {"node_id": "a", "port": 1, "probes": ["addresses"]}
     done = subprocess.run(
         ["sh", "-c", 'ulimit -f 0 && exec "$0" -', sys.executable],
-        input=observe.PROGRAM.decode().replace("<<INCLUDE_ANSIBLE_MODULE_JSON_ARGS>>", json.dumps(arguments)),
+        input=program_for(arguments),
         cwd=tmp_path,
         capture_output=True,
         text=True,

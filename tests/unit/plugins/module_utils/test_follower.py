@@ -126,3 +126,21 @@ def test_the_watch_ends_once_the_node_follows_and_the_former_leader_has_stayed_a
     monkeypatch.setattr(follower.http, "get_json", health)
     monkeypatch.setattr(follower.http, "post_json", lambda *_arguments: (200, {}, None))
     assert (follower.follow("127.0.0.1:1", "new", None, 60).reason, len(slept)) == (None, seconds)
+
+
+@pytest.mark.parametrize(
+    ("adopts_at", "leading", "stable_for"),
+    [(8, ["mac"], 10), (8, ["mac", "c"], 2), (99, ["mac"], 0)],
+    ids=["one leader", "two leaders", "never adopted"],
+)
+def test_the_only_leader_begins_the_stable_period_but_every_voter_must_name_it(adopts_at, leading, stable_for):
+    watch = view.ClusterMonitor("ab", "ab", window=60)
+    for second in range(11):
+        record = {"last_heartbeat": 1000.0 + second, "effective_timeout": 60}
+        peers = {name: {**record, "role": "leader" if name in leading else "follower"} for name in ("mac", *"abc")}
+        leaders = {"a": "mac", "b": "mac" if second >= adopts_at else None}
+        statuses = {name: {"role": "follower", "leader_id": named, "peers": peers} for name, named in leaders.items()}
+        nodes = {name: {"time": second, "clock": 1000.0 + second, "status": body} for name, body in statuses.items()}
+        state = watch.add({"time": float(second), "nodes": nodes})
+        assert state["healthy"] is (second >= adopts_at)
+    assert state["stable_for"] == stable_for

@@ -96,3 +96,21 @@ def test_a_requested_restart_is_only_noted_on_a_node_with_records(tmp_path):
     assert not list(tmp_path.iterdir())
     requested_restart.note(str(tmp_path))
     assert requested_restart.last(str(tmp_path)) == pytest.approx(time.time(), abs=60)
+
+
+@pytest.mark.parametrize(
+    ("age", "reason", "uptime", "expected"),
+    [
+        (5, "stale_remote_lease", 90, "a"),
+        (25, "stale_remote_lease", 90, None),
+        (5, "step_down", 90, None),
+        (5, "stale_remote_lease", 3, None),
+    ],
+    ids=["gap", "too long ago", "another reason", "previous process"],
+)
+def test_the_leader_that_the_orchestrator_has_just_dropped(tmp_path, age, reason, uptime, expected):
+    moment = time.strftime("%F %T", time.localtime(time.time() - age))
+    line = f"{moment},123 - p2p - INFO - [LeaderSet] follower->follower, leader_id=a->None, reason={reason}\n"
+    node = ObservedNode({"node_id": "b"}, planted(tmp_path, {"/r/logs/p2p.log": line}))
+    node.path, node.main = "/r", {"pid": 7, "started_at": time.time() - uptime}
+    assert journal.dropped_leader(node) == expected

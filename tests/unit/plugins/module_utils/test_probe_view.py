@@ -122,3 +122,30 @@ def test_a_brief_watch_of_a_worker_needs_recent_heartbeats_of_two_watchers(age, 
 @pytest.mark.parametrize(("leading", "is_finished"), [("c", True), ("b", False), ("bc", False), ("", False)])
 def test_a_brief_watch_does_not_wait_for_a_leader_that_has_fallen_silent(leading, is_finished):
     assert watch_after_two_samples(None, {"b": 4, "c": 70}, leading=leading, brief=True).finished() is is_finished
+
+
+@pytest.mark.parametrize(
+    ("leading", "option", "is_finished"), [("c", True, True), ("c", False, False), ("b", True, False)]
+)
+def test_a_first_check_becomes_brief_once_the_leader_is_silent(leading, option, is_finished):
+    watch = watch_after_two_samples(leading, {"b": 4, "c": 70}, leading=leading, brief_without_leader=option)
+    assert watch.finished() is is_finished
+
+
+@pytest.mark.parametrize(("leading", "is_finished"), [("bc", True), ("b", False), ("bd", False)])
+def test_a_brief_watch_does_not_wait_for_two_live_leaders_to_agree(leading, is_finished):
+    group = probe.WatchGroup()
+    group.leaderships["c"] = ("leader", "c", None)
+    watch = watch_after_two_samples("b", {"b": 4, "c": 4, "d": 70}, leading=leading, brief=True, group=group)
+    assert watch.finished() is is_finished
+
+
+@pytest.mark.parametrize(
+    ("dropped", "role", "age", "expected"),
+    [("b", "leader", 4, "b"), (None, "leader", 4, None), ("b", "follower", 4, None), ("b", "leader", 40, None)],
+    ids=["gap", "never followed", "stepped down", "silent"],
+)
+def test_a_gap_is_only_filled_with_a_leader_that_still_leads(dropped, role, age, expected):
+    peers = {"b": {"last_heartbeat": 1000.0 - age, "effective_timeout": 90, "role": role}}
+    sample = view.reduce_sample({"time": 0.0, "clock": 1000.0, "status": {"role": "follower", "peers": peers}})
+    assert probe.with_dropped_leader(sample, lambda: dropped)["leader_id"] == expected

@@ -468,3 +468,18 @@ def test_a_newer_hosts_file_of_the_voters_is_fetched_before_a_failover(cluster):
 def test_a_failover_does_not_call_a_dead_leader_a_disagreement(cluster):
     findings = cluster.mac_died().judge(leader=NEW)["before"]["findings"]
     assert [item["summary"] for item in findings if item["code"] == "LEADER_DISAGREEMENT"] == ["No node acts as leader"]
+
+
+@pytest.mark.parametrize(
+    ("error", "age", "seconds"),
+    [("Connection refused", 14.0, 16.0), ("Connection refused", 40.0, 6.0), ("No route to host", 14.0, None)],
+)
+def test_a_mac_that_refuses_connections_is_awaited_until_it_has_missed_two_heartbeats(cluster, error, age, seconds):
+    text, settings = hosts(MAC).encode(), {**healthy.SETTINGS, "p2p_window": 180}
+    setup = {**_probe_plan.plan_probes(text, "hosts.yaml", settings, list(cluster.observed)), "settings": settings}
+    for seen in cluster.mac_died(age).all():
+        attempt = {"tcp": False, "refused": True, "health": False, "error": error}
+        seen["candidates"].update(dict.fromkeys(setup["others"][MAC], attempt))
+    views = {name: item["observation"]["view"] for name, item in cluster.observed.items()}
+    wait = _heartbeat_wait.plan_wait(text, "hosts.yaml", setup, cluster.observed, views, [MAC])
+    assert wait["patience"] == (seconds or _heartbeat_wait.SHORT_WAIT_SECONDS)

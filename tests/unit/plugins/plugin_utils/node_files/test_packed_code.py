@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The code that is sent to a node for an observation, compared with what Python's parser finds in the sources."""
+"""The code that is sent to a node for a direct call, compared with what Python's parser finds in the sources."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import ast
 import importlib.util
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code, _observation_code
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code, _packed_code
 
 SOURCES = _node_code.all_sources()
 
@@ -37,22 +37,32 @@ def test_every_module_keeps_its_statements_and_their_lines():
     changed = [
         path
         for path, source in SOURCES.items()
-        if statements(_observation_code.without_documentation(source.decode())) != statements(source)
+        if statements(_packed_code.without_documentation(source.decode())) != statements(source)
     ]
-    assert _observation_code.ENTRY_POINT in SOURCES
+    assert "ringrift_node/_observation/probe_runner.py" in SOURCES
     assert changed == []
 
 
-def test_everything_that_a_sent_module_imports_is_sent():
-    sent = _observation_code.sources()
-    assert _observation_code.ENTRY_POINT in sent
+@pytest.mark.parametrize(
+    "entry_point",
+    [
+        "_observation.probe_runner",
+        "_observation.evidence",
+        "_service.alive",
+        "_cluster.lease_request",
+        "_cluster.health_wait",
+    ],
+)
+def test_everything_that_a_sent_module_imports_is_sent(entry_point):
+    sent = _packed_code.sources(entry_point)
+    assert f"ringrift_node/{entry_point.replace('.', '/')}.py" in sent
     assert {imported for path in sent for imported in imported_paths(path)} <= sent.keys()
 
 
 def test_modules_that_no_probe_imports_are_not_sent():
     unneeded = {"ringrift_node/_undo/program.py", "ringrift_node/_generation/store.py"}
     assert unneeded <= SOURCES.keys()
-    assert unneeded.isdisjoint(_observation_code.sources())
+    assert unneeded.isdisjoint(_packed_code.sources("_observation.probe_runner"))
 
 
 @pytest.mark.parametrize(
@@ -64,7 +74,7 @@ def test_modules_that_no_probe_imports_are_not_sent():
     ],
 )
 def test_comments_and_docstrings_are_removed(source, expected):
-    assert _observation_code.without_documentation(source) == expected
+    assert _packed_code.without_documentation(source) == expected
 
 
 @pytest.mark.parametrize(
@@ -77,4 +87,4 @@ def test_comments_and_docstrings_are_removed(source, expected):
     ],
 )
 def test_other_strings_are_kept(source):
-    assert _observation_code.without_documentation(source) == source
+    assert _packed_code.without_documentation(source) == source

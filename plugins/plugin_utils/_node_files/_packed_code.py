@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pack the code that observes a node, for `_observation/bootstrap.py`.
+"""Pack the code of a direct call (`_direct_call`) for `_observation/bootstrap.py`.
 
-Every run uploads it to every node, so it only has the modules that the probes import, without comments and docstrings.
+Every call uploads it, so it only has the modules that its entry point imports, without comments and docstrings.
 Regular expressions find these, because Python's parser would add a noticeable delay to each run. The unit tests compare
 the result for every module with that of the parser.
 """
@@ -11,6 +11,7 @@ the result for every module with that of the parser.
 from __future__ import annotations
 
 import base64
+import functools
 import json
 import posixpath
 import re
@@ -18,8 +19,6 @@ import typing as t
 import zlib
 
 from . import _node_code
-
-ENTRY_POINT = f"{_node_code.PACKAGE}/_observation/probe_runner.py"
 
 _TRIPLE_QUOTED = r'"""[^"\\]*(?:(?:\\.|"(?!""))[^"\\]*)*"""'
 _OTHER_STRINGS = r"""'''.*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'"""
@@ -31,16 +30,17 @@ _MODULE_DOCSTRING = re.compile(rf"\s*r?(?P<docstring>{_TRIPLE_QUOTED})", re.DOTA
 _RELATIVE_IMPORT = re.compile(r"^ *from (\.+)([\w.]*) import (\([^)]*|.*)", re.MULTILINE)
 
 
-def packed() -> str:
-    """Return `sources()` as compressed JSON in base64. Raises OSError."""
-    return base64.b64encode(zlib.compress(json.dumps(sources()).encode("ascii"))).decode("ascii")
+@functools.lru_cache(maxsize=None)
+def packed(entry_point: str) -> str:
+    """Return `sources` as compressed JSON in base64. Raises OSError."""
+    return base64.b64encode(zlib.compress(json.dumps(sources(entry_point)).encode("ascii"))).decode("ascii")
 
 
-def sources() -> dict[str, str]:
-    """Return `{path: code}` for the entry point and all that it imports, also inside functions. Raises OSError."""
+def sources(entry_point: str) -> dict[str, str]:
+    """Return `{path: code}` for a module, such as `_cluster.lease`, and all that it may import. Raises OSError."""
     available = _node_code.all_sources()
     needed: dict[str, str] = {}
-    pending = [ENTRY_POINT]
+    pending = [f"{_node_code.PACKAGE}/{entry_point.replace('.', '/')}.py"]
     while pending:
         path = pending.pop()
         if path in available and path not in needed:

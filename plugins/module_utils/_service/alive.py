@@ -1,0 +1,39 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Checks whether a restarted orchestrator still runs and responds."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from .._cluster import http
+from .._node import address, command, procfs
+from .._starts import processes
+
+RESPONSE_SECONDS = 10.0
+
+
+def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, object]:
+    """Return the result of the module `orchestrator_alive`."""
+    running = procfs.start_ticks(parameters["pid"]) == parameters["start_ticks"]
+    responds = False
+    for process in processes.on_port(parameters["port"], parameters["name"]) if running else ():
+        if process["pid"] == parameters["pid"]:
+            own_address = address.join_host_port(command.local_host(process["argv"]), parameters["port"])
+            responds = not http.get_json(own_address, "/health", RESPONSE_SECONDS)[2]
+    error = None if responds else _last_error(parameters)
+    return {"changed": False, "running": running, "responds": responds, "last_error": error}
+
+
+def _last_error(parameters: t.Mapping[str, t.Any]) -> str | None:
+    """Return the last error in the service's log."""
+    # Compiling these takes longer than the whole check, which is repeated on every restarted node before each wave.
+    from .local_node import NODE_ERRORS, local_node
+    from .manager import exit_reasons
+    from .options import with_defaults
+
+    with contextlib.suppress(*NODE_ERRORS):
+        return next(reversed(exit_reasons(local_node(with_defaults(**parameters)).manager.log())), None)
+    return None

@@ -1,0 +1,53 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run a module's code on a node without Ansible's module library.
+
+For a short step, packing and loading that library takes longer than the step itself. The steps that a run repeats
+therefore have an entry point in `module_utils`, with a function `run(parameters, check_mode)` that the module uses too.
+Nothing masks `no_log` values on the node, so a module with secrets can't be called like this.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import pathlib
+import tempfile
+import typing as t
+
+from ansible import constants as C
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible.plugins.action import ActionBase
+
+from ...module_utils._observation import bootstrap
+from .._base._module_action import ActionResult, Arguments, ModuleAction, Variables
+from . import _packed_code
+
+MODULE = "ansible.legacy.ringrift_direct"
+PROGRAM = b"#!/usr/bin/python3\n" + pathlib.Path(bootstrap.__file__).read_bytes()
+
+
+@contextlib.contextmanager
+def prepared(action: ActionBase, entry_point: str, parameters: Arguments) -> t.Iterator[Arguments]:
+    """Make MODULE available to an action, and yield the arguments with which it runs the entry point."""
+    # Ansible needs a module file that starts with a shebang, and ansible-test forbids such a file here.
+    with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as folder:
+        pathlib.Path(folder, f"{MODULE.rpartition('.')[2]}.py").write_bytes(PROGRAM)
+        action._shared_loader_obj.module_loader.add_directory(folder)
+        yield {"entry_point": entry_point, "code": _packed_code.packed(entry_point), "parameters": dict(parameters)}
+
+
+class DirectAction(ModuleAction):
+    """An action that calls ENTRY_POINT in place of its module, which has the options OPTIONS."""
+
+    ENTRY_POINT: str
+    OPTIONS: t.Mapping[str, t.Any]
+
+    def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
+        validated = ArgumentSpecValidator(self.OPTIONS).validate(dict(arguments))
+        paths = [value for name, value in arguments.items() if self.OPTIONS.get(name, {}).get("type") == "path"]
+        # The module reports errors in Ansible's usual words, and expands a path on the node instead of the controller.
+        if validated.error_messages or any(character in str(paths) for character in "~$"):
+            return super().run_module(arguments, task_vars)
+        with prepared(self, self.ENTRY_POINT, validated.validated_parameters) as call:
+            return self.filter_result(self._execute_module(module_name=MODULE, module_args=call, task_vars=task_vars))
