@@ -96,45 +96,29 @@ done:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.checkout import Checkout
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.installed import ImportPaths
-from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
+from ansible_collections.ringrift.p2p.plugins.module_utils._release import checkout_request
+
+ARGUMENTS = {
+    "path": {"type": "path", "required": True},
+    "revision": {"type": "str", "required": True},
+    "reference": {"type": "str"},
+    "interpreter": {"type": "path", "required": True},
+    "pythonpath": {"type": "str"},
+    "requirements": {"type": "list", "elements": "str", "default": []},
+    "import_folders": {"type": "list", "elements": "path", "default": []},
+    "user_base": {"type": "path"},
+}
 
 
 def main() -> None:
     """Run the module."""
-    module = AnsibleModule(
-        argument_spec={
-            "path": {"type": "path", "required": True},
-            "revision": {"type": "str", "required": True},
-            "reference": {"type": "str"},
-            "interpreter": {"type": "path", "required": True},
-            "pythonpath": {"type": "str"},
-            "requirements": {"type": "list", "elements": "str", "default": []},
-            "import_folders": {"type": "list", "elements": "path", "default": []},
-            "user_base": {"type": "path"},
-        },
-        supports_check_mode=True,
-    )
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
     # Ansible would add facts about the path and read them as root, although a user may have replaced it with a link.
     module.add_path_info = dict
-    options = module.params
-    try:
-        checkout = Checkout(options["path"])
-        if checkout.position()["revision"] == options["revision"]:
-            module.exit_json(changed=False, done=[])
-        moves = checkout.fetch(
-            options["revision"],
-            options["reference"],
-            options["interpreter"],
-            options["requirements"],
-            module.check_mode,
-            ImportPaths(options["import_folders"], options["user_base"]),
-        )
-    except (ReleaseError, OSError) as exc:
-        module.fail_json(msg=str(exc))
-    diff = {"prepared": f"{options['path']}: {moves}\n"}
-    module.exit_json(changed=True, done=[f"fetched the next revision: {moves}"], diff=diff)
+    result = checkout_request.run(module.params, module.check_mode)
+    if result.pop("failed", False):
+        module.fail_json(**result)
+    module.exit_json(**result)
 
 
 if __name__ == "__main__":

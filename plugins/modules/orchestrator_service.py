@@ -488,53 +488,17 @@ log:
   elements: str
 """
 
-import contextlib
-import os
-
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import keeper_state, requested_restart
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import NODE_ERRORS, local_node
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.operation import (
-    OrchestratorStatus,
-    ServiceParameters,
-    empty_result,
-    validation_errors,
-)
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import service_request
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.options import ARGUMENTS
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart_with_fallback import RestartWithFallback
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.run_check import RunCheck
-
-
-def shown(seen: OrchestratorStatus | None) -> str:
-    """An orchestrator for the diff."""
-    return f"state: {seen['state']}\ngeneration: {seen['generation']}\n" if seen else ""
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    parameters: ServiceParameters = module.params
-    faults = validation_errors(parameters)
-    if faults:
-        message = f"Parameters can't be used: {'; '.join(faults)}."
-        module.fail_json(msg=message, failed_at="parameters", **empty_result())
-
-    run_check = RunCheck(parameters)
-    run_check.survive_hangup()
-    local = local_node(parameters)
-    restart = RestartWithFallback(parameters, local, module.check_mode)
-    problem, result = restart.run(run_check), restart.result
-    if local.store and not module.check_mode:
-        if result["touched"]:
-            requested_restart.note(os.path.dirname(parameters["state_dir"].rstrip("/")), by_run=True)
-        with contextlib.suppress(*NODE_ERRORS):
-            state = local.manager.state()
-            keeper_state.remember(state.pid, state.keeper)
-    process_diff = {"before": shown(result["before"]), "after": shown(result["after"])}
-    diff = [*restart.file_diffs, process_diff] if restart.file_diffs else process_diff
-    answer = {**result, "diff": diff} if result["changed"] else result
-    if problem:
-        module.fail_json(**answer, **problem)
-    module.exit_json(**answer)
+    result = service_request.run(module.params, module.check_mode)
+    if result.pop("failed", False):
+        module.fail_json(**result)
+    module.exit_json(**result)
 
 
 if __name__ == "__main__":

@@ -66,6 +66,8 @@ class WatchGroup:
         self.leaderships: dict[str, Leadership] = {}
         # These nodes have acted as leader for at least LEADER_STABLE_SECONDS.
         self.stable_leaders: set[str] = set()
+        # These are the leaders that any observer has reported.
+        self.named_leaders: set[str] = set()
 
     def settled(self) -> set[str]:
         """Return the nodes about which further samples would reveal nothing new."""
@@ -136,8 +138,6 @@ class ObserverWatch:
         self._leadership_seconds = self._leadership_since = 0.0
         # Every peer that has called itself leader has missed its heartbeats, so waiting for a leader is pointless.
         self._has_lost_leader = False
-        # The observer names a leader while another live peer calls itself leader. A brief watch can't outlast that.
-        self._sees_two_leaders = False
 
     @property
     def moved(self) -> set[str]:
@@ -160,6 +160,7 @@ class ObserverWatch:
             self._leadership, self._leadership_since = leadership_of(sample), sample["time"]
         self._leadership_seconds = sample["time"] - self._leadership_since
         self.group.leaderships[self.observer] = self._leadership
+        self.group.named_leaders.update(filter(None, [sample["leader_id"]]))
         if self._leadership[0] == "leader" and self._leadership_seconds >= LEADER_STABLE_SECONDS:
             self.group.stable_leaders.add(self.observer)
         if not self.window or sample["peers"] is None:
@@ -183,8 +184,6 @@ class ObserverWatch:
         self.quiet_for = {name: quiet for name, quiet in quiet_for.items() if quiet <= timeouts.get(name, -1.0)}
         leaders_quiet_for = [quiet_for.get(name, 0.0) for name in sample["leading_peers"]]
         self._has_lost_leader = min(leaders_quiet_for, default=0.0) > RECENT_HEARTBEAT_SECONDS
-        rivals = views.recent_peers(sample, RECENT_HEARTBEAT_SECONDS).intersection(sample["leading_peers"])
-        self._sees_two_leaders = sample["leader_id"] is not None and bool(rivals - {sample["leader_id"]})
         self.brief = self.brief or (self._brief_without_leader and self._has_lost_leader)
         silent = {
             name
@@ -208,10 +207,13 @@ class ObserverWatch:
                 or self._leadership_seconds >= LEADER_STABLE_SECONDS
             )
             leader_is_clear = leader_is_clear or len(self.group.stable_leaders) > 1
-            leader_is_clear = leader_is_clear or (self.brief and self._sees_two_leaders)
             settled = self.moved | self.silent | self.group.alive | self.group.unresponsive
             awaits_leader = self._leadership[1] is None and not self._has_lost_leader
-            ages_suffice = self.brief and bool(self.quiet_for) and not awaits_leader
+            has_ages = self.brief and bool(self.quiet_for)
+            # A brief watch is too short to tell two leaders from a change of leader. The controller follows that up.
+            if has_ages and len(self.group.named_leaders) > 1:
+                return bool(self.requested)
+            ages_suffice = has_ages and not awaits_leader
             return bool(self.requested) and (self.expected <= settled or ages_suffice) and leader_is_clear
         return self._has_live_watchers() or self.other_watchers <= self.moved | self.silent
 

@@ -34,7 +34,13 @@ class MemoryImporter:
         path = next((path for path in (f"{base}.py", f"{base}/__init__.py") if path in self.sources), None)
         if path is None:
             return None
-        return ModuleSpec(name, self, origin=path, is_package=path.endswith("/__init__.py"))  # type: ignore[arg-type]
+        spec = ModuleSpec(name, self, origin=path, is_package=path.endswith("/__init__.py"))  # type: ignore[arg-type]
+        spec.has_location = True
+        return spec
+
+    def get_data(self, path: str) -> bytes:
+        """Return the source of a module, for `pkgutil.get_data`."""
+        return self.sources[path].encode()
 
     def create_module(self, _spec: ModuleSpec) -> None:
         """Let Python create the module in the default way."""

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import math
 import time
 import typing as t
 
@@ -18,8 +17,9 @@ RESET_MESSAGE = "cleared the forced-leader flag"
 # For this many seconds, the voters must respond to every query and keep one leader. Heartbeats get the whole window.
 STEADY_SECONDS = 10.0
 # RingRift's orchestrator caches its status for 5 s, which hides new heartbeats, because computing it can block a busy
-# node. So the cache is only bypassed for so many seconds, and on nodes that have always responded within this time.
-UNCACHED_SECONDS, FAST_RESPONSE_SECONDS = 20.0, 0.5
+# node. So the cache is only bypassed for a while, and not within CACHE_SECONDS of a slow or missing response.
+UNCACHED_SECONDS, UNCACHED_INTERVAL = 20.0, 0.5
+CACHE_SECONDS, SLOW_RESPONSE_SECONDS = 5.0, 0.25
 
 
 class Web(t.Protocol):
@@ -73,8 +73,8 @@ class Voters:
         self._watch = self._new_watch()
         # The time of the oldest response on which the guard's verdict rests.
         self._oldest_response_at = 0.0
-        # The longest time that each node has taken to respond. A failed request counts as infinite.
-        self._slowest: dict[str, float] = {}
+        # For each node that has been queried, the time from which its cache may be bypassed.
+        self._rested_at: dict[str, float] = {}
 
     def use_host(self, host: str) -> None:
         """Query this node's orchestrator at the host on which it listens."""
@@ -99,18 +99,22 @@ class Voters:
         voters = [name for names in self.voter_lists for name in names]
         return ClusterMonitor(voters, voters, window=self.parameters["window"])
 
-    def _query(self, watch: ClusterMonitor, endpoints: http.Endpoints, awaited_for: float = -math.inf) -> SampleRound:
-        """Query every node once, and add the responses to `watch`.
+    def _uncached(self, awaited_for: float) -> list[str]:
+        """Return the nodes whose cache is bypassed, if a new heartbeat could have ended a wait for so many seconds."""
+        rested = [name for name, moment in self._rested_at.items() if moment <= self.clock.now()]
+        return [name for name in rested if name != self.node] if 0 < awaited_for <= UNCACHED_SECONDS else []
 
-        `awaited_for` is for how many seconds a new heartbeat could have ended the wait.
-        """
-        fast = [name for name, seconds in self._slowest.items() if seconds <= FAST_RESPONSE_SECONDS]
-        uncached = [name for name in fast if name != self.node and 0 < awaited_for <= UNCACHED_SECONDS]
+    def _interval(self, uncached: t.Collection[str]) -> float:
+        """Return the seconds between two rounds. They follow faster while each can bring news."""
+        return min(self.parameters["interval"], UNCACHED_INTERVAL) if uncached else self.parameters["interval"]
+
+    def _query(self, watch: ClusterMonitor, endpoints: http.Endpoints, uncached: t.Collection[str] = ()) -> SampleRound:
+        """Query every node once, and add the responses to `watch`."""
         began = self.clock.now()
         latest = self.web.sample_round(endpoints, self.parameters["request_timeout"], self.clock.now, uncached)
         for name, sample in latest["nodes"].items():
-            seconds = math.inf if sample.get("error") else sample["time"] - began
-            self._slowest[name] = max(seconds, self._slowest.get(name, 0.0))
+            is_slow = sample.get("error") or sample["time"] - began > SLOW_RESPONSE_SECONDS
+            self._rested_at[name] = sample["time"] + CACHE_SECONDS if is_slow else self._rested_at.get(name, began)
         watch.add(latest)
         return latest
 
@@ -169,9 +173,8 @@ class Voters:
         start, endpoints = self.clock.now(), self.endpoints
         while True:
             began = self.clock.now()
-            latest = self._query(
-                self._watch, endpoints, began - start + parameters["interval"] - 0.9 * self.steady_seconds
-            )
+            uncached = self._uncached(began - start + parameters["interval"] - 0.9 * self.steady_seconds)
+            latest = self._query(self._watch, endpoints, uncached)
             views = self._watch.views(self.steady_seconds)
             verdict = guard.may_stop_jointly(
                 self.node,
@@ -185,7 +188,7 @@ class Voters:
             response_times = [latest["nodes"][name]["time"] for name in verdict["alive"] if name in latest["nodes"]]
             self._oldest_response_at = min(response_times, default=began)
             recent = self.response_age() <= parameters["guard_age"]
-            pause = 0.0 if verdict["allowed"] else max(0.0, began + parameters["interval"] - self.clock.now())
+            pause = 0.0 if verdict["allowed"] else max(0.0, began + self._interval(uncached) - self.clock.now())
             if (verdict["allowed"] and recent) or self.clock.now() + pause - start > timeout:
                 return verdict, recent
             # An unresponsive node delays the round, so the other responses get too old. Once they allow the stop, query
@@ -254,7 +257,7 @@ class Voters:
         parameters, began = self.parameters, self.clock.now()
         watch = self._new_watch()
         while True:
-            self._query(watch, self.endpoints, self.clock.now() - began if watch.samples else 0.0)
+            self._query(watch, self.endpoints, self._uncached(self.clock.now() - began) if watch.samples else ())
             verdict = guard.check_joined(
                 self.node,
                 watch.views(),
@@ -274,4 +277,4 @@ class Voters:
                     f"{verdict['reason']}.",
                 )
             before_retry()
-            self.clock.sleep(parameters["interval"])
+            self.clock.sleep(self._interval(self._uncached(self.clock.now() - began)))

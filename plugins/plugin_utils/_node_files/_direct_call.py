@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run a module's code on a node without Ansible's module library.
 
-For a short step, packing and loading that library takes longer than the step itself. The steps that a run repeats
+Packing and loading that library takes up to a second, and needs free disk space. The steps that a run repeats
 therefore have an entry point in `module_utils`, with a function `run(parameters, check_mode)` that the module uses too.
 Nothing masks `no_log` values on the node, so a module with secrets can't be called like this.
 """
@@ -37,6 +37,11 @@ def prepared(action: ActionBase, entry_point: str, parameters: Arguments) -> t.I
         yield {"entry_point": entry_point, "code": _packed_code.packed(entry_point), "parameters": dict(parameters)}
 
 
+def _has_paths(option: t.Mapping[str, t.Any]) -> bool:
+    is_path = "path" in (option.get("type"), option.get("elements"))
+    return is_path or any(map(_has_paths, option.get("options", {}).values()))
+
+
 class DirectAction(ModuleAction):
     """An action that calls ENTRY_POINT in place of its module, which has the options OPTIONS."""
 
@@ -45,7 +50,7 @@ class DirectAction(ModuleAction):
 
     def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         validated = ArgumentSpecValidator(self.OPTIONS).validate(dict(arguments))
-        paths = [value for name, value in arguments.items() if self.OPTIONS.get(name, {}).get("type") == "path"]
+        paths = [arguments.get(name) for name, option in self.OPTIONS.items() if _has_paths(option)]
         # The module reports errors in Ansible's usual words, and expands a path on the node instead of the controller.
         if validated.error_messages or any(character in str(paths) for character in "~$"):
             return super().run_module(arguments, task_vars)

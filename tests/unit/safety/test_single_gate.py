@@ -36,7 +36,8 @@ MAY_STOP = {
 IMPORTERS = {
     SERVICE + "restart": {SERVICE + "restore", SERVICE + "restart_with_fallback"},
     SERVICE + "restore": {SERVICE + "restart_with_fallback"},
-    SERVICE + "restart_with_fallback": {"modules/orchestrator_service", "module_utils/_undo/program"},
+    SERVICE + "restart_with_fallback": {SERVICE + "service_request", "module_utils/_undo/program"},
+    SERVICE + "service_request": {"modules/orchestrator_service"},
     SERVICE + "predecessors": {SERVICE + "protect", "module_utils/_undo/service_hooks"},
     "module_utils/_undo/service_hooks": {"module_utils/_undo/entry"},
     SERVICE + "systemd": {SERVICE + "local_node"},

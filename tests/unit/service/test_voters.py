@@ -136,7 +136,7 @@ def test_responses_that_allow_a_stop_but_are_too_old_are_renewed_without_a_pause
     assert [seconds for seconds, _names in cluster.rounds] == [0, 0.5, 1, 1.5, 2, 2.25, 2.5]
 
 
-@pytest.mark.parametrize(("timeout", "last_round"), [(None, 22), (4.0, 4), (4.5, 4)])
+@pytest.mark.parametrize(("timeout", "last_round"), [(None, 22), (4.0, 4), (4.25, 4)])
 def test_the_guard_refuses_at_its_timeout(timeout, last_round):
     cluster = Cluster(refusing="c")
     voters = cluster.voters(guard_timeout=timeout, interval=1.0)
@@ -309,7 +309,7 @@ def test_the_cache_is_only_bypassed_for_a_while_and_on_other_nodes_that_respond_
 
     cluster.sample_round = slow_once
     assert failure_of(cluster.voters(join_timeout=30.0).wait_until_joined, lambda: None)[0] == "join"
-    assert cluster.uncached[:3] == ["", "bcd", "bc"] and cluster.uncached[-1] == ""
+    assert cluster.uncached[:14] == ["", "bcd", *["bc"] * 11, "bcd"] and cluster.uncached[-1] == ""
 
 
 def test_the_guard_only_bypasses_the_cache_at_the_end_of_its_steady_period():

@@ -132,12 +132,21 @@ def test_a_first_check_becomes_brief_once_the_leader_is_silent(leading, option, 
     assert watch.finished() is is_finished
 
 
-@pytest.mark.parametrize(("leading", "is_finished"), [("bc", True), ("b", False), ("bd", False)])
-def test_a_brief_watch_does_not_wait_for_two_live_leaders_to_agree(leading, is_finished):
+@pytest.mark.parametrize(
+    ("other_leader", "options", "is_finished"),
+    [
+        ("c", {"brief": True}, True),
+        (None, {"brief": True}, False),
+        ("c", {}, False),
+        ("c", {"brief": True, "timeout": None}, False),
+    ],
+    ids=["two leaders", "gap", "not brief", "embedded orchestrator"],
+)
+def test_a_brief_watch_does_not_wait_for_two_leaders_to_agree(other_leader, options, is_finished):
     group = probe.WatchGroup()
-    group.leaderships["c"] = ("leader", "c", None)
-    watch = watch_after_two_samples("b", {"b": 4, "c": 4, "d": 70}, leading=leading, brief=True, group=group)
-    assert watch.finished() is is_finished
+    other = view.reduce_sample({"time": 0.0, "status": {"role": "follower", "leader_id": other_leader}})
+    probe.ObserverWatch("c", ["a", "b", "c"], 180.0, group=group).add(other)
+    assert watch_after_two_samples("b", {"b": 4, "c": 4}, group=group, **options).finished() is is_finished
 
 
 @pytest.mark.parametrize(

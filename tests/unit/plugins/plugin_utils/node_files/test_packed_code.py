@@ -51,6 +51,8 @@ def test_every_module_keeps_its_statements_and_their_lines():
         "_service.alive",
         "_cluster.lease_request",
         "_cluster.health_wait",
+        "_service.service_request",
+        "_release.checkout_request",
     ],
 )
 def test_everything_that_a_sent_module_imports_is_sent(entry_point):
