@@ -66,6 +66,8 @@ bugfixes:
     Diagnosis - a node that has your own hosts file is no longer reported as ``HOSTS_FILE_SPREADING`` by a run that edits that file. A proposed
     voter's uptime is now known on RingRift's orchestrator.
   - >-
+    Keeper - a modified or deleted keeper or lock guard is now written again on a connected node too, without a restart.
+  - >-
     Alerts - a message to Discord only counts as delivered once Discord has saved it.
   - >-
     Diagnosis - a cluster is no longer called healthy if a probe has failed (``PROBE_FAILED``). ``LOOP_BLOCKED`` is now detected on RingRift's

@@ -16,6 +16,7 @@ from .._base import _text
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
+from .._node_files import _paths
 from .._observation import _failure_detector
 from .._observation._facts import Observations, file_mode, is_upstream
 from ._types import NodeTarget
@@ -92,6 +93,15 @@ def too_permissive_files(observation: Observation, planned: t.Mapping[str, str])
         if actual and int(actual, 8) & ~int(mode, 8):
             evidence.append(f"{path} has mode {actual} instead of {mode}")
     return evidence
+
+
+def has_modified_program(observation: Observation) -> bool:
+    """Return whether the keeper or the lock guard is no longer the file that a run has written."""
+    written, present = observation["written"]["files"], observation["files"]
+    return any(
+        written.get(path) and path in present and present[path]["sha256"] != written[path]
+        for path in (_paths.KEEPER, _paths.LOCK_GUARD)
+    )
 
 
 def _overwritten_by_gossip(

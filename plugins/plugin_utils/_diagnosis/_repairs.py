@@ -101,7 +101,8 @@ def defer_drift(
     """Return the findings, with those about the files of `deferred` nodes left to their next start.
 
     Such findings are dropped for nodes without managed files. Files with too wide permissions remain a finding, because
-    they contain secrets. They are rewritten without a restart.
+    they contain secrets. So does a modified program that root runs at the next start. Both are rewritten without a
+    restart.
     """
     remaining = []
     for finding in findings:
@@ -109,7 +110,8 @@ def defer_drift(
         if node and node in deferred and finding["code"] in Trait.DRIFT.codes and not targets[node]["asked"]:
             if not has_file(observations[node], _paths.START):
                 continue
-            if not _config_drift.too_permissive_files(observations[node], targets[node]["modes"]):
+            is_exposed = _config_drift.too_permissive_files(observations[node], targets[node]["modes"])
+            if not (is_exposed or _config_drift.has_modified_program(observations[node])):
                 finding = defer(finding)
         remaining.append(finding)
     return remaining

@@ -8,6 +8,8 @@ from __future__ import annotations
 import subprocess
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import FileState
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import options, protect
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
@@ -251,3 +253,14 @@ def test_the_healers_are_switched_off_on_a_managed_leader_without_a_restart(obse
         RINGRIFT_CLUSTER_HEALING_ENABLED="0", RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED="0"
     )
     assert not judge(observed, PROTECT_ONLY, remote_healers=False)["act"]
+
+
+@pytest.mark.parametrize("path", [_paths.KEEPER, _paths.LOCK_GUARD])
+@pytest.mark.parametrize(("digest", "is_rewritten"), [("written", False), ("modified", True), (None, True)])
+def test_a_modified_program_is_written_again_without_a_restart(protected, path, digest, is_rewritten):
+    seen = protected[own.WORKER]["observation"]
+    for name, sha256 in ((_paths.START, "start"), (path, digest)):
+        seen["files"][name] = {**empty_record(FileState), "exists": sha256 is not None, "sha256": sha256}
+    seen["written"]["files"] = {path: "written"}
+    run_plan = judge(protected)
+    assert run_plan["configure"] == [own.WORKER] * is_rewritten and not run_plan["waves"]
