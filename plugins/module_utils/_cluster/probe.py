@@ -183,7 +183,8 @@ class ObserverWatch:
         }
         self.quiet_for = {name: quiet for name, quiet in quiet_for.items() if quiet <= timeouts.get(name, -1.0)}
         leaders_quiet_for = [quiet_for.get(name, 0.0) for name in sample["leading_peers"]]
-        self._has_lost_leader = min(leaders_quiet_for, default=0.0) > RECENT_HEARTBEAT_SECONDS
+        are_leaders_silent = min(leaders_quiet_for, default=0.0) > RECENT_HEARTBEAT_SECONDS
+        self._has_lost_leader = are_leaders_silent and sample["role"] != "leader"
         self.brief = self.brief or (self._brief_without_leader and self._has_lost_leader)
         silent = {
             name

@@ -83,14 +83,14 @@ def test_a_node_that_accepts_no_connection_does_not_prolong_the_check(monkeypatc
     assert (report is not None, sum(delays)) == (accepts, seconds)
 
 
-def watch_after_two_samples(leader, ages, timeout=90, leading=(), **options):
+def watch_after_two_samples(leader, ages, timeout=90, leading=(), role="follower", **options):
     """Return the watch of the node a, to which no new heartbeat has come."""
     watch = probe.ObserverWatch("a", ["a", *ages], 180.0, **options)
     peers = {name: {"last_heartbeat": 1000.0 - age, "effective_timeout": timeout} for name, age in ages.items()}
     for name in leading:
         peers[name]["role"] = "leader"
     for second in (0.0, 1.0):
-        status = {"node_id": "a", "role": "follower", "leader_id": leader, "peers": peers}
+        status = {"node_id": "a", "role": role, "leader_id": leader, "peers": peers}
         watch.add(view.reduce_sample({"time": second, "clock": 1000.0 + second, "status": status}))
     return watch
 
@@ -158,3 +158,7 @@ def test_a_gap_is_only_filled_with_a_leader_that_still_leads(dropped, role, age,
     peers = {"b": {"last_heartbeat": 1000.0 - age, "effective_timeout": 90, "role": role}}
     sample = view.reduce_sample({"time": 0.0, "clock": 1000.0, "status": {"role": "follower", "peers": peers}})
     assert probe.with_dropped_leader(sample, lambda: dropped)["leader_id"] == expected
+
+
+def test_the_record_of_a_dead_predecessor_does_not_shorten_the_check_of_the_leader():
+    assert not watch_after_two_samples("a", {"c": 70}, leading="c", role="leader", brief_without_leader=True).finished()

@@ -1,0 +1,68 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Calls of a module's code without Ansible's module library."""
+
+from __future__ import annotations
+
+import base64
+import json
+import os
+import subprocess
+import sys
+import types
+import zlib
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.action import orchestrator_checkout
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.lease import identity
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _packed_code
+
+
+def called(entry_point, code, parameters, **others):
+    arguments = json.dumps({"entry_point": entry_point, "code": code, "parameters": parameters, **others})
+    program = _direct_call.PROGRAM.decode().replace("<<INCLUDE_ANSIBLE_MODULE_JSON_ARGS>>", arguments)
+    return json.loads(
+        subprocess.run([sys.executable, "-"], input=program, capture_output=True, text=True, check=True).stdout
+    )
+
+
+@pytest.mark.parametrize("check_mode", [True, False])
+def test_check_mode_reaches_the_entry_point(tmp_path, check_mode):
+    lease, entry_point = tmp_path / "lease", "_cluster.lease_request"
+    parameters = {
+        "state": "acquired",
+        "path": str(lease),
+        "run_id": "r",
+        "holder": identity(os.getpid(), "r"),
+        "dead": [],
+        "time_to_live": 60,
+        "wait": 1,
+    }
+    result = called(entry_point, _packed_code.packed(entry_point), parameters, _ansible_check_mode=check_mode)
+    assert result["held"] and lease.exists() is not check_mode
+
+
+def test_code_can_read_the_source_of_its_own_package():
+    source = "import pkgutil\ndef run(*_): return pkgutil.get_data(__package__, 'other.py').decode()"
+    sources = {"ringrift_node/__init__.py": "", "ringrift_node/entry.py": source, "ringrift_node/other.py": "x = 1"}
+    assert called("entry", base64.b64encode(zlib.compress(json.dumps(sources).encode())).decode(), {}) == "x = 1"
+
+
+@pytest.mark.parametrize(
+    ("arguments", "is_direct"),
+    [
+        ({}, True),
+        ({"revision": "main~1"}, True),
+        ({"path": "~/ringrift"}, False),
+        ({"import_folders": ["$HOME/lib"]}, False),
+        ({"unknown": 1}, False),
+    ],
+)
+def test_the_module_expands_paths_and_reports_wrong_options(arguments, is_direct):
+    action, names = object.__new__(orchestrator_checkout.ActionModule), []
+    action._task = types.SimpleNamespace(action="ringrift.p2p.orchestrator_checkout")
+    action._shared_loader_obj = types.SimpleNamespace(module_loader=types.SimpleNamespace(add_directory=str))
+    action._execute_module = lambda module_name=None, **_others: names.append(module_name) or {}
+    action.run_module({"path": "/r", "revision": "main", "interpreter": "/p", **arguments}, {})
+    assert names == [_direct_call.MODULE if is_direct else None]
