@@ -46,6 +46,8 @@ class SelfReport(t.TypedDict):
     leaderless_seconds: float | None
     # If it counts a training as running, this is the start of the newest one that it has a record of.
     training_started_at: float | None
+    # It tells the leader that it runs this many self-play and training jobs.
+    jobs: int
     loops: Loops | None
     # Why its status and its work queue could not be read.
     status_error: str | None
@@ -59,6 +61,9 @@ def loops_of(status: Json) -> Loops | None:
     if isinstance(error, str) and error not in ("timeout", "not_collected"):
         # The orchestrator reports this instead of its loops if their manager is missing or fails.
         return {"failing": [_stopped_manager(error)], "accounted_seconds": None}
+    if section == {}:
+        # It registers its loops at the end of its start, which unreachable peers can delay for minutes.
+        return {"failing": [_stopped_manager("its start has not finished")], "accounted_seconds": None}
     loops = {name: as_mapping(loop) for name, loop in as_mapping(section).items()}
     if not loops:
         return None
@@ -89,6 +94,9 @@ def summarize(
         "memory_percent": percentage(health.get("memory_percent")),
         "leaderless_seconds": leaderless_seconds(status),
         "training_started_at": _training_start(status),
+        "jobs": int(
+            sum(_count(as_mapping(status.get("self")).get(f"{kind}_jobs")) for kind in ("selfplay", "training"))
+        ),
         "loops": loops,
         "status_error": status_error,
         "queue_error": queue_error,

@@ -38,8 +38,8 @@ _BUG = re.compile(
     r"(Name|UnboundLocal|Syntax|Indentation)Error: |AttributeError: (?!'(NoneType|str|list|dict|int|float|bool)')"
 )
 AFTER_CHANGE = "The orchestrator keeps crashing since a run changed its code or settings"
-AGAIN = "The orchestrator has crashed twice in a row with the same error"
-AGAIN_REMEDY = "Fix the error in the evidence, or it will probably crash again."
+AGAIN = "The orchestrator has crashed twice in a row in the same way"
+AGAIN_REMEDY = "Fix the cause in the evidence, or it will probably crash again."
 FROM_OUTSIDE = "Something keeps restarting the orchestrator, although it does not crash"
 
 
@@ -121,16 +121,15 @@ def _loop(observation: Observation, crashes: t.Sequence[Exit]) -> str | None:
 
 
 def _has_same_crash_again(observation: Observation, crashes: t.Sequence[Exit]) -> bool:
-    """Return whether two recent crashes have the same error, and the process has not outlived them yet."""
+    """Return whether two recent crashes look the same, and the process has not outlived them yet."""
     last = _before(observation["time"], crashes)[-2:]
-    is_same = (
-        len(last) == 2 and bool(last[0]["error"]) and _error_without_digits(last[0]) == _error_without_digits(last[1])
-    )
+    is_same = len(last) == 2 and _signature(last[0]) == _signature(last[1]) != ""
     return is_same and not _is_over(observation, last[1]["seconds"] or 0.0)
 
 
-def _error_without_digits(crash: Exit) -> str:
-    return re.sub(r"\d", "", crash["error"] or "")
+def _signature(crash: Exit) -> str:
+    """Return the signal or the error of a crash without times and IDs, or an empty string if neither is known."""
+    return "killed" if crash["status"] == 128 + signal.SIGKILL else re.sub(r"\d", "", crash["error"] or "")
 
 
 def _bug_at_start(node: str, crashes: t.Sequence[Exit]) -> list[Finding]:

@@ -264,9 +264,12 @@ def _refused(name: str, cluster: Cluster, known: LeadersList | None, nodes: Obse
 def _idle(name: str, observation: Observation, seconds: float, limit: float, queue: LeadersQueue | None) -> Finding:
     evidence = [f"it had no job at any check in the last {_text.format_duration(seconds)}"]
     health, show_log = observation["health"], _machine.log_command(observation)
+    report = observation["self_reports"].get(name)
     waiting = sum(items["waiting"] for items in queue[1]["types"].values()) if queue else None
     if health and health["healthy"] is False:
         evidence.append("it tells the leader that it is unhealthy, probably because of its load")
+    elif counted := report["jobs"] if report else 0:
+        evidence.append(f"it looks busy to the leader, because it counts {_text.pluralize(counted, 'job')}")
     elif waiting == 0:
         remedy = "Find out why the leader creates no work. If that is intended, set `p2p_idle_limit` to 0."
         severity: _catalogue.Severity = "high" if seconds >= EMPTY_QUEUE_FACTOR * limit else "low"

@@ -897,7 +897,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Check the node for MEMORY_KILLS and RIVAL_MANAGER. Frequent crashes become RESTART_LOOP.",
         probes=("journal",),
         first=SHOW_LOG,
-        other_severity="medium after a second crash with the same error, until the orchestrator stays up",
+        other_severity="medium after a second crash of the same kind, until the orchestrator stays up",
     ),
     "HANG_RECOVERED": CatalogueEntry(
         "low",

@@ -166,3 +166,11 @@ def test_the_same_crash_twice_in_a_row_is_more_than_a_note(cluster, ages, first_
     seen = crashing(cluster, test_failover.WORKER, ages, uptime=uptime)
     seen["journal"]["exits"][0]["error"] = first_error
     assert [(item["code"], item["severity"]) for item in _crashes.find("a", seen)] == [("CRASH_RECOVERED", severity)]
+
+
+@pytest.mark.parametrize(("status", "severity"), [(137, "medium"), (1, "low"), (None, "low")])
+def test_two_crashes_without_an_error_are_only_alike_if_both_are_kills(cluster, status, severity):
+    seen = crashing(cluster, test_failover.WORKER, [90, 20], status=status)
+    for crash in seen["journal"]["exits"]:
+        crash["error"] = None
+    assert [item["severity"] for item in _crashes.find("a", seen)] == [severity]

@@ -202,9 +202,13 @@ def test_a_finding_about_the_unmanaged_leader_is_only_resolved_once_it_has_respo
 
 
 @pytest.mark.parametrize("name", [WORKER, MAC])
-def test_an_orchestrator_without_a_manager_for_its_loops_is_reported(cluster, name):
+@pytest.mark.parametrize(
+    ("section", "reason"),
+    [({"error": "LoopManager not initialized"}, "LoopManager not initialized"), ({}, "its start has not finished")],
+)
+def test_an_orchestrator_without_loops_is_reported(cluster, name, section, reason):
     with_report(cluster, name)
-    status = {"background_loops": {"error": "LoopManager not initialized"}}
+    status = {"background_loops": section}
     cluster[WORKER]["self_reports"][name]["loops"] = self_report.loops_of(status)
-    expected = ["stopped background loops: all (LoopManager not initialized)"]
+    expected = [f"stopped background loops: all ({reason})"]
     assert [(finding["node"], finding["evidence"]) for finding in found(cluster)] == [(name, expected)]

@@ -518,3 +518,10 @@ def test_a_queue_that_hangs_on_a_responding_leader_is_named(error, hangs):
     report = self_report.summarize({}, {}, None, queue_error=f"/work/history of mac:8770: {error}")
     (finding,) = _queue.unreadable_queue(MAC, report, None)
     assert finding["code"] == "PROBE_FAILED" and (finding["summary"] == _queue.QUEUE_HANGS) is hangs
+
+
+def test_an_idle_gpu_whose_node_counts_jobs_looks_busy_to_the_leader(cluster):
+    status = {"self": {"selfplay_jobs": 8, "training_jobs": 3}}
+    cluster[WORKER]["self_reports"] = {WORKER: self_report.summarize({}, status, None)}
+    idle_checks(cluster, 2)
+    assert cluster.check(HOUR / 2)[0]["evidence"][1] == "it looks busy to the leader, because it counts 11 jobs"
