@@ -574,6 +574,8 @@ releases:
         pipes or one OOM kill no longer cost other trainings. An orchestrator with
         ``--host`` is probed at that address, and a script such as ``test_p2p_orchestrator.py``
         is not taken for one.
+      - Keeper - a modified or deleted keeper or lock guard is now written again on
+        a connected node too, without a restart.
       - Keeper - an orchestrator that starts slowly, and then listens on an address
         that the keeper does not know, is no longer killed as hung.
       - 'Leaders - every change of leader has the same checks, so an edit of ``preferred_leader``
@@ -666,8 +668,9 @@ releases:
         overlaps its wait for new heartbeats, and a leader that is out of reach costs
         fewer timeouts. The guard and a restarted node no longer wait for the cache
         of RingRift's ``/status``, and a diagnosis ends sooner if the leader is down
-        (``brief_without_leader``). ``cluster_health``, ``node_evidence`` and ``restart_lease``
-        start faster, and no longer log their calls to the node's syslog.
+        (``brief_without_leader``). ``cluster_health``, ``node_evidence``, ``orchestrator_checkout``,
+        ``orchestrator_service`` and ``restart_lease`` start faster, and no longer
+        log their calls to the node's syslog.
       - Updates - ``REVISION_SKEW`` reports an unmanaged leader that still runs the
         old code, with the command that updates and restarts it.
       release_summary: A check now notices work that stands still, crashes and stalls,
