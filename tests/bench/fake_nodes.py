@@ -44,6 +44,17 @@ if built:
     with contextlib.suppress(FileExistsError):
         os.symlink(built, os.path.join(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache"))
 
+# The module that each entry point of a direct call stands for.
+DIRECT = {
+    "_cluster.health_wait": "cluster_health",
+    "_cluster.lease_request": "restart_lease",
+    "_observation.evidence": "node_evidence",
+    "_observation.probe_runner": "node_info",
+    "_release.checkout_request": "orchestrator_checkout",
+    "_service.alive": "orchestrator_alive",
+    "_service.service_request": "orchestrator_service",
+}
+
 
 class Connection(ConnectionBase):
     transport = "recorded"
@@ -60,7 +71,7 @@ class Connection(ConnectionBase):
         known = {"node_info", "run_pause", *(name.partition(" ")[0] for name in said)}
         looked = "paused.json" in cmd
         sent = [name for name in sorted(known) if b"modules." + name.encode() in (in_data or b"")]
-        sent += ["node_info"] if b"ringrift_node._observation" in (in_data or b"") else []
+        sent += [name for entry, name in DIRECT.items() if name in known and f'"{entry}"'.encode() in (in_data or b"")]
         name = "run_pause" if looked else next(iter(sent), "other")
         with open(os.path.join(folder, "log"), "a") as log:
             log.write(f"{host} {name}\\n")
