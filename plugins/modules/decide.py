@@ -95,9 +95,14 @@ asked:
   type: str
   returned: with O(what=leaders) if the leader is unclear
 seconds:
+  description: The window in seconds over which the cluster is evaluated.
+  type: float
+  returned: with O(what=leaders) if the leader is unclear
+stable_for:
   description: For how many seconds there must be only one leader.
   type: float
   returned: with O(what=leaders) if the leader is unclear
+  version_added: 1.5.0
 timeout:
   description: After how many seconds the run stops watching the cluster.
   type: float

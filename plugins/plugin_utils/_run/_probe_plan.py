@@ -202,9 +202,13 @@ def plan_leader_check(
     responding_in_scope = responding.keys() & setup["scope"]
     candidates = [name for name in (*setup["voters"], *setup["scope"]) if name in responding_in_scope]
     cluster = _inputs.read_cluster(text, source, settings)
+    named = {leader for view in responding.values() for leader in view["leaders_seen"]}
+    # RingRift's orchestrator holds no election beside a working leader. A voter that names none is only in a long gap.
+    is_gap = _facts.runs_upstream({}, views) and len(have_led) == 1 and named == set(have_led)
     return {
         "asked": next(iter(candidates), setup["scope"][0]),
         "endpoints": _inputs.endpoints(dict.fromkeys([*setup["voters"], *have_led]), cluster),
         "seconds": seconds,
+        "stable_for": 0.0 if is_gap else seconds,
         "timeout": min(float(settings["p2p_timeout"]), 3 * seconds),
     }

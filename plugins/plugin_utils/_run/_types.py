@@ -25,6 +25,7 @@ class LeaderCheckOptions(t.TypedDict):
     asked: str
     endpoints: dict[str, list[str]]
     seconds: float
+    stable_for: float
     timeout: float
 
 

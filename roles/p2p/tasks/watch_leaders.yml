@@ -16,7 +16,7 @@
     expected: "{{ p2p_begun.voters }}"
     min_connected: 0
     window: "{{ __p2p_leadership_check.seconds }}"
-    stable_for: "{{ __p2p_leadership_check.seconds }}"
+    stable_for: "{{ __p2p_leadership_check.stable_for }}"
     timeout: "{{ __p2p_leadership_check.timeout }}"
   delegate_to: "{{ __p2p_leadership_check.asked | default(inventory_hostname) }}"
   become: true

@@ -483,3 +483,13 @@ def test_a_mac_that_refuses_connections_is_awaited_until_it_has_missed_two_heart
     views = {name: item["observation"]["view"] for name, item in cluster.observed.items()}
     wait = _heartbeat_wait.plan_wait(text, "hosts.yaml", setup, cluster.observed, views, [MAC])
     assert wait["patience"] == (seconds or _heartbeat_wait.SHORT_WAIT_SECONDS)
+
+
+@pytest.mark.parametrize(("named", "is_brief"), [([], True), ([VOTERS[1]], False)], ids=["no leader", "another one"])
+def test_a_voter_that_only_names_no_leader_is_not_watched_like_an_election(cluster, named, is_brief):
+    text = hosts(MAC).encode()
+    setup = _probe_plan.plan_probes(text, "hosts.yaml", healthy.SETTINGS, list(cluster.observed))
+    views = {MAC: cluster.mac, **{name: item["observation"]["view"] for name, item in cluster.observed.items()}}
+    views[VOTERS[0]].update(leader_id=next(iter(named), None), leaders_seen=named)
+    check = _probe_plan.plan_leader_check(text, "hosts.yaml", {**setup, "settings": healthy.SETTINGS}, views)
+    assert check["stable_for"] == (0 if is_brief else check["seconds"])
