@@ -550,6 +550,8 @@ releases:
         it.
       - Containers - a Hetzner, Lambda, Nebius or Vultr node without systemd starts
         its orchestrator from ``/root/onstart.sh`` by default.
+      - Diagnosis - a check uses ``ansible_python_interpreter`` if it is set, instead
+        of always ``/usr/bin/python3``.
       - Diagnosis - a cluster is no longer called healthy if a probe has failed (``PROBE_FAILED``).
         ``LOOP_BLOCKED`` is now detected on RingRift's orchestrator, and on an unmanaged
         leader, whose disk, memory and background loops are checked too.

@@ -68,6 +68,8 @@ bugfixes:
   - >-
     Keeper - a modified or deleted keeper or lock guard is now written again on a connected node too, without a restart.
   - >-
+    Diagnosis - a check uses ``ansible_python_interpreter`` if it is set, instead of always ``/usr/bin/python3``.
+  - >-
     Alerts - a message to Discord only counts as delivered once Discord has saved it.
   - >-
     Diagnosis - a cluster is no longer called healthy if a probe has failed (``PROBE_FAILED``). ``LOOP_BLOCKED`` is now detected on RingRift's

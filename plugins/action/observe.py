@@ -38,7 +38,10 @@ class ActionModule(node_info.ActionModule):
         return super().run(tmp, task_vars)
 
     def _query(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
-        with _direct_call.prepared(self, ENTRY_POINT, arguments) as call:
+        # The keeper gets the interpreter of the check, which must not change because a newer Python was discovered.
+        is_configured = "ansible_python_interpreter" in (task_vars or {})
+        shebang = _direct_call.ANSIBLE_PYTHON if is_configured else _direct_call.SYSTEM_PYTHON
+        with _direct_call.prepared(self, ENTRY_POINT, arguments, shebang) as call:
             return super()._query(call, task_vars)
 
     def options_for(self, task_vars: Variables) -> Arguments:

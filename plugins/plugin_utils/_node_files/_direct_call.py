@@ -23,16 +23,20 @@ from ...module_utils._observation import bootstrap
 from .._base._module_action import ActionResult, Arguments, ModuleAction, Variables
 from . import _packed_code
 
+# Ansible replaces the first with the configured or discovered interpreter, and leaves the second as it is.
+ANSIBLE_PYTHON, SYSTEM_PYTHON = b"#!/usr/bin/python\n", b"#!/usr/bin/python3\n"
 MODULE = "ansible.legacy.ringrift_direct"
-PROGRAM = b"#!/usr/bin/python3\n" + pathlib.Path(bootstrap.__file__).read_bytes()
+PROGRAM = pathlib.Path(bootstrap.__file__).read_bytes()
 
 
 @contextlib.contextmanager
-def prepared(action: ActionBase, entry_point: str, parameters: Arguments) -> t.Iterator[Arguments]:
+def prepared(
+    action: ActionBase, entry_point: str, parameters: Arguments, shebang: bytes = ANSIBLE_PYTHON
+) -> t.Iterator[Arguments]:
     """Make MODULE available to an action, and yield the arguments with which it runs the entry point."""
     # Ansible needs a module file that starts with a shebang, and ansible-test forbids such a file here.
     with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as folder:
-        pathlib.Path(folder, f"{MODULE.rpartition('.')[2]}.py").write_bytes(PROGRAM)
+        pathlib.Path(folder, f"{MODULE.rpartition('.')[2]}.py").write_bytes(shebang + PROGRAM)
         action._shared_loader_obj.module_loader.add_directory(folder)
         yield {"entry_point": entry_point, "code": _packed_code.packed(entry_point), "parameters": dict(parameters)}
 

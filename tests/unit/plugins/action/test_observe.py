@@ -9,6 +9,7 @@ import json
 import pathlib
 import subprocess
 import sys
+import types
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import node_info, observe
@@ -58,3 +59,14 @@ def test_a_node_with_full_disks_can_be_checked(tmp_path: pathlib.Path) -> None:
         check=False,
     )
     assert done.returncode == 0 and json.loads(done.stdout)["observation"]["node_id"] == "a", done.stderr
+
+
+@pytest.mark.parametrize(
+    ("variables", "shebang"),
+    [({}, b"#!/usr/bin/python3"), ({"ansible_python_interpreter": "/opt/conda/bin/python"}, b"#!/usr/bin/python")],
+)
+def test_a_configured_interpreter_gets_the_shebang_that_ansible_replaces(variables, shebang):
+    action, folders = object.__new__(observe.ActionModule), []
+    action._shared_loader_obj = types.SimpleNamespace(module_loader=types.SimpleNamespace(add_directory=folders.append))
+    action._execute_module = lambda **_arguments: next(pathlib.Path(folders[0]).iterdir()).read_bytes()
+    assert action._query({}, variables).splitlines()[0] == shebang
