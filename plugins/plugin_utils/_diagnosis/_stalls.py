@@ -77,7 +77,9 @@ def find(node: str, observation: Observation, settings: Settings) -> list[Findin
 
 def _busy_loop(node: str, observation: Observation) -> list[Finding]:
     """Return a finding if the event loop never rests, for example because one of its tasks does not sleep."""
-    age, computing = _facts.process_age(observation) or 0.0, observation["resources"]["main_thread_seconds"] or 0.0
+    # The CPU time is that of the main process, which may be much older than one that it has forked.
+    age = observation["time"] - (observation["running"]["started_at"] or observation["time"])
+    computing = observation["resources"]["main_thread_seconds"] or 0.0
     if age < BUSY_SECONDS or computing < BUSY_SHARE * age:
         return []
     evidence = f"its main thread has used {100 * computing / age:.0f} % of a core for {_text.format_duration(age)}"

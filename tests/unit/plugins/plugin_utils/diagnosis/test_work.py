@@ -525,3 +525,11 @@ def test_an_idle_gpu_whose_node_counts_jobs_looks_busy_to_the_leader(cluster):
     cluster[WORKER]["self_reports"] = {WORKER: self_report.summarize({}, status, None)}
     idle_checks(cluster, 2)
     assert cluster.check(HOUR / 2)[0]["evidence"][1] == "it looks busy to the leader, because it counts 11 jobs"
+
+
+def test_a_younger_process_does_not_make_an_old_event_loop_look_busy(cluster):
+    seen = cluster[WORKER]
+    seen["running"]["started_at"], seen["processes"][0]["started_at"] = cluster.now - 24 * HOUR, cluster.now - 200
+    seen["resources"]["main_thread_seconds"] = HOUR
+    cluster.check()
+    assert "LOOP_BLOCKED" not in cluster.report["after"]["nodes"][WORKER]["findings"]
