@@ -66,7 +66,7 @@ def unreadable_queue(leader: str | None, report: SelfReport | None, queue: Leade
         finding = _findings.make("PROBE_FAILED", leader, [report["queue_error"]], first=_catalogue.DIAGNOSE)
         if report["status_error"] or "timed out" not in report["queue_error"]:
             return [finding]
-        remedy = f"Check again. If it stays so, search the log on {leader} for `timed out`, and restart the leader."
+        remedy = f"Check again. If it stays so, search the log on {leader} for `timed out`."
         return [{**finding, "summary": QUEUE_HANGS, "remedy": remedy}]
     remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
     evidence = [f"{leader}: {report['queue_error']}"]

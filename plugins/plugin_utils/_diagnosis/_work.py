@@ -31,7 +31,7 @@ UNHEALTHY = "The node tells the leader that it is unhealthy, so the leader sends
 REFUSED = "The leader refuses the node's requests for work until the leader restarts"
 NOTHING_WAITS = "A ready GPU has no job, and no work is waiting"
 LEADERLESS = "The node mostly knows no leader, and only asks for work while it knows one"
-WRONG_LEADER = "The node asks another node than the leader for work"
+WRONG_LEADER = "The node follows the wrong leader, so it gets no work"
 DEAD_TRAINING = "The node asks for no work, because it counts a training that no longer runs"
 NOT_DIALLED = "No node can connect to this one, so it knows no leader and gets no work"
 # A node is reported if it named no leader in all but one of this many checks, with a process that was this old.
