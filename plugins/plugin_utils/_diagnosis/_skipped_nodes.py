@@ -39,6 +39,31 @@ def same_machine(observations: Observations) -> dict[str, Finding]:
     return findings
 
 
+def named_as_other_member(observations: Observations, managed: t.Container[str]) -> dict[str, Finding]:
+    """Return findings for entries whose machine may be that of another managed member, because it has its name.
+
+    A repair would rename that member and restart it without its guard. So the entry is skipped, unless the member was
+    found on another machine, as it is if this one is a clone.
+    """
+    claims = {}
+    for name, observation in observations.items():
+        claimed = reported_node_id(observation) or observation["identity"]["effective"]
+        if claimed and claimed != name and claimed in managed and name in managed:
+            claims[name] = claimed
+    findings = {}
+    for name, claimed in claims.items():
+        if claimed in claims or claimed not in observations:
+            evidence = [f"its node ID is {claimed}, and this run has not found {claimed} on another machine"]
+            remedy = (
+                f"Check the addresses of {name} and {claimed} in the hosts file. Runs only rename the node if they "
+                f"find {claimed} on another machine, so they skip it until then."
+            )
+            finding = _findings.make("NODE_ID_MISMATCH", name, evidence, remedy=remedy)
+            both = _findings.with_node_names(f"{_catalogue.DIAGNOSE} -l NODE", [name, claimed])
+            findings[name] = _findings.requiring_operator(finding, both)
+    return findings
+
+
 def started_elsewhere(observations: Observations) -> dict[str, Finding]:
     """Return findings for nodes whose orchestrator responds but is not among their processes, as in a container."""
     evidence = ["an orchestrator responds on the node, but is not among the node's processes"]

@@ -10,7 +10,7 @@ import typing as t
 from ...module_utils._cluster import view as _cluster_view
 from ...module_utils._cluster.view import StabilityResult, View
 from ...module_utils._observation.schema import Observation, RemoteRevision
-from .._base import _changes
+from .._base import _changes, _providers
 from .._base._settings import Settings
 from .._base._task_results import ConfigResult, ObserveResult
 from .._diagnosis import _config_drift, _gone_machines, _skipped_nodes
@@ -149,6 +149,8 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     members = _inputs.members(cluster)
     is_member = set(members)
     voters = [name for name in cluster["voters"] if name in is_member]
+    managed = {name for name in members if _providers.is_managed(cluster["hosts"][name])}
+    report_only = {**_skipped_nodes.named_as_other_member(observations, managed), **report_only}
     reported_state = _cluster_view.evaluate_cluster(views, members, voters, invalid)
     # Nodes in `p2p_gone` may respond again, but they are not members.
     reached = {name: item for name, item in observations.items() if name in is_member and name not in report_only}

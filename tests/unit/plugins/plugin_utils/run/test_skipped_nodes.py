@@ -12,7 +12,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import hea
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_nodes_with_original_startup
 
 TEXT = healthy.hosts_file(9)
-OWN, OTHER = "nebius-6", "alpha-9"
+OWN, OTHER, VOTER = "nebius-6", "alpha-9", "vultr-1"
 # An address was reassigned, and the entry of the machine that had it is still there.
 TWICE = TEXT + f"  {OTHER}:\n    ssh_host: {healthy.address(6)}\n    ssh_user: root\n"
 
@@ -65,3 +65,43 @@ def test_an_orchestrator_in_its_own_container_is_skipped(observed):
     judgement = judge(observed)
     assert judgement["touched"] == [] and codes(judgement) == {("STARTED_ELSEWHERE", OWN)}
     assert judgement["before"]["problems"] == [] and judgement["before"]["state"]["connected"] == 9
+
+
+def named(item, name, running=True):
+    """Make a node's orchestrator use another node's name."""
+    seen = item["observation"]
+    seen["identity"].update(effective=name, source="/etc/ringrift/node.conf")
+    seen["view"].update(answers=False, peers={}, error=f"responds under the name {name}")
+    seen["health"] = {"node_id": name} if running else None
+    if not running:
+        seen["processes"], seen["running"]["pid"] = [], None
+    return item
+
+
+def mismatch(run_plan, node):
+    (found,) = (item for item in run_plan["before"]["findings"] if item["node"] == node)
+    assert found["code"] == "NODE_ID_MISMATCH"
+    return found
+
+
+@pytest.mark.parametrize("running", [True, False])
+@pytest.mark.parametrize("voter_result", [None, {"unreachable": True, "msg": "timed out"}], ids=["limit", "no SSH"])
+def test_an_entry_that_may_lead_to_an_unchecked_voter_is_not_renamed(observed, voter_result, running):
+    named(healthy.unheard(observed, OWN)[OWN], VOTER, running)
+    observed = {name: item for name, item in {**observed, VOTER: voter_result}.items() if item}
+    run_plan = judge(observed)
+    assert OWN not in run_plan["touched"] and not mismatch(run_plan, OWN)["repairable"]
+    assert mismatch(run_plan, OWN)["first"].endswith(f"diagnose -l {OWN},{VOTER}")
+
+
+def test_entries_with_swapped_addresses_are_not_renamed(observed):
+    named(observed[OWN], VOTER)
+    named(observed[VOTER], OWN)
+    run_plan = judge(observed)
+    assert run_plan["touched"] == [] and mismatch(run_plan, OWN) and mismatch(run_plan, VOTER)
+
+
+@pytest.mark.parametrize("name", [VOTER, "not-a-member"])
+def test_a_clone_is_renamed(observed, name):
+    named(healthy.unheard(observed, OWN)[OWN], name)
+    assert judge(observed)["configure"] == [OWN]
