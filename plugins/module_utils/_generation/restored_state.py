@@ -8,6 +8,7 @@ RingRift's orchestrators adopt the newest hosts file of any node, so no node may
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 import time
@@ -24,6 +25,8 @@ _LEADERSHIP_VARIABLES = ("RINGRIFT_IS_COORDINATOR", "RINGRIFT_RAFT_ENABLED")
 _SETS_COORDINATOR = re.compile(r"""^[^#\n]*\bRINGRIFT_IS_COORDINATOR=["']?(true|1|yes)\b""", re.I | re.M)
 # A node adopts a peer's hosts file if that is more than 60 seconds newer than its own.
 _GOSSIP_SECONDS = 61.0
+# The start of the year 2000 is before the time of any peer's copy.
+_LONG_AGO = 946684800.0
 # The `argument_spec` of a `HostsFileRequest`.
 HOSTS_FILE_OPTIONS = {
     "path": {"type": "path", "required": True},
@@ -82,9 +85,21 @@ def requested_state(request: HostsFileRequest, own: PathState, storage: Storage)
 def make_newer_than(path: str, replaced_at: float) -> None:
     """Make a file win against copies of its predecessor, if a wrong clock dated that in the future. Raises OSError."""
     if replaced_at > time.time():
-        modified = replaced_at + _GOSSIP_SECONDS
-        with files.open_folder(os.path.dirname(path)) as folder:
-            os.utime(os.path.basename(path), (modified, modified), dir_fd=folder.descriptor, follow_symlinks=False)
+        _set_modified(path, replaced_at + _GOSSIP_SECONDS)
+
+
+def backdate_hosts_file(restored_paths: t.Iterable[str]) -> None:
+    """Make a restored hosts file lose against the copies of other nodes, so that gossip does not spread it."""
+    for path in restored_paths:
+        # The files are already restored, so an error must not keep the orchestrator from starting.
+        with contextlib.suppress(OSError):
+            if path.endswith(_HOSTS_FILE_SUFFIX):
+                _set_modified(path, _LONG_AGO)
+
+
+def _set_modified(path: str, modified: float) -> None:
+    with files.open_folder(os.path.dirname(path)) as folder:
+        os.utime(os.path.basename(path), (modified, modified), dir_fd=folder.descriptor, follow_symlinks=False)
 
 
 def _text(state: PathState, storage: Storage) -> str | None:

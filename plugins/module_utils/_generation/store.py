@@ -146,7 +146,12 @@ class Store:
 
     def absent(self, check: bool = False) -> GenerationResult:
         """Restore the original files, as they were before the first generation."""
-        return self._apply_transition(check, history.plan_rollback_to_origin)
+        result = self._apply_transition(check, history.plan_rollback_to_origin)
+        if not check:
+            restored_state.backdate_hosts_file(
+                item["path"] for item in result["files"] if item["action"] != "unchanged"
+            )
+        return result
 
     def forward(self, check: bool = False) -> GenerationResult:
         """Reapply what the last rollback undid, for example because the restored files do not work."""

@@ -84,3 +84,11 @@ def test_a_node_knows_that_its_last_run_has_withdrawn_its_files(store, hosts):
     assert store.rolled_back(check=True)["reverted_run"] == "r2"
     store.rolled_back(run="r1")
     assert "reverted_run" not in store.rolled_back(check=True)
+
+
+def test_the_original_hosts_file_returns_too_old_for_gossip_to_spread_it(store, hosts):
+    store.present([{"path": str(hosts), "content": NEW}])
+    written = hosts.stat().st_mtime
+    assert store.absent(check=True)["changed"] and hosts.stat().st_mtime == written
+    store.absent()
+    assert hosts.read_text() == OLD and 0 < hosts.stat().st_mtime < written - 86400
