@@ -34,7 +34,7 @@ def cases(healthy, text):
     for name in reachable:
         peers = observed[name]["observation"]["view"]["peers"]
         for peer in lost.intersection(peers):
-            peers[peer] = {"moved": False, "silent": True, "quiet_for": None}
+            peers[peer] = {"moved": False, "silent": True, "quiet_for": None, "claims_lead": False}
     yield "90 % unreachable", observed
     for name in reachable[5:]:
         healthy.down({name: observed[name]}, name)

@@ -130,6 +130,7 @@ class ObserverWatch:
         self.silent: set[str] = set()
         # This maps each peer that the observer has not timed out yet to the seconds since its last heartbeat.
         self.quiet_for: dict[str, float] = {}
+        self._leading_peers: set[str] = set()
         self.group = group or WatchGroup()
         self._heartbeats = HeartbeatTracker()
         self._first_sample_time: float | None = None
@@ -182,6 +183,7 @@ class ObserverWatch:
             if heartbeat <= now + MAX_CLOCK_SKEW
         }
         self.quiet_for = {name: quiet for name, quiet in quiet_for.items() if quiet <= timeouts.get(name, -1.0)}
+        self._leading_peers = set(sample["leading_peers"])
         leaders_quiet_for = [quiet_for.get(name, 0.0) for name in sample["leading_peers"]]
         are_leaders_silent = min(leaders_quiet_for, default=0.0) > RECENT_HEARTBEAT_SECONDS
         self._has_lost_leader = are_leaders_silent and sample["role"] != "leader"
@@ -232,7 +234,12 @@ class ObserverWatch:
             else {*self._heartbeats.last_heartbeats, *self.silent}
         )
         return {
-            name: {"moved": name in self.moved, "silent": name in self.silent, "quiet_for": self.quiet_for.get(name)}
+            name: {
+                "moved": name in self.moved,
+                "silent": name in self.silent,
+                "quiet_for": self.quiet_for.get(name),
+                "claims_lead": name in self._leading_peers,
+            }
             for name in reported
         }
 

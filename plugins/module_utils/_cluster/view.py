@@ -87,6 +87,8 @@ class PeerStatus(t.TypedDict):
     silent: bool
     # Seconds since its last heartbeat. None if the observer has declared it dead, or does not report its timeout.
     quiet_for: float | None
+    # Whether it called itself leader in its last heartbeat. Only a check reports that.
+    claims_lead: bool
 
 
 class View(NodeFacts):
@@ -278,7 +280,12 @@ def _peer_timeouts(status: t.Mapping[str, t.Any]) -> dict[str, float]:
 
 def _leading_peers(status: t.Mapping[str, t.Any]) -> list[str]:
     records = {**as_mapping(status.get("all_peers")), **as_mapping(status.get("peers"))}
-    return [str(name) for name, record in records.items() if as_mapping(record).get("role") == "leader"]
+    # If RingRift's orchestrator follows another node, it stores the peer's role as `follower`, but keeps `leader_id`.
+    return [
+        str(name)
+        for name, record in records.items()
+        if as_mapping(record).get("role") == "leader" or as_mapping(record).get("leader_id") == name
+    ]
 
 
 def reduce_sample(sample: RawSample | Sample) -> Sample:
@@ -334,7 +341,7 @@ def _peers(samples: t.Iterable[Sample | None]) -> dict[str, PeerStatus]:
         if sample and sample["answers"]:
             heartbeats.add(sample)
     return {
-        peer: {"moved": peer in heartbeats.moved, "silent": False, "quiet_for": None}
+        peer: {"moved": peer in heartbeats.moved, "silent": False, "quiet_for": None, "claims_lead": False}
         for peer in heartbeats.last_heartbeats
     }
 
@@ -617,7 +624,7 @@ class ClusterMonitor:
         for name, view in views.items():
             sample, peers = self._rounds[-1][1][name], dict(view["peers"])
             recent = recent_peers(sample, limit) - unresponsive
-            peers.update(dict.fromkeys(recent, PeerStatus(moved=True, silent=False, quiet_for=None)))
+            peers.update(dict.fromkeys(recent, PeerStatus(moved=True, silent=False, quiet_for=None, claims_lead=False)))
             leaders = recent.intersection(sample["leading_peers"])
             result[name] = view.copy()
             result[name]["peers"] = peers

@@ -90,7 +90,7 @@ def _stalled_leader(name: str, seconds: float, standby: str | None, cluster: Clu
 def _second_leaders(leader: str, cluster: Cluster, observations: Observations) -> list[Finding]:
     """Return a finding for each unmanaged node that leads although `leader` should."""
     views, findings = _presence.responding_views(observations), []
-    for name in sorted(_presence.reported_leaders(views) - {leader}):
+    for name in sorted({*_presence.reported_leaders(views), *_presence.self_declared_leaders(views)} - {leader}):
         if (
             _providers.is_managed(cluster["hosts"].get(name))
             or _presence.presence_of(name, views) not in _presence.MAY_LEAD

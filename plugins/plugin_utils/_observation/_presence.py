@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import collections
 import enum
 import typing as t
 
@@ -57,6 +58,19 @@ def presence_of(name: str, views: t.Sequence[tuple[str, View]]) -> Presence:
 def reported_leaders(views: t.Sequence[tuple[str, View]]) -> set[str]:
     """Return the nodes that any node reported as leader during the check."""
     return {name for _observer, view in views for name in (view["leader_id"], *view["leaders_seen"]) if name}
+
+
+def self_declared_leaders(views: t.Sequence[tuple[str, View]]) -> set[str]:
+    """Return the nodes that can't be queried, but call themselves leader in the heartbeats that most nodes receive.
+
+    While another node leads, no node reports them as its leader, so this is the only sign.
+    """
+    votes: collections.Counter[str] = collections.Counter()
+    for _observer, view in views:
+        for name, peer in view["peers"].items():
+            if peer["moved"]:
+                votes[name] += 1 if peer["claims_lead"] else -1
+    return {name for name, count in votes.items() if count > 0} - {observer for observer, _view in views}
 
 
 def stalled_for(name: str, observations: t.Mapping[str, Observation]) -> float | None:

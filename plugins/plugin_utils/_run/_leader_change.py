@@ -74,17 +74,22 @@ def changes_preference(preferred: str | None, observations: Observations) -> boo
 def current_leaders(observations: Observations, cluster: Cluster, requested: str | None) -> frozenset[str]:
     """Return the nodes that lead, or are about to, for any reason other than Raft.
 
-    A node that only shows in heartbeats counts if it is reported as leader. An unmanaged one also counts if it is
-    preferred or `requested`, because nothing more can be known about it. The same applies to a stalled node.
+    A node that only shows in heartbeats counts if it or another node reports it as leader. Otherwise, an unmanaged one
+    counts if the nodes' hosts files prefer it, or if it is preferred or `requested` while no managed node leads. A
+    stalled node that is reported, preferred or requested counts too.
     """
     views = _presence.responding_views(observations)
     responding = {name: observation for name, observation in observations.items() if _facts.responds(observation)}
     leaders = {name for name, observation in responding.items() if _leader_succession.claims_lead(observation)}
-    preferred = filter(None, (requested, cluster["preferred_leader"], preferred_by_nodes(observations)))
+    established = preferred_by_nodes(observations)
+    reported = _presence.reported_leaders(views) | _presence.self_declared_leaders(views)
+    preferred = filter(None, (requested, cluster["preferred_leader"], established))
     unmanaged = {name for name in preferred if not _providers.is_managed(cluster["hosts"].get(name))}
-    for name in (_presence.reported_leaders(views) | unmanaged) - responding.keys():
-        is_stalled = _presence.stalled_for(name, observations) is not None
-        if is_stalled or _presence.presence_of(name, views) in _presence.MAY_LEAD:
+    unproven = unmanaged - reported - {established} if leaders else set()
+    for name in (reported | unmanaged) - responding.keys():
+        presence = _presence.presence_of(name, views)
+        may_lead = presence is Presence.LEADS or (presence is Presence.HEARTBEAT_ONLY and name not in unproven)
+        if may_lead or _presence.stalled_for(name, observations) is not None:
             leaders.add(name)
     return frozenset(leaders)
 
@@ -154,13 +159,17 @@ def _why_not_leading(leader: str, obstacles: Obstacles, cluster: Cluster, observ
         return _for_obstacle(leader, obstacles, "{}. Change that, or choose another node.")
     if host and host["provider"] not in _providers.UNMANAGED:
         return Refusal(f"it is not a member of the cluster ({host['excluded_reason']}). Choose another node.")
-    if _presence.presence_of(leader, _presence.responding_views(observations)) is Presence.SILENT:
+    presence = _presence.presence_of(leader, _presence.responding_views(observations))
+    if presence is Presence.SILENT:
         if not host:
             return Refusal(f"it is not in {cluster['source']}, and no node receives its heartbeats. Check the name.")
         return Refusal(
             "it does not respond, and no node receives its heartbeats. Start its orchestrator, then run again."
         )
-    reason = "it runs as a follower, and runs cannot configure it."
+    role = (
+        "its heartbeats do not show that it leads" if presence is Presence.HEARTBEAT_ONLY else "it runs as a follower"
+    )
+    reason = f"{role}, and runs cannot configure it."
     if not _mac_commands.is_mac(leader, cluster):
         return Refusal(f"{reason} Set it as `preferred_leader` in its own hosts file and restart it, then run again.")
     command = _mac_commands.set_leader(leader, leader, cluster, observations)

@@ -100,8 +100,8 @@ def test_a_brief_watch_ends_without_new_heartbeats_and_reports_their_ages():
     watch = watch_after_two_samples("b", {"b": 4, "c": 70}, brief=True)
     assert watch.finished()
     assert watch.peers() == {
-        "b": {"moved": False, "silent": False, "quiet_for": 5.0},
-        "c": {"moved": False, "silent": False, "quiet_for": 71.0},
+        "b": {"moved": False, "silent": False, "quiet_for": 5.0, "claims_lead": False},
+        "c": {"moved": False, "silent": False, "quiet_for": 71.0, "claims_lead": False},
     }
 
 
@@ -173,3 +173,11 @@ def test_a_hung_node_is_probed_twice_even_if_another_node_reports_it_as_silent(m
     with socket.create_server(("127.0.0.1", 0)) as hung:
         seen = probe.sample_view(f"127.0.0.1:{hung.getsockname()[1]}", watch).view
     assert (seen["failures"], seen["samples"]) == (2, 2)
+
+
+@pytest.mark.parametrize(("its_leader", "claims_lead"), [("c", True), ("b", False)])
+def test_a_second_leader_shows_although_the_observer_has_stored_it_as_a_follower(its_leader, claims_lead):
+    watch = probe.ObserverWatch("a", ["a", "c"], 180.0)
+    peers = {"c": {"last_heartbeat": 999.0, "role": "follower", "leader_id": its_leader}}
+    watch.add(view.reduce_sample({"time": 0.0, "clock": 1000.0, "status": {"leader_id": "b", "peers": peers}}))
+    assert watch.peers()["c"]["claims_lead"] is claims_lead

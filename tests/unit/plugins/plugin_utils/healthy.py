@@ -66,7 +66,11 @@ def view(name: str, members: list[str], leader: str) -> dict:
         "version": "1",
         "lag_ms": 1.0,
         "uptime_seconds": 4000.0,
-        "peers": {peer: {"moved": True, "silent": False, "quiet_for": None} for peer in members if peer != name},
+        "peers": {
+            peer: {"moved": True, "silent": False, "quiet_for": None, "claims_lead": False}
+            for peer in members
+            if peer != name
+        },
     }
 
 
@@ -77,7 +81,7 @@ def unheard(observed: dict[str, dict], *names: str) -> dict[str, dict]:
         if view:
             view["peers"].update(
                 {
-                    name: {"moved": False, "silent": True, "quiet_for": None}
+                    name: {"moved": False, "silent": True, "quiet_for": None, "claims_lead": False}
                     for name in names
                     if name != view["observer"]
                 }

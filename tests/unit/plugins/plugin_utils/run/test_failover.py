@@ -524,3 +524,29 @@ def test_a_voter_that_only_names_no_leader_is_not_watched_like_an_election(clust
 def test_the_report_shows_the_whole_command_that_switches_the_macs_healers_off(cluster):
     page = html.unescape(_page.as_html(report_of(cluster.judge())))
     assert _mac_commands.set_variables(_original_command.HEALER_SWITCHES, "0") in page
+
+
+def behind_router(cluster, claims_lead):
+    """Let a managed node lead, while the Mac only shows in heartbeats."""
+    for seen in cluster.taken_over_by(NEW).spread(NEW).all():
+        seen["others"] = {MAC: None}
+        seen["view"]["peers"][MAC]["claims_lead"] = claims_lead
+    # One node still has an old record.
+    cluster[WORKER]["view"]["peers"][MAC]["claims_lead"] = not claims_lead
+    return cluster
+
+
+@pytest.mark.parametrize("by_edit", [False, True])
+@pytest.mark.parametrize("leads", [False, True])
+def test_a_mac_that_cannot_be_queried_only_replaces_the_leader_if_it_claims_the_lead(cluster, leads, by_edit):
+    behind_router(cluster, leads)
+    run_plan = cluster.judge(MAC) if by_edit else cluster.judge(NEW, leader=MAC)
+    assert run_plan["waves"] == [[NEW]] * leads
+    if not leads:
+        assert "its heartbeats do not show that it leads" in run_plan["refusals"][0]
+        assert f"preferred_leader: {MAC}/" in run_plan["required_step"][1]
+
+
+@pytest.mark.parametrize("leads", [False, True])
+def test_a_second_leader_that_no_node_follows_is_reported(cluster, leads):
+    assert nodes_with(behind_router(cluster, leads).judge(NEW), "LEADER_UNMANAGED") == ({MAC} if leads else set())
