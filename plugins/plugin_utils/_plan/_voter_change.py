@@ -13,6 +13,7 @@ from __future__ import annotations
 import collections
 import typing as t
 
+from ...module_utils._cluster import guard
 from ...module_utils._cluster import view as _view
 from ...module_utils._cluster.view import ClusterState
 from ...module_utils._observation.schema import Observation
@@ -20,7 +21,7 @@ from .._base import _text
 from .._hosts_file import _file_findings
 from .._hosts_file._types import Cluster
 from .._node_files._original_startup import VOTERS_VARIABLE
-from .._observation._facts import Observations, Views, process_age
+from .._observation._facts import UPSTREAM_MIN_VOTERS, Observations, Views, process_age
 
 NodeNames = t.Sequence[str]
 # With fewer voters in its hosts file, an embedded voter ignores the file, and fails at its next start.
@@ -77,14 +78,17 @@ def requested_change(cluster: Cluster, views: Views, observations: Observations)
 
 def refusals(
     change: VoterChange,
-    members: t.Collection[str],
+    managed: t.Collection[str],
     scope: t.Collection[str],
     reachable: t.Collection[str],
     is_embedded: bool = False,
 ) -> list[str]:
-    """Return why a run may not make the change, one sentence each. `reachable` are the nodes that SSH reaches."""
+    """Return why a run may not make the change, one sentence each.
+
+    `managed` are the members that runs configure, and `reachable` the nodes that SSH reaches.
+    """
     description = f"the hosts file changes the voters from {', '.join(change.former)} to {', '.join(change.desired)}"
-    involved = [name for name in dict.fromkeys([*change.former, *change.desired]) if name in members]
+    involved = [name for name in dict.fromkeys([*change.former, *change.desired]) if name in managed]
     excluded = [name for name in involved if name not in scope]
     if len(excluded) == len(involved):
         # The run touches no voter.
@@ -114,6 +118,23 @@ def refusals(
             "Change fewer voters at a time"
         )
     return reasons
+
+
+def blocked_restarts(change: VoterChange, running: t.Iterable[str], available: t.Collection[str]) -> list[str]:
+    """Return why the guard would refuse to restart RingRift's `running` voters, even if all `available` ones are up."""
+    lists = (change.former, change.desired)
+    blocked = [
+        name
+        for name in running
+        if name in (*change.former, *change.desired)
+        and not guard.has_enough_voters(name, available, lists, UPSTREAM_MIN_VOTERS)
+    ]
+    reason = (
+        f"p2p_gone changes the voters to {', '.join(change.desired)}, but too few others would be up while "
+        f"{_text.join_names(blocked)} restart for that. Give the entry of the lost voter the address of a new machine "
+        "instead, and run without p2p_gone"
+    )
+    return [reason] if blocked else []
 
 
 def replacements(

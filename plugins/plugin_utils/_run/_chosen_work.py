@@ -10,7 +10,7 @@ import typing as t
 from ...module_utils._generation.restored_state import HostsFileRequest
 from .._base import _changes
 from .._base._task_results import ConfigResult
-from .._diagnosis._types import Diagnosis, summarize
+from .._diagnosis._types import Diagnosis
 from .._node_files import _cluster_secrets
 from .._observation import _facts
 from .._report._run_types import LeaderPart
@@ -51,7 +51,8 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
         skipped = {**waiting, **_unrepairable(survey, desired, diagnosis)}
         work, skipped, refusals = _safe_repairs(survey, desired, diagnosis, skipped)
     # A node that restarts anyway gets up-to-date files.
-    outdated = [name for name in work.restart if desired.nodes[name].files_are_current]
+    without_seeds = _work_limits.without_seeds(work.restart, desired.nodes)
+    outdated = [name for name in work.restart if desired.nodes[name].files_are_current and name not in without_seeds]
     work = work._replace(configure=sorted({*work.configure, *outdated}))
     work, unprotectable = _with_protection(survey, desired, diagnosis, work, skipped)
     if survey.is_leader_edited and survey.leaders and desired.successor in work.restart:
@@ -129,6 +130,7 @@ def _unrepairable(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis)
     return {
         **{name: reasons for name, reasons in refused.items() if name in to_change or name not in healthy},
         **{name: reasons for name, reasons in blocked.items() if name in to_change or name not in connected},
+        **_work_limits.without_seeds(to_change, nodes),
         **_work_limits.skipped_voters(to_change, survey),
     }
 
@@ -170,19 +172,24 @@ def _effects(survey: Survey, desired: DesiredCluster, work: WorkPlan) -> _leader
 def _with_protection(
     survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis, work: WorkPlan, skipped: SkippedNodes
 ) -> tuple[WorkPlan, SkippedNodes]:
-    """Add the healthy nodes that get the keeper without a restart. Also return why others can't."""
+    """Add the connected nodes that get the keeper without a restart. Also return why others can't."""
     nodes, requested = desired.nodes, survey.settings["p2p_protect"]
-    available = nodes.keys() - {*skipped, *work.touched}
+    restarting = {*work.restart, *diagnosis["work"]["restart"]}
+    # A node that needs new files only gets the keeper with them, in a run that repairs it.
+    unrepaired = set(diagnosis["work"]["configure"]).difference(work.configure)
+    available = (nodes.keys() & diagnosis["state"]["connected_ids"]) - {*skipped, *restarting, *unrepaired}
     candidates = {
         name: nodes[name].rewritten(desired.plan["nodes"][name])
-        for name in _protect.healthy_nodes(survey.scope, summarize(diagnosis))
+        for name in survey.scope
         if name in available and _protect.needs_protection(nodes[name], diagnosis["nodes"][name]["findings"], requested)
     }
-    unleased = _work_limits.skipped_voters(candidates, survey)
-    work, unprotectable = _protect.with_protection(
-        work, {n: node for n, node in candidates.items() if n not in unleased}
+    blocked = {**_work_limits.without_seeds(candidates, nodes), **_work_limits.skipped_voters(candidates, survey)}
+    with_keepers, unprotectable = _protect.with_protection(
+        work, {name: node for name, node in candidates.items() if name not in blocked}
     )
-    return work, {**unleased, **unprotectable}
+    # A node with other work is not skipped. Its finding UNPROTECTED remains.
+    skipped, has_other_work = {**blocked, **unprotectable}, set(work.touched)
+    return with_keepers, {name: reasons for name, reasons in skipped.items() if name not in has_other_work}
 
 
 def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> ChosenWork:

@@ -9,7 +9,6 @@ import typing as t
 
 from .._base._settings import Settings
 from .._diagnosis._types import summarize
-from .._plan import _voter_change
 from .._report._run_types import RunPlan
 from . import _chosen_work, _comparison, _early_start, _leader_change, _protect, _run_plan, _tags, _work_limits
 from ._desired_cluster import desired_cluster
@@ -58,10 +57,7 @@ def _selected_nodes(
 def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> RunPlan:
     """Run the steps of an evaluation in order. Raises RunError."""
     desired = desired_cluster(facts, settings_of, find_release)
-    change, refusals = desired.voter_change, []
-    if change:
-        refusals = _voter_change.refusals(change, facts.members, facts.scope, facts.changeable, not facts.runs_upstream)
-    refusals += facts.refusals
+    refusals = _work_limits.voter_refusals(desired.voter_change, facts) + facts.refusals
     diagnosis = _comparison.diagnose(facts, desired, refusals)
     chosen = (_chosen_work.for_rollback if facts.is_rollback else _chosen_work.for_repair)(facts, desired, diagnosis)
     run_plan = _run_plan.build(facts, desired, chosen)

@@ -15,6 +15,7 @@ import typing as t
 
 from ...module_utils._cluster import view as _cluster_view
 from ...module_utils._observation.schema import Observation
+from .._base import _providers
 from .._base._settings import Settings
 from .._base._task_results import ObserveResult
 from .._diagnosis import _gone_machines, _voters
@@ -70,12 +71,15 @@ def plan_recovery(
     ]
     former = list(dict.fromkeys([*cluster["voters"], *(name for names in voter_lists for name in names)]))
     lost = [name for name in former if name not in survivors]
-    errors = _validate_survivors(survivors, former, observed, observations)
+    # No run checks an unmanaged voter, so only its heartbeats show that it has survived.
+    unmanaged = [name for name in former if name in hosts and hosts[name]["provider"] in _providers.UNMANAGED]
+    alive = [name for name in unmanaged if any(has_heartbeat(view, name) for view in views.values())]
+    errors = _validate_survivors(survivors, former, observed, [*observations, *alive], unmanaged)
     if errors:
         raise _inputs.RunError("\n".join([REFUSAL_HEADING, *errors]))
 
     errors = [f"p2p_gone: {name} is not a host in {source}" for name in settings["p2p_gone"] if name not in hosts]
-    outside = [name for name in former if name in hosts and hosts[name]["belongs"] and name not in scope]
+    outside = [name for name in former if _providers.is_managed(hosts.get(name)) and name not in scope]
     if outside:
         errors.append(f"{', '.join(outside)} must be checked too: run again without --limit")
     if all(2 * len(set(names) & set(survivors)) > len(set(names)) for names in voter_lists):
@@ -124,7 +128,7 @@ def with_new_voters(run_plan: RunPlan, recovery: Recovery) -> RunPlan:
         "edits": edits,
         "waves": sorted(run_plan["waves"], key=lambda wave: (survivors.isdisjoint(wave), voters.isdisjoint(wave))),
         "listed": recovery.listed,
-        "listed_voters": run_plan["voters"],
+        "listed_voters": run_plan["voters"] if voters <= set(run_plan["leased"]) else [],
         "recovering": True,
         "act": True,
     }
@@ -137,10 +141,11 @@ def _validate_survivors(
     survivors: t.Sequence[str],
     former: t.Sequence[str],
     observed: t.Mapping[str, ObserveResult],
-    observations: t.Mapping[str, Observation],
+    alive: t.Container[str],
+    unmanaged: t.Container[str],
 ) -> list[str]:
     """Return the validation errors of `p2p_survivors`, each with the names that would be valid."""
-    reachable = [name for name in former if name in observations]
+    reachable = [name for name in former if name in alive]
     valid_names = f"reachable voters: {', '.join(reachable) or 'none'}"
     if not survivors:
         lost = [name for name in former if name not in reachable]
@@ -152,9 +157,12 @@ def _validate_survivors(
             close = difflib.get_close_matches(name, reachable or former, 1)
             suggestion = f"; did you mean {close[0]}?" if close else ""
             errors.append(f"p2p_survivors: {name} is not a voter{suggestion} ({valid_names})")
-        elif name not in observations:
+        elif name not in alive:
             reason = _inputs.observation_failure(observed.get(name) or {}).message
+            reason = "no node receives its heartbeats" if name in unmanaged else reason
             errors.append(f"p2p_survivors: {name} can't be reached ({reason}); {valid_names}")
+    if not errors and all(name in unmanaged for name in survivors):
+        errors.append(f"p2p_survivors: at least one survivor must be a node that runs manage; {valid_names}")
     return errors
 
 
@@ -212,9 +220,9 @@ def _new_voters(
     }
     state = _cluster_view.evaluate_cluster(views, hosts, cluster["voters"])
     missing = max(MINIMUM_VOTERS, len(survivors) | 1) - len(survivors)
-    return [
-        member for member, _reason in _voter_change.replacements(cluster, state, candidates, lost[:missing]).values()
-    ]
+    # A list of two voters has fewer lost ones than places to fill.
+    places = [*lost, *(f"new voter {number}" for number in range(missing))][:missing]
+    return [member for member, _reason in _voter_change.replacements(cluster, state, candidates, places).values()]
 
 
 def _hosts_file_edits(
@@ -246,6 +254,9 @@ def _summary(survivors: t.Sequence[str], added: t.Sequence[str], lost: t.Sequenc
     """Return what the operator should know before the new voter list takes effect."""
     lines = []
     for name in survivors:
+        if name not in views:
+            lines.append(f"survivor  {name}: not managed; restart its orchestrator with the new hosts file afterwards")
+            continue
         view = views[name]
         if not (view and view["answers"]):
             lines.append(f"survivor  {name}: not running; its election state is on its disk")

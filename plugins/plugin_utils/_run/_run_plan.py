@@ -97,7 +97,8 @@ def _voters_part(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
         "leased": leased,
         "former_voters": former,
         "newly_listed": change.new if change else [],
-        "listed_voters": list(cluster["voters"]) if change else [],
+        # An unmanaged voter keeps its list until the operator restarts it, so the run can't wait for that.
+        "listed_voters": list(cluster["voters"]) if change and set(survey.voters) <= set(leased) else [],
         "endpoints": _inputs.endpoints([*cluster["voters"], *former], cluster),
         "asked": next((name for name in candidates if name in survey.observations), None),
         "leader_outside_limit": not state["leader_agreed"] and not set(leased) <= set(survey.scope),

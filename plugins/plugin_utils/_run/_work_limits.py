@@ -1,14 +1,17 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What limits the work of repairs and rollbacks alike: jobs, leases, and the effects on leadership. Pure."""
+"""What limits the work of a run: jobs, leases, seeds, and the effects on voters and leadership. Pure."""
 
 from __future__ import annotations
 
 import typing as t
 
+from .._base import _providers
 from .._diagnosis import _unmanaged_leader
 from .._findings import _catalogue
+from .._observation import _facts
+from .._plan import _voter_change
 from . import _leader_change, _node_work, _protect
 from ._node_work import Nodes, SkippedNodes
 from ._survey import Survey
@@ -41,6 +44,27 @@ def skipped_voters(names: t.Container[str], survey: Survey) -> SkippedNodes:
         f"SSH reaches {reachable} of {len(voters)} voters, and voters are only changed if it reaches a quorum of them"
     )
     return {name: [reason] for name in voters if name in names}
+
+
+def without_seeds(names: t.Iterable[str], nodes: Nodes) -> SkippedNodes:
+    """Return why the nodes among `names` are skipped whose new files would have too few seeds."""
+    refusals = {name: nodes[name].plan["seeds_refused"] for name in names if name in nodes}
+    return {name: [f"it would get too few seeds (SEEDS_REFUSED): {text}"] for name, text in refusals.items() if text}
+
+
+def voter_refusals(change: _voter_change.VoterChange | None, survey: Survey) -> list[str]:
+    """Return why the run must not change the voters."""
+    if change is None:
+        return []
+    hosts, changeable = survey.cluster["hosts"], survey.changeable
+    managed = {name for name in survey.members if _providers.is_managed(hosts[name])}
+    reasons = _voter_change.refusals(change, managed, survey.scope, changeable, not survey.runs_upstream)
+    # If the operator has edited the list, the run still starts the voters that are down, which needs no guard.
+    if reasons or survey.inputs.final or not (survey.runs_upstream and survey.settings["p2p_gone"]):
+        return reasons
+    running = [name for name, observation in changeable.items() if _facts.orchestrator_processes(observation)]
+    responding = [name for name, view in survey.views.items() if view and view["answers"]]
+    return _voter_change.blocked_restarts(change, running, {*changeable, *responding})
 
 
 def leader_refusals(

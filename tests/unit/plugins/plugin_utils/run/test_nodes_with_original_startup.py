@@ -336,3 +336,39 @@ def test_the_copy_on_new_workers_is_never_offered_as_the_clusters_hosts_file(obs
     findings = healthy.judge(TEXT, workers, scope, given=given, outside=outside, saved=saved)["before"]["findings"]
     commands = [item["first"] for item in findings if item["code"] == "HOSTS_FILE_OLDER"]
     assert commands == ["ansible-playbook ringrift.p2p.diagnose"] * have_joined
+
+
+def with_voters(text, voters):
+    observed = untouched(text)
+    for item in observed.values():
+        item["observation"]["view"]["voter_node_ids"] = voters
+    return observed
+
+
+@pytest.mark.parametrize(("count", "can_retire"), [(3, False), (4, True)])
+def test_a_voter_is_only_retired_if_the_guard_can_let_the_others_restart(count, can_retire):
+    text = healthy.hosts_file(9, voters=count)
+    observed = healthy.unheard(with_voters(text, [LEADER, VOTER, "nebius-2", "lambda-3"][:count]), VOTER)
+    del observed[VOTER]
+    given = healthy.given_with(orchestrator_cluster_token="", orchestrator_election_password="")
+    run_plan = healthy.judge(text, list(observed), observed, given=given, settings={"p2p_gone": [VOTER]})
+    assert bool(run_plan["waves"]) == (VOTER in run_plan["edits"]) == can_retire
+    assert ("the address of a new machine" in str(run_plan.get("refusals"))) != can_retire
+
+
+def test_a_run_does_not_wait_for_a_mac_to_use_the_new_voters():
+    text = healthy.hosts_file(9, voters=4) + "  mac-studio:\n    ssh_host: 192.0.2.90\n    p2p_voter: true\n"
+    observed = with_voters(text, [LEADER, VOTER, "nebius-2", "lambda-3"])
+    mac = observed.pop("mac-studio")["observation"]["view"]
+    run_plan = judge(observed, text, {"mac-studio": mac})
+    assert run_plan["newly_listed"] == ["mac-studio"] and run_plan["waves"] and run_plan["listed_voters"] == []
+
+
+def test_a_mac_among_the_voters_does_not_block_a_change_of_voters():
+    former = [LEADER, VOTER, "nebius-2", "lambda-3", "mac-studio"]
+    text = healthy.hosts_file(9, voters=4) + "  mac-studio:\n    ssh_host: 192.0.2.90\n    p2p_voter: true\n"
+    observed = with_voters(text, former)
+    mac = observed.pop("mac-studio")["observation"]["view"]
+    run_plan = judge(observed, text.removesuffix("    p2p_voter: true\n"), {"mac-studio": mac})
+    assert not run_plan.get("refusals") and run_plan["former_voters"] == sorted(former)
+    assert sorted(run_plan["waves"]) == [[name] for name in sorted(former[:4])]

@@ -270,3 +270,19 @@ def test_a_modified_program_is_written_again_without_a_restart(protected, path, 
     seen["written"]["files"] = {path: "written"}
     run_plan = judge(protected)
     assert run_plan["configure"] == [own.WORKER] * is_rewritten and not run_plan["waves"]
+
+
+def test_a_node_that_is_repaired_without_a_restart_is_protected_in_the_same_run(observed):
+    seen = observed[own.WORKER]["observation"]
+    seen["rivals"] = [{"kind": "cron", "name": "watchdog", "location": "/etc/cron.d/w", "active": False, "held": True}]
+    run_plan = judge(observed, {"p2p_protect": True})
+    work = run_plan["nodes"][own.WORKER]
+    assert run_plan["waves"] == [] and run_plan["left_paused"] == [own.WORKER] and work["protect"]
+
+
+@pytest.mark.parametrize("settings", [PROTECT_ONLY, {"p2p_force_restart": True}])
+def test_no_node_gets_a_seed_list_that_was_refused(observed, settings):
+    text = own.TEXT.replace("    ssh_user: root\n", "    ssh_user: root\n    is_ephemeral: true\n")
+    run_plan = judge(observed, settings, text=text)
+    assert findings(run_plan, "SEEDS_REFUSED") and run_plan["configure"] == [] and run_plan["waves"] == []
+    assert "SEEDS_REFUSED" in run_plan["refused"][own.WORKER][0]

@@ -124,3 +124,27 @@ def test_an_interrupted_recovery_can_be_repeated(observed):
         observed[name]["observation"]["view"]["voter_node_ids"] = VOTERS
     again = recover(observed, first.content.decode(), unseen=[], p2p_survivors=[*LEFT, third])
     assert again.content == first.content
+
+
+@pytest.mark.parametrize("is_alive", [True, False])
+def test_a_mac_among_the_voters_survives_if_its_heartbeats_arrive(observed, is_alive):
+    text = TEXT + "  mac-studio:\n    ssh_host: 192.0.2.90\n    p2p_voter: true\n"
+    observed[LEFT[0]]["observation"]["view"]["peers"]["mac-studio"] = {"moved": is_alive, "silent": not is_alive}
+    for name in LEFT:
+        observed[name]["observation"]["view"]["voter_node_ids"] = [*VOTERS, "mac-studio"]
+    with_mac = {"p2p_survivors": [*LEFT, "mac-studio"]}
+    if is_alive:
+        assert "survivor  mac-studio: not managed" in "\n".join(recover(observed, text, **with_mac).lines)
+        assert "mac-studio is not lost" in refused(observed, text, p2p_gone=["mac-studio"])
+        assert "a node that runs manage" in refused(observed, text, p2p_survivors=["mac-studio"])
+    else:
+        assert "no node receives its heartbeats" in refused(observed, text, **with_mac)
+        assert recover(observed, text, p2p_gone=["mac-studio"]).edits["mac-studio"]["p2p_voter_lost"]
+
+
+def test_the_survivor_of_two_voters_gets_two_more():
+    text = healthy.hosts_file(9, voters=2)
+    observed = healthy.unheard(copy.deepcopy(healthy.cluster(text)), LEFT[1])
+    observed[LEFT[1]] = {"unreachable": True, "msg": "no route to host"}
+    found = recover(observed, text, unseen=LEFT[1:], p2p_survivors=LEFT[:1])
+    assert len(_inputs.read_cluster(found.content, "hosts.yaml", healthy.SETTINGS)["voters"]) == 3
