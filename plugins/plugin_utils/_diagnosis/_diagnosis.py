@@ -204,7 +204,7 @@ class _Diagnosis:
             node["embedded"] = True
         protected = _protection.is_protected(self.active[name]) if name in self.active else None
         if protected is not None:
-            node["protected"] = protected
+            node["protected"] = protected and not self.active[name]["maintenance"]
         gpus = _gpus.count(self.active[name], self.cluster["hosts"][name]) if name in self.active else None
         if gpus:
             node["gpus"] = gpus
@@ -344,6 +344,8 @@ class _Diagnosis:
             *_gpus.find(name, observation, host),
             *_protection.find(name, observation, connected, name in self.context.protected_by_restart),
         ]
+        if name not in self.maintenance:
+            findings += _protection.leftover_maintenance(name, observation)
         # The errors of a process that is still joining must not cost it its grace period.
         if connected or (process_age(observation) or 0.0) >= self.settings["p2p_join_grace"]:
             findings += _recurring_errors.find(name, observation, observation["self_reports"].get(name))

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._node import maintenance
 from ...module_utils._observation.schema import Hang, Observation
 from ...module_utils._service import keeper_state
 from .._base import _text
@@ -80,6 +81,22 @@ def find(node: str, observation: Observation, connected: bool, needs_restart: bo
             finding.update({"summary": NEEDS_RESTART, "remedy": RESTART_REMEDY, "first": PROTECT_BY_RESTART})
         findings.append(finding)
     return findings
+
+
+def leftover_maintenance(node: str, observation: Observation) -> list[Finding]:
+    """Return a finding if the keeper of a node that is not in maintenance still has the file from `p2p_maintenance`."""
+    if not (observation["maintenance"] and observation["running"]["pid"]):
+        return []
+    finding = _findings.make(
+        "UNPROTECTED",
+        node,
+        [f"{maintenance.PATH} still exists, although the node has no p2p_maintenance"],
+        severity="medium",
+        summary="The keeper is still in maintenance, so it would not restart the orchestrator",
+        remedy="`stabilize` ends the maintenance without restarting anything.",
+        first=_catalogue.STABILIZE_NODE,
+    )
+    return [finding]
 
 
 def _blocked_in(hang: Hang, observation: Observation) -> str:

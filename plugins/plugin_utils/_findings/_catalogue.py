@@ -166,7 +166,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "If SSH reaches a quorum of the voters, `stabilize` starts those that it can, usually before it stops "
         "anything. Bring the others back yourself, or replace them.",
         "If a voter is permanently gone, put the address of a new machine into its entry in the hosts file. If "
-        f"three voters remain and no voter is a Mac, you can also remove it with `{STABILIZE} -e p2p_gone=<node>`. "
+        f"three voters remain, you can also remove it with `{STABILIZE} -e p2p_gone=<node>`. "
         "If half of the voters or more are permanently gone, run "
         f"`{RECOVER} -e p2p_survivors=<survivors> -e p2p_gone=<lost-voters>`.",
         repair="restart",
@@ -373,7 +373,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "high",
         "The node ID differs from the name in the hosts file",
         "`stabilize` writes the correct ID to /etc/ringrift/node-id.",
-        "The node has not restarted with the new files, or `orchestrator_extra_args` has `--node-id`.",
+        "The node has not restarted with the new files, or `orchestrator_extra_args` has `--node-id`. If the ID is "
+        "the name of another managed member, runs skip the node unless they find that member on another machine.",
         repair="configure",
         traits=Trait.CAUSE | Trait.RECOVERABLE,
     ),
@@ -978,6 +979,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "it needs a restart, run `stabilize` with `-e p2p_protect_by_restart=true`. That does not help if the keeper "
         "can't run its orchestrator.",
         first=PROTECT,
+        other_severity="medium if `p2p_maintenance` was removed, but no run has ended the keeper's maintenance yet",
     ),
     "KEEPER_OUTDATED": CatalogueEntry(
         "info",
@@ -1014,8 +1016,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Too few seeds are usable for a class of nodes",
         "Give more nodes an address that these nodes can reach (`p2p_public_host` in the hosts file), or add such "
         "seeds to `p2p_pinned_seeds`. The evidence shows what is missing.",
-        "Runs normally neither repair nor start the orchestrators of these nodes. A node that is ephemeral, at Vast.ai "
-        "or RunPod, or reached through a relay is never a seed, even if it is pinned.",
+        "Runs neither repair, protect nor start the orchestrators of these nodes. A node that is ephemeral, at "
+        "Vast.ai or RunPod, or reached through a relay is never a seed, even if it is pinned.",
         traits=Trait.CAUSE,
         first=f"{STABILIZE} --check --diff",
     ),

@@ -21,6 +21,8 @@ KEPT_SECONDS = 7 * DAY
 MAX_CHECKS, MAX_NAMES = 2100, 30
 SHOWN_OUTAGES = MAX_CAUSES = 3
 STOPPED = "stopped by a person or a script"
+# The only cause of a check that knows nothing about the cluster.
+NO_NODE = "no node was reached"
 
 
 def with_checks_of(report: Report, earlier: t.Sequence[PastCheck]) -> list[PastCheck]:
@@ -30,7 +32,11 @@ def with_checks_of(report: Report, earlier: t.Sequence[PastCheck]) -> list[PastC
     checks = [check for check in earlier if now is None or 0 <= now - check["time"] <= KEPT_SECONDS]
     snapshots = [(report["before"], now), *[(report["after"], epoch_seconds(run["finished"]))] * report["verified"]]
     for snapshot, moment in snapshots:
-        if moment and not run["limit"] and snapshot.get("evaluated", True) and not _snapshot.checked_none(snapshot):
+        if not moment or run["limit"] or not snapshot.get("evaluated", True):
+            continue
+        if _snapshot.checked_none(snapshot):
+            checks.append({"time": moment, "down": [], "down_count": 0, "had_leader": True, "causes": [NO_NODE]})
+        else:
             down = _snapshot.missing_nodes(snapshot)
             checks.append(
                 {
@@ -54,13 +60,17 @@ def _causes(snapshot: ClusterSnapshot, down: t.Collection[str]) -> list[str]:
 
 def lines(checks: t.Sequence[PastCheck], snapshot: ClusterSnapshot, now: float, complete: bool) -> list[str]:
     """Return the share of good checks, the outages, and the keepers' restarts. One check alone is no history."""
-    recent = [check for check in checks if now - check["time"] <= DAY]
+    last_day = [check for check in checks if now - check["time"] <= DAY]
+    recent = [check for check in last_day if NO_NODE not in check["causes"]]
+    blind = [check["time"] for check in last_day if NO_NODE in check["causes"]]
     restarts = {name: node["vitals"]["restarts"] for name, node in snapshot["nodes"].items() if "vitals" in node}
     restarted = [name for name, count in restarts.items() if count]
     result = []
     if len(recent) > 1:
         connected = sum(not check["down_count"] for check in recent)
         result = [f"all nodes were connected in {connected} of {len(recent)} checks", *_outages(recent, complete)]
+    if blind and len(last_day) > 1:
+        result.append(f"{_text.pluralize(len(blind), 'check')} reached no node, the last at {_clock(blind[-1])}")
     if restarted:
         count = _text.pluralize(sum(restarts.values()), "restart")
         last = max(snapshot["nodes"][name]["vitals"]["last_restart"] or 0.0 for name in restarted)

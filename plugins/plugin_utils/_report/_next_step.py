@@ -116,7 +116,7 @@ def _choose_step(report: Report) -> NextStep:
     if checked_none(after) and (findings.has("UNREACHABLE") or findings.has("CONTROLLER_OFFLINE")):
         return findings.step_of("UNREACHABLE" if findings.has("UNREACHABLE") else "CONTROLLER_OFFLINE")
     # Repeating `protect` would skip the same nodes again.
-    if run.get("protects") and findings.protected_by_restart and not findings.protected_in_place:
+    if run.get("protects") and findings.protected_by_run and not findings.protected_in_place:
         return findings.protection_step()
     if run["check_mode"]:
         if run.get("refused") or (report["stopped"] and not report["changes"]):
@@ -165,7 +165,7 @@ class _OpenFindings:
         ]
         unprotected = [group for group in self.groups if group["code"] == "UNPROTECTED"]
         self.protected_in_place = [group for group in unprotected if group["first"] == _catalogue.PROTECT]
-        self.protected_by_restart = [group for group in unprotected if group not in self.protected_in_place]
+        self.protected_by_run = [group for group in unprotected if group not in self.protected_in_place]
         # The nodes that a run would have to repair may be unreachable.
         without_restart = any(group["repair"] in REPAIRS_WITHOUT_RESTART for group in self.repairable)
         self.has_work = without_restart or any(report["work"].values())
@@ -178,7 +178,9 @@ class _OpenFindings:
         goal = "Let the nodes recover from crashes and hangs by themselves"
         if self.protected_in_place:
             return NextStep(goal, _catalogue.PROTECT)
-        return NextStep(f"{goal}. This restarts them, voters one at a time", self.protected_by_restart[0]["first"])
+        command = self.protected_by_run[0]["first"]
+        restarts = "p2p_protect_by_restart" in command
+        return NextStep(f"{goal}. This restarts them, voters one at a time" if restarts else goal, command)
 
     def outage(self) -> FindingGroup | None:
         """Return the finding in the headline, if it has its own command and nothing must be resolved before it."""

@@ -173,7 +173,7 @@ class PastCheck(t.TypedDict):
     down: t.Annotated[list[str], "the first of the nodes that were not connected"]
     down_count: int
     had_leader: bool
-    causes: t.Annotated[list[str], "why nodes were not connected, as codes or in words"]
+    causes: t.Annotated[list[str], "why nodes were not connected, as codes or in words, or `no node was reached`"]
 
 
 class FindingHistory(t.TypedDict):

@@ -212,3 +212,12 @@ def test_the_quick_status_allows_for_followers_that_name_no_leader_for_a_moment(
 def test_a_dead_seed_gets_no_block_while_the_leader_is_down(is_leader_down):
     findings = [make("SEED_DEAD", None, ["x"]), *[make("LEADER_DOWN", None, ["x"])] * is_leader_down]
     assert ("SEED_DEAD" in "".join(screen(report(findings, [])))) is not is_leader_down
+
+
+def test_checks_that_reached_no_node_count_neither_as_good_nor_as_an_outage(monkeypatch):
+    _first, second = checks([(), ()], monkeypatch)
+    blind = report([make("CONTROLLER_OFFLINE")], NODES, started=second["run"]["started"])
+    assert _last_day.of_report(_report.with_history(blind, json.loads(json.dumps(second)))) == [
+        "all nodes were connected in 2 of 2 checks",
+        "1 check reached no node, the last at 00:30",
+    ]

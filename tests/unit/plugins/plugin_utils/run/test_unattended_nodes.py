@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _housekeeping
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts, test_protect
@@ -101,3 +102,19 @@ def test_the_store_learns_that_files_are_untested():
     node, options = acts.Node(), {"stage": True, "manual_restart": False}
     node.repair(untested=options)
     assert node.given[0]["untested"] == options
+
+
+@pytest.mark.parametrize("has_setting", [True, False])
+def test_a_keeper_that_is_still_in_maintenance_does_not_count_as_protection(observed, worker, has_setting):
+    worker.update(maintenance=FROM_SETTING, protection=test_protect.WATCHED)
+    run_plan = own.judge(observed, IN_MAINTENANCE if has_setting else own.TEXT)
+    node = run_plan["before"]["nodes"][own.WORKER]
+    assert node["findings"] == ["MAINTENANCE" if has_setting else "UNPROTECTED"] and not node.get("protected")
+
+
+def test_the_next_step_ends_a_forgotten_maintenance_without_a_restart(observed, worker):
+    for item in observed.values():
+        item["observation"]["protection"] = test_protect.WATCHED
+    worker["maintenance"] = FROM_SETTING
+    step = _next_step.next_step(test_protect.report_of(own.judge(observed), diagnose_only=True))
+    assert step.command.endswith(f"stabilize -l {own.WORKER}") and "restarts" not in step.why
