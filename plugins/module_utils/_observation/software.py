@@ -128,7 +128,8 @@ def _add_revision(result: Software, node: ObservedNode, folder: str) -> None:
             if node.main and node.main.get("started_at"):
                 # The start time may be up to a second too early.
                 result["running_revision"] = checkout.revision_at(float(node.main["started_at"]) + 1)
-            _add_changes(result, checkout.changes())
+            ignores_seeds = node.parameters.get("ignore_seed_edits")
+            _add_changes(result, checkout.changed_files()[0] if ignores_seeds else checkout.changes())
     except (TimeoutError, ReleaseError) as exc:
         node.errors["orchestrator"] = str(exc)
 

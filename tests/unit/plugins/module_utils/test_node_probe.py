@@ -721,3 +721,19 @@ def test_a_unit_that_starts_a_supervisor_decides_the_user_while_no_orchestrator_
     probe = observed_node.ObservedNode({"node_id": "a"}, _node_files.Files(str(tmp_path)))
     startup_probes.read_startup(probe)
     assert (probe.next_start["kind"], probe.next_start["user"]) == (None, user)
+
+
+@pytest.mark.parametrize(
+    ("ignores", "more", "is_dirty"), [(False, "", True), (True, "", False), (True, "DEBUG = True\n", True)]
+)
+def test_edited_seed_lists_need_not_count_as_local_changes(tmp_path, ignores, more, is_dirty):
+    script = tmp_path / "ringrift/scripts/p2p_orchestrator.py"
+    script.parent.mkdir(parents=True)
+    (tmp_path / "proc").mkdir()
+    script.write_text('BOOTSTRAP_SEEDS = ["100.64.0.1:8770"]\n')
+    git = ["git", "-C", str(tmp_path / "ringrift"), "-c", "user.name=a", "-c", "user.email=a@example.invalid"]
+    for arguments in (["init", "-q"], ["add", "."], ["commit", "-qm", "first"]):
+        subprocess.run([*git, *arguments], check=True)
+    script.write_text(f'BOOTSTRAP_SEEDS = ["203.0.113.1:8770", "100.64.0.1:8770"]\n{more}')
+    parameters = {"node_id": "a", "port": 1, "path": "/ringrift", "ignore_seed_edits": ignores}
+    assert observed(parameters, _node_files.Files(str(tmp_path), "/root"))["orchestrator"]["dirty"] is is_dirty
