@@ -14,6 +14,7 @@ from ..module_utils._cluster.view import StabilityResult, check_stability
 from ..modules import cluster_health
 from ..plugin_utils._base import _module_output
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
+from ..plugin_utils._base._resource_limits import LimitExceeded, limit_resources
 from ..plugin_utils._node_files._direct_call import DirectAction
 
 display = Display()
@@ -22,6 +23,9 @@ display = Display()
 SLICE = 5.0
 # The wait can't end before the stable period has passed, so the first call may cover it, up to this many seconds.
 FIRST_SLICE = 15.0
+# The seconds beyond its samples, and the memory in bytes, that one call may use.
+TIME_MARGIN = 180.0
+MAX_MEMORY_GROWTH = 256 * 1024 * 1024
 
 
 def progress_line(host: str, state: StabilityResult, stable_for: float) -> str:
@@ -62,7 +66,11 @@ class ActionModule(DirectAction):
         while True:
             # Long enough for two samples: a single one can't show a heartbeat moving.
             seconds = max(interval, min(end - time.monotonic(), max(wanted, 2.5 * interval)))
-            answer = super().run_module({**arguments, "timeout": seconds}, task_vars)
+            try:
+                with limit_resources(seconds + TIME_MARGIN, MAX_MEMORY_GROWTH):
+                    answer = super().run_module({**arguments, "timeout": seconds}, task_vars)
+            except LimitExceeded as exc:
+                return {"failed": True, "msg": f"{host} can't report on the cluster: {exc}."}
             if answer.get("failed") or not answer.get("rounds"):
                 return {"failed": True, **_module_output.filter_result(answer, ())}
             try:
