@@ -546,6 +546,11 @@ releases:
   1.5.0:
     changes:
       bugfixes:
+      - A Mac among the voters no longer blocks a change of voters or ``recover``,
+        and ``recover`` accepts a cluster of two voters.
+      - A Mac that the nodes can't query is reported as ``LEADER_UNMANAGED`` if it
+        acts as a second leader, even if no node follows it. A run only hands leadership
+        back to it once it leads.
       - A check looks for locks at ``orchestrator_stale_lock_paths``.
       - A finding that two mutes cover is reported again when it gets worse.
       - A host with a name such as ``mbp-16gb`` or ``macmini`` is recognized as a
@@ -554,7 +559,11 @@ releases:
         marked it as silent when the check begins.
       - A rotation that a pause or an outdated plan stops leaves the secrets file
         unchanged.
+      - A run does not rename and restart a machine that has the name of another managed
+        member, unless it finds that member on another machine.
       - A run does not wait for a quorum that depends on a stopped voter in maintenance.
+      - A run refuses ``p2p_gone`` before it edits the hosts file if too few of RingRift's
+        voters would remain for their restarts.
       - A run refuses to leave the embedded orchestrator with fewer than three voters.
         A diagnosis no longer suggests swapping one of three RingRift voters while
         it is down, which the guard would block.
@@ -585,6 +594,8 @@ releases:
         between checks, an outdated public address, and variable files that Ansible
         ignores are reported. ``TRAINING_KILLED`` ignores self-play, and commands
         for the log name the file to which the orchestrator writes.
+      - Edited seed lists don't count as local changes for a deployment from ``git``
+        or ``local``.
       - Every Ansible command after ``next`` keeps ``-e p2p_hosts_file``, ``p2p_reports_directory``
         and the connection's variables.
       - Hosts file - a repair no longer gives a node an outdated file (``HOSTS_FILE_OLDER``),
@@ -648,6 +659,11 @@ releases:
         and in the orchestrator's ``PYTHONPATH`` count as installed.
       - With ``orchestrator_firewall``, healthy nodes that run RingRift's orchestrator
         allow a new member at once.
+      - '``cluster_health`` limits the time and the memory for a node''s response.'
+      - '``protect`` and forced restarts do not write a seed list that ``SEEDS_REFUSED``
+        has refused.'
+      - '``undo.pyz`` restores the original hosts file with an old date, so that gossip
+        does not spread it.'
       major_changes:
       - Output - a diagnosis prints one line for each node, one block for each cause,
         and the outages of the last 24 hours. The verdict and ``next`` come last.
@@ -744,4 +760,4 @@ releases:
       - description: Get the tags for the tasks of the collection's playbooks
         name: repair_tags
         namespace: null
-    release_date: '2026-12-29'
+    release_date: '2026-12-30'

@@ -67,6 +67,14 @@ security_fixes:
     A local user's process on the orchestrator's port no longer gets the token, and its command is not saved for a service of another user.
     If a run skips a node for this reason, although that user should run the orchestrator, set ``orchestrator_user`` for the node.
 bugfixes:
+  - A Mac that the nodes can't query is reported as ``LEADER_UNMANAGED`` if it acts as a second leader, even if no node follows it. A run only hands leadership back to it once it leads.
+  - A run does not rename and restart a machine that has the name of another managed member, unless it finds that member on another machine.
+  - "``undo.pyz`` restores the original hosts file with an old date, so that gossip does not spread it."
+  - "``protect`` and forced restarts do not write a seed list that ``SEEDS_REFUSED`` has refused."
+  - A Mac among the voters no longer blocks a change of voters or ``recover``, and ``recover`` accepts a cluster of two voters.
+  - A run refuses ``p2p_gone`` before it edits the hosts file if too few of RingRift's voters would remain for their restarts.
+  - Edited seed lists don't count as local changes for a deployment from ``git`` or ``local``.
+  - "``cluster_health`` limits the time and the memory for a node's response."
   - Alerts and the filters work on a controller with Python 3.10.
   - A run refuses to leave the embedded orchestrator with fewer than three voters. A diagnosis no longer suggests swapping one of three RingRift voters while it is down, which the guard would block.
   - A finding that two mutes cover is reported again when it gets worse.
