@@ -165,9 +165,12 @@ class Checkout:
         from .seed_edit import same_except_seeds
 
         current_text = self.files.text(f"{self.tree}/{name}")
-        return current_text is not None and same_except_seeds(
-            self.git("show", f"HEAD:{name}").encode(), current_text.encode()
-        )
+        try:
+            committed_text = self.git("show", f"HEAD:{name}")
+        except ReleaseError:
+            # The file is new.
+            return False
+        return current_text is not None and same_except_seeds(committed_text.encode(), current_text.encode())
 
     def fetch(
         self,

@@ -737,3 +737,8 @@ def test_edited_seed_lists_need_not_count_as_local_changes(tmp_path, ignores, mo
     script.write_text(f'BOOTSTRAP_SEEDS = ["203.0.113.1:8770", "100.64.0.1:8770"]\n{more}')
     parameters = {"node_id": "a", "port": 1, "path": "/ringrift", "ignore_seed_edits": ignores}
     assert observed(parameters, _node_files.Files(str(tmp_path), "/root"))["orchestrator"]["dirty"] is is_dirty
+    (script.parent / "new.py").write_text("x = 1\n")
+    subprocess.run([*git, "add", "scripts/new.py"], check=True)
+    assert (
+        "scripts/new.py" in observed(parameters, _node_files.Files(str(tmp_path), "/root"))["orchestrator"]["changes"]
+    )
