@@ -85,7 +85,12 @@ def current_leaders(observations: Observations, cluster: Cluster, requested: str
     reported = _presence.reported_leaders(views) | _presence.self_declared_leaders(views)
     preferred = filter(None, (requested, cluster["preferred_leader"], established))
     unmanaged = {name for name in preferred if not _providers.is_managed(cluster["hosts"].get(name))}
-    unproven = unmanaged - reported - {established} if leaders else set()
+    # The managed leader may be outside the limit.
+    managed_leads = bool(leaders) or any(
+        _providers.is_managed(cluster["hosts"].get(name)) and _presence.presence_of(name, views) in _presence.MAY_LEAD
+        for name in reported
+    )
+    unproven = unmanaged - reported - {established} if managed_leads else set()
     for name in (reported | unmanaged) - responding.keys():
         presence = _presence.presence_of(name, views)
         may_lead = presence is Presence.LEADS or (presence is Presence.HEARTBEAT_ONLY and name not in unproven)

@@ -20,6 +20,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_f
     VOTERS,
     WORKER,
     Cluster,
+    behind_router,
     hosts,
     report_of,
     waits,
@@ -336,3 +337,9 @@ def test_the_restored_hosts_file_is_not_spread_if_its_leader_has_not_taken_over(
     assert WORKER in _finalize.nodes_to_get_hosts_file(acts.state(judgement, {OLD: done}))
     done.steps += ({"act": "gone_forward", "changed": True},)
     assert _finalize.nodes_to_get_hosts_file(acts.state(judgement, {OLD: done})) == []
+
+
+def test_a_limit_does_not_hide_the_leader_that_a_following_mac_would_replace():
+    cluster = only(behind_router(Cluster(), False), WORKER)
+    cluster[WORKER]["view"]["peers"][MAC]["claims_lead"] = False
+    assert_refused(cluster.judge(NEW, leader=MAC), "its heartbeats do not show that it leads")
