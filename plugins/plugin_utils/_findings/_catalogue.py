@@ -377,6 +377,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "the name of another managed member, runs skip the node unless they find that member on another machine.",
         repair="configure",
         traits=Trait.CAUSE | Trait.RECOVERABLE,
+        first=STABILIZE,
     ),
     "SEEDS_OVERLAY_ONLY": CatalogueEntry(
         "high",
@@ -835,7 +836,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "error.",
         traits=Trait.WORKLOAD | Trait.NEEDS_QUEUE,
         probes=("view",),
-        first="curl -m 10 'http://<leader>/work/history?status=failed&limit=5'",
+        first="curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'",
         other_severity="medium for waiting or failing items until none has completed for three hours, or three items "
         "in a row have failed",
     ),

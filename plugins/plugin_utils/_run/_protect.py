@@ -62,7 +62,9 @@ def needs_protection(node: _desired_state.DesiredNode, findings: t.Container[Cod
     protection = node.observation["protection"]
     has_other_limit = bool(protection and protection["hang_seconds"] not in (None, node.settings["hang_seconds"]))
     is_outdated = "KEEPER_OUTDATED" in findings and _can_be_updated(node)
-    lacks_keeper = requested and ("UNPROTECTED" in findings or is_outdated)
+    # A keeper that is only left in maintenance needs no new files.
+    is_unprotected = "UNPROTECTED" in findings and not _protection.is_protected(node.observation)
+    lacks_keeper = requested and (is_unprotected or is_outdated)
     return has_other_limit or lacks_keeper or node.lacks_healer_switches()
 
 

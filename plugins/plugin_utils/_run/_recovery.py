@@ -82,11 +82,12 @@ def plan_recovery(
     outside = [name for name in former if _providers.is_managed(hosts.get(name)) and name not in scope]
     if outside:
         errors.append(f"{', '.join(outside)} must be checked too: run again without --limit")
-    if all(2 * len(set(names) & set(survivors)) > len(set(names)) for names in voter_lists):
-        errors.append(
-            f"{', '.join(survivors)} still form a quorum, so no recovery is needed. Run this instead: "
-            f"`{_catalogue.STABILIZE} -e p2p_gone={','.join(lost)}`"
-        )
+    if _form_quorum(survivors, voter_lists):
+        advice = f"Run this instead: `{_catalogue.STABILIZE} -e p2p_gone={','.join(lost)}`"
+        if not _form_quorum([name for name in survivors if name not in unmanaged], voter_lists):
+            # A change of voters needs leases on a quorum, and unmanaged voters hold none.
+            advice = f"To replace a lost voter, {_voters.NEW_MACHINE}"
+        errors.append(f"{', '.join(survivors)} still form a quorum, so no recovery is needed. {advice}")
     # These are new machines with the names of lost voters. They are up, but have none of the lost voters' state.
     replaced = [name for name in lost if (view := views.get(name)) and view["state_lost"]]
     errors += _signs_of_life([name for name in lost if name not in replaced], observations, views)
@@ -135,6 +136,10 @@ def with_new_voters(run_plan: RunPlan, recovery: Recovery) -> RunPlan:
 
 
 # --- reasons against a recovery ---
+
+
+def _form_quorum(survivors: t.Collection[str], voter_lists: t.Iterable[t.Collection[str]]) -> bool:
+    return all(2 * len(set(names) & set(survivors)) > len(set(names)) for names in voter_lists)
 
 
 def _validate_survivors(

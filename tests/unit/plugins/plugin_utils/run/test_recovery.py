@@ -148,3 +148,12 @@ def test_the_survivor_of_two_voters_gets_two_more():
     observed[LEFT[1]] = {"unreachable": True, "msg": "no route to host"}
     found = recover(observed, text, unseen=LEFT[1:], p2p_survivors=LEFT[:1])
     assert len(_inputs.read_cluster(found.content, "hosts.yaml", healthy.SETTINGS)["voters"]) == 3
+
+
+def test_a_quorum_that_depends_on_a_mac_is_not_sent_to_a_change_of_voters(observed):
+    text = TEXT + "  mac-studio:\n    ssh_host: 192.0.2.90\n    p2p_voter: true\n"
+    observed[LEFT[0]]["observation"]["view"]["peers"]["mac-studio"] = {"moved": True, "silent": False}
+    for name in LEFT:
+        observed[name]["observation"]["view"]["voter_node_ids"] = [*VOTERS[:4], "mac-studio"]
+    message = refused(observed, text, p2p_survivors=[*LEFT, "mac-studio"])
+    assert "the address of a new one" in message and "p2p_gone" not in message

@@ -118,3 +118,5 @@ def test_the_next_step_ends_a_forgotten_maintenance_without_a_restart(observed, 
     worker["maintenance"] = FROM_SETTING
     step = _next_step.next_step(test_protect.report_of(own.judge(observed), diagnose_only=True))
     assert step.command.endswith(f"stabilize -l {own.WORKER}") and "restarts" not in step.why
+    run_plan = test_protect.judge(observed, test_protect.PROTECT_ONLY)
+    assert run_plan["configure"] == [] and run_plan["housekeeping"][own.WORKER] == {"end_maintenance": True}
