@@ -258,17 +258,34 @@ class DesiredNode:
             reasons.append(reason)
         if self.update_refusal:
             reasons.append(f"its code can't be updated: {self.update_refusal}")
-        has_deployment = self.deployment and self.software["release"] == self.deployment["release"]
-        reports_changes = self.settings["local_changes"] == "report" and self.software["dirty"]
-        if self.deployment and reports_changes and not (has_deployment and self.current_folder == self.current):
-            changed = ", ".join(self.software["changes"])
-            reasons.append(
-                f"tracked files below {self.current_folder} are changed on the node ({changed}), and "
-                f"{self.deployment['release']} would run without these changes: commit them to the deployed source, "
-                "or deploy anyway with orchestrator_local_changes=leave, or keep the node's code with "
-                "orchestrator_source=present"
-            )
+        if reason := self._local_changes_refusal():
+            reasons.append(reason)
         return reasons
+
+    def _local_changes_refusal(self) -> str | None:
+        """Return a refusal if a deployment would replace code that was, or may have been, changed on the node."""
+        if not self.deployment or self.settings["local_changes"] != "report":
+            return None
+        release = self.deployment["release"]
+        if self.software["release"] == release and self.current_folder == self.current:
+            return None
+        alternatives = (
+            "or deploy anyway with orchestrator_local_changes=leave, or keep the node's code with "
+            "orchestrator_source=present"
+        )
+        if self.software["dirty"]:
+            changed = ", ".join(self.software["changes"])
+            return (
+                f"tracked files below {self.current_folder} are changed on the node ({changed}), and {release} would "
+                f"run without these changes: commit them to the deployed source, {alternatives}"
+            )
+        error = self.observation["errors"].get("orchestrator")
+        if error and self.software["dirty"] is None:
+            return (
+                f"it is unknown whether files below {self.current_folder} are changed on the node, because a probe "
+                f"failed ({error}): run again, {alternatives}"
+            )
+        return None
 
     # --- files ---
 

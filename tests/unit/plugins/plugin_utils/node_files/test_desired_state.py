@@ -436,12 +436,12 @@ RELEASE = {"release": "e" * 16, "path": "/cache/e.tar.gz", "sha256": "0" * 64}
 CHECKOUT = dict(FIELD, path="/root/ringrift/ai-service", dirty=False)
 
 
-def deployed(orchestrator, **variables):
+def deployed(orchestrator, errors=(), **variables):
     """Return the files of a node to which the operator deploys a release."""
     script = {**FIELD_UNIT, "kind": "on_start", "location": "/root/onstart.sh", "name": "onstart.sh"}
     case = dict(
         CASES["field"],
-        observation=observation(orchestrator=orchestrator, start_mechanisms=[script], init="none"),
+        observation=observation(orchestrator=orchestrator, start_mechanisms=[script], init="none", errors=dict(errors)),
         deployed=RELEASE if variables else None,
         vars={"orchestrator_cluster_token": "t", **variables},
     )
@@ -510,6 +510,26 @@ def test_a_running_release_stays_without_a_setting():
 def test_a_node_is_refused_if_something_would_be_lost(orchestrator, variables, message):
     refusals = deployed(orchestrator, orchestrator_source="local", **variables)["node"].refusals()
     assert [item for item in refusals if message and message in item] == refusals and bool(refusals) == bool(message)
+
+
+@pytest.mark.parametrize(
+    ("orchestrator", "variables", "is_refused"),
+    [
+        # Git has failed, or the whole probe has timed out.
+        (dict(CHECKOUT, dirty=None), {}, True),
+        ({}, {}, True),
+        (dict(CHECKOUT, dirty=None), {"orchestrator_local_changes": "leave"}, False),
+        # The probe has failed after the comparison.
+        (dict(CHECKOUT, dirty=False), {}, False),
+        # The deployed release already runs, so nothing is replaced.
+        (dict(CHECKOUT, dirty=None, folder="/root/ringrift/ai-service/current", release=RELEASE["release"]), {}, False),
+    ],
+)
+def test_a_deployment_is_refused_if_local_changes_are_unknown(orchestrator, variables, is_refused):
+    errors = {"orchestrator": "git diff: status 128"}
+    refusals = deployed(orchestrator, errors, orchestrator_source="local", **variables)["node"].refusals()
+    assert len(refusals) == is_refused
+    assert all("it is unknown whether files" in reason and "git diff: status 128" in reason for reason in refusals)
 
 
 def test_the_embedded_orchestrator_is_refused_on_python_3_8():
