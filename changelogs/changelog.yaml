@@ -546,12 +546,14 @@ releases:
   1.5.0:
     changes:
       bugfixes:
-      - A Mac among the voters no longer blocks a change of voters or ``recover``,
-        and ``recover`` accepts a cluster of two voters.
+      - A Mac among the voters no longer blocks ``recover``, or a change of voters
+        for which the other voters form a quorum.
       - A Mac that the nodes can't query is reported as ``LEADER_UNMANAGED`` if it
         acts as a second leader, even if no node follows it. A run only hands leadership
         back to it once it leads.
       - A check looks for locks at ``orchestrator_stale_lock_paths``.
+      - A deployment from ``git`` or ``local`` skips a node if the check for local
+        changes fails or times out.
       - A finding that two mutes cover is reported again when it gets worse.
       - A host with a name such as ``mbp-16gb`` or ``macmini`` is recognized as a
         Mac, and is not managed. Set its ``provider`` if it is not a Mac.
@@ -662,6 +664,7 @@ releases:
       - '``cluster_health`` limits the time and the memory for a node''s response.'
       - '``protect`` and forced restarts do not write a seed list that ``SEEDS_REFUSED``
         has refused.'
+      - '``recover`` accepts a cluster of two voters.'
       - '``undo.pyz`` restores the original hosts file with an old date, so that gossip
         does not spread it.'
       major_changes:

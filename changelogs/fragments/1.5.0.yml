@@ -71,9 +71,11 @@ bugfixes:
   - A run does not rename and restart a machine that has the name of another managed member, unless it finds that member on another machine.
   - "``undo.pyz`` restores the original hosts file with an old date, so that gossip does not spread it."
   - "``protect`` and forced restarts do not write a seed list that ``SEEDS_REFUSED`` has refused."
-  - A Mac among the voters no longer blocks a change of voters or ``recover``, and ``recover`` accepts a cluster of two voters.
+  - A Mac among the voters no longer blocks ``recover``, or a change of voters for which the other voters form a quorum.
+  - "``recover`` accepts a cluster of two voters."
   - A run refuses ``p2p_gone`` before it edits the hosts file if too few of RingRift's voters would remain for their restarts.
   - Edited seed lists don't count as local changes for a deployment from ``git`` or ``local``.
+  - A deployment from ``git`` or ``local`` skips a node if the check for local changes fails or times out.
   - "``cluster_health`` limits the time and the memory for a node's response."
   - Alerts and the filters work on a controller with Python 3.10.
   - A run refuses to leave the embedded orchestrator with fewer than three voters. A diagnosis no longer suggests swapping one of three RingRift voters while it is down, which the guard would block.

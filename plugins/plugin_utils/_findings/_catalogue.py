@@ -980,7 +980,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "it needs a restart, run `stabilize` with `-e p2p_protect_by_restart=true`. That does not help if the keeper "
         "can't run its orchestrator.",
         first=PROTECT,
-        other_severity="medium if `p2p_maintenance` was removed, but no run has ended the keeper's maintenance yet",
+        other_severity="medium if the keeper is still in maintenance although `p2p_maintenance` was removed",
     ),
     "KEEPER_OUTDATED": CatalogueEntry(
         "info",

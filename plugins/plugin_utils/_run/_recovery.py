@@ -167,7 +167,7 @@ def _validate_survivors(
             reason = "no node receives its heartbeats" if name in unmanaged else reason
             errors.append(f"p2p_survivors: {name} can't be reached ({reason}); {valid_names}")
     if not errors and all(name in unmanaged for name in survivors):
-        errors.append(f"p2p_survivors: at least one survivor must be a node that runs manage; {valid_names}")
+        errors.append(f"p2p_survivors: at least one survivor must be a managed node; {valid_names}")
     return errors
 
 

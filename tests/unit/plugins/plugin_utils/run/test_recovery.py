@@ -136,7 +136,7 @@ def test_a_mac_among_the_voters_survives_if_its_heartbeats_arrive(observed, is_a
     if is_alive:
         assert "survivor  mac-studio: not managed" in "\n".join(recover(observed, text, **with_mac).lines)
         assert "mac-studio is not lost" in refused(observed, text, p2p_gone=["mac-studio"])
-        assert "a node that runs manage" in refused(observed, text, p2p_survivors=["mac-studio"])
+        assert "must be a managed node" in refused(observed, text, p2p_survivors=["mac-studio"])
     else:
         assert "no node receives its heartbeats" in refused(observed, text, **with_mac)
         assert recover(observed, text, p2p_gone=["mac-studio"]).edits["mac-studio"]["p2p_voter_lost"]
