@@ -94,7 +94,8 @@ TEST = Run(
     at_a_time=4,
 )
 # Some parts run alone. In `voters`, a single slow response of a voter counts as lost quorum, so no other lab may delay
-# it. The slow unit tests use both cores. The chaos test is last, because its lab stays up for inspection.
+# it. The 22 nodes of `cluster` and the slow unit tests each use both cores. The chaos test is last, because its lab
+# stays up for inspection.
 TEST_ALL = Run(
     (
         scenario("leader", 12),
@@ -104,7 +105,6 @@ TEST_ALL = Run(
         scenario("voters_field", 3),
         scenario("sources", 3),
         scenario("rotation", 2),
-        scenario("cluster", 12),
         make("matrix-short", r"ansible-core \S+ +passed", 2)._replace(isolated=True),
         scenario("lost_voters", 3),
         scenario("roles", 3),
@@ -115,6 +115,7 @@ TEST_ALL = Run(
     ),
     (
         scenario("voters", 5),
+        scenario("cluster", 12),
         make("unit-slow", PASSED, 300)._replace(isolated=True),
         make("chaos-short", r"Without a majority \| 0 s \|"),
     ),
