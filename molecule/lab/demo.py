@@ -16,6 +16,7 @@ import subprocess
 import sys
 import time
 
+import containers
 import host
 import lab
 from topology import NAMES, OUTSIDE, ROOT
@@ -81,6 +82,8 @@ def main():
     names = SMALL if small else NAMES
     disconnected = [name for name in names if name in OUTSIDE]
     title(f"A cluster with {len(disconnected)} of {len(names)} nodes disconnected")
+    # Nodes that a larger demo has left running would join this cluster.
+    containers.remove(containers.running().keys() - set(names))
     timed(times, "lab up and broken", lab.raise_nodes, list(names), "break", small)
     if small:
         lab.wait(len(names) - len(disconnected), 120)
