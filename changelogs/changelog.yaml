@@ -661,6 +661,8 @@ releases:
         and in the orchestrator's ``PYTHONPATH`` count as installed.
       - With ``orchestrator_firewall``, healthy nodes that run RingRift's orchestrator
         allow a new member at once.
+      - '``QUORUM_AT_RISK`` names the voters to bring back if they were removed from
+        the hosts file while the nodes still count them.'
       - '``cluster_health`` limits the time and the memory for a node''s response.'
       - '``protect`` and forced restarts do not write a seed list that ``SEEDS_REFUSED``
         has refused.'

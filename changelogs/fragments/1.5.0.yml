@@ -73,6 +73,7 @@ bugfixes:
   - "``protect`` and forced restarts do not write a seed list that ``SEEDS_REFUSED`` has refused."
   - A Mac among the voters no longer blocks ``recover``, or a change of voters for which the other voters form a quorum.
   - "``recover`` accepts a cluster of two voters."
+  - "``QUORUM_AT_RISK`` names the voters to bring back if they were removed from the hosts file while the nodes still count them."
   - A run refuses ``p2p_gone`` before it edits the hosts file if too few of RingRift's voters would remain for their restarts.
   - Edited seed lists don't count as local changes for a deployment from ``git`` or ``local``.
   - A deployment from ``git`` or ``local`` skips a node if the check for local changes fails or times out.

@@ -229,6 +229,13 @@ def _remedy(
             f"Reduce the load on {_text.join_names(absent[Absence.SLOW], 12)}, then check again.",
             _catalogue.DIAGNOSE,
         )
+    if absent[Absence.GONE] and not (lost or maybe_running or has_quorum):
+        remedy = (
+            f"Bring {_text.join_names(absent[Absence.GONE], 12)} back, and restore their entries in the hosts file."
+        )
+        if not usable:
+            return f"{remedy} Then check again.", _catalogue.DIAGNOSE
+        return f"{remedy} Only if they are permanently gone:", removal_command(absent[Absence.GONE], usable, voters)
     if not usable or (maybe_running and not (has_quorum and absent[Absence.SILENT])):
         # Either the machines are running, or the controller itself has no connection.
         names = maybe_running or lost
@@ -236,9 +243,7 @@ def _remedy(
             _catalogue.PING, names
         )
     if not has_quorum:
-        return f"{bring_back} Only if they are permanently gone:", removal_command(
-            lost or absent[Absence.GONE], usable, voters
-        )
+        return f"{bring_back} Only if they are permanently gone:", removal_command(lost, usable, voters)
     if lost == absent[Absence.ABSTAINING]:
         return "They vote again as soon as the others agree on a leader. Check again later.", _catalogue.DIAGNOSE
     remedy = f"{bring_back} If a machine is permanently gone, {NEW_MACHINE}"

@@ -75,3 +75,16 @@ def test_a_node_may_leave_out_voters_that_are_not_in_the_cluster():
     the_cluster["hosts"]["v3"]["belongs"] = False
     changed = {"gpu1": observation("gpu1", view={**view("gpu1"), "voter_node_ids": ["v1", "v2"]})}
     assert "VOTERS_DIFFER" not in codes(diagnose(changed, the_cluster=the_cluster), "gpu1")
+
+
+@pytest.mark.parametrize("removed", [["v2", "v3"], VOTERS], ids=["a majority", "all"])
+def test_the_remedy_names_voters_that_were_removed_while_the_nodes_still_count_them(removed):
+    hosts = cluster()
+    for name in removed:
+        hosts["hosts"][name]["belongs"] = False
+    remaining = [name for name in NODES if name not in removed]
+    observations = {name: observation(name, view=view(name, None, remaining)) for name in remaining}
+    result = diagnose_only(observations, the_cluster=hosts)
+    (finding,) = [item for item in result["findings"] if item["code"] == "QUORUM_AT_RISK"]
+    assert f"Bring {', '.join(removed)} back" in finding["remedy"] and "hosts file" in finding["remedy"]
+    assert finding["first"].endswith("p2p_survivors=v1 -e p2p_gone=v2,v3" if "v1" in remaining else "p2p.diagnose")
