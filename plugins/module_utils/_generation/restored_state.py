@@ -8,9 +8,9 @@ RingRift's orchestrators adopt the newest hosts file of any node, so no node may
 
 from __future__ import annotations
 
-import contextlib
 import os
 import re
+import shlex
 import time
 import typing as t
 
@@ -88,13 +88,24 @@ def make_newer_than(path: str, replaced_at: float) -> None:
         _set_modified(path, replaced_at + _GOSSIP_SECONDS)
 
 
-def backdate_hosts_file(restored_paths: t.Iterable[str]) -> None:
-    """Make a restored hosts file lose against the copies of other nodes, so that gossip does not spread it."""
+def backdate_hosts_file(restored_paths: t.Iterable[str]) -> list[str]:
+    """Make a restored hosts file lose against the copies of other nodes, so that gossip does not spread it.
+
+    Return warnings. The files are already restored, so an error must not keep the orchestrator from starting.
+    """
+    warnings = []
     for path in restored_paths:
-        # The files are already restored, so an error must not keep the orchestrator from starting.
-        with contextlib.suppress(OSError):
+        try:
             if path.endswith(_HOSTS_FILE_SUFFIX):
                 _set_modified(path, _LONG_AGO)
+        except FileNotFoundError:
+            continue
+        except OSError as exc:
+            warnings.append(
+                f"could not backdate {path} ({exc.strerror or exc}), so gossip may spread it to all nodes. "
+                f"Run this now: touch -d 2000-01-01 {shlex.quote(path)}"
+            )
+    return warnings
 
 
 def _set_modified(path: str, modified: float) -> None:

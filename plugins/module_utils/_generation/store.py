@@ -148,7 +148,7 @@ class Store:
         """Restore the original files, as they were before the first generation."""
         result = self._apply_transition(check, history.plan_rollback_to_origin)
         if not check:
-            restored_state.backdate_hosts_file(
+            result["done"] += restored_state.backdate_hosts_file(
                 item["path"] for item in result["files"] if item["action"] != "unchanged"
             )
         return result

@@ -92,3 +92,19 @@ def test_the_original_hosts_file_returns_too_old_for_gossip_to_spread_it(store, 
     assert store.absent(check=True)["changed"] and hosts.stat().st_mtime == written
     store.absent()
     assert hosts.read_text() == OLD and 0 < hosts.stat().st_mtime < written - 86400
+
+
+def test_a_hosts_file_that_cannot_be_backdated_is_restored_with_a_warning(store, hosts, monkeypatch):
+    def refuse(*_arguments, **_options):
+        raise PermissionError(1, "Operation not permitted")
+
+    store.present([{"path": str(hosts), "content": NEW}])
+    monkeypatch.setattr(os, "utime", refuse)
+    warning = store.absent()["done"][-1]
+    assert hosts.read_text() == OLD and "Operation not permitted" in warning and warning.endswith(str(hosts))
+
+
+def test_a_hosts_file_that_the_undo_removes_causes_no_warning(store, hosts):
+    hosts.unlink()
+    store.present([{"path": str(hosts), "content": NEW}])
+    assert not any("backdate" in line for line in store.absent()["done"]) and not hosts.exists()
