@@ -666,7 +666,8 @@ releases:
       - '``cluster_health`` limits the time and the memory for a node''s response.'
       - '``protect`` and forced restarts do not write a seed list that ``SEEDS_REFUSED``
         has refused.'
-      - '``recover`` accepts a cluster of two voters.'
+      - '``recover`` accepts a cluster of two voters, and lost voters of RingRift''s
+        orchestrator whose entries were deleted from the hosts file.'
       - '``undo.pyz`` restores the original hosts file with an old date, so that gossip
         does not spread it.'
       major_changes:

@@ -72,7 +72,7 @@ bugfixes:
   - "``undo.pyz`` restores the original hosts file with an old date, so that gossip does not spread it."
   - "``protect`` and forced restarts do not write a seed list that ``SEEDS_REFUSED`` has refused."
   - A Mac among the voters no longer blocks ``recover``, or a change of voters for which the other voters form a quorum.
-  - "``recover`` accepts a cluster of two voters."
+  - "``recover`` accepts a cluster of two voters, and lost voters of RingRift's orchestrator whose entries were deleted from the hosts file."
   - "``QUORUM_AT_RISK`` names the voters to bring back if they were removed from the hosts file while the nodes still count them."
   - A run refuses ``p2p_gone`` before it edits the hosts file if too few of RingRift's voters would remain for their restarts.
   - Edited seed lists don't count as local changes for a deployment from ``git`` or ``local``.

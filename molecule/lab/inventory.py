@@ -186,6 +186,12 @@ def add(name):
     _write(os.path.join(FOLDER, "distributed_hosts.yaml"), text)
 
 
+def delete(name: str) -> None:
+    """Delete a node from the lab's hosts file and its list of voters, as its operator would."""
+    text = re.sub(rf"^  {name}:\n(?:    .*\n)+|^  - {name}\n", "", hosts_file(), flags=re.MULTILINE)
+    _write(os.path.join(FOLDER, "distributed_hosts.yaml"), text)
+
+
 def set_variables(name, **variables):
     """Has the inventory give a node these variables; None takes one out."""
     path = os.path.join(FOLDER, "host_vars", f"{name}.yml")

@@ -119,12 +119,19 @@ class Cluster:
             stream.write(f"| {what} | {by} | {' | '.join(counted)} |\n")
 
     def recover(self):
-        """All voters but two go for ever, which recover.yml is told only after it has asked."""
+        """All voters but two go for ever, which recover.yml is told only after it has asked.
+
+        The operator has already deleted one of them from the hosts file.
+        """
         *gone, first, second = self.voters
         containers.remove(set(gone))
+        inventory.delete(gone[-1])
         survivors, ended = f"p2p_survivors={first},{second}", f"p2p_gone={','.join(gone)}"
         code, output = self.run("recover", "-e", survivors)
         assert code != 0 and ended in output, output[-6000:]
+        if not FIELD:
+            assert f"{gone[-1]} has no entry" in " ".join(output.split()), output[-6000:]
+            inventory.add(gone[-1])
         code, output = self.run("recover", "-e", survivors, "-e", ended)
         assert code == 0 and "quorum=3/3" in output, output[-6000:]
         code, output = self.run("stabilize")

@@ -42,7 +42,7 @@ class ActionModule(_task_context.RunAction):
         report = _report_files.newest_report(_report_files.directory_of(settings), run_id)
         try:
             text = _regular_file.read(source)
-            settings = _inputs.resolve_names(settings, text, source)
+            settings = _inputs.resolve_names(settings, text, source, state.recovers)
             settings = _variable_files.checked(
                 settings, task_vars, _inputs.read_cluster(text, source, settings)["hosts"]
             )

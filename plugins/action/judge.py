@@ -160,9 +160,8 @@ class _Check:
         recovery = _recovery.plan_recovery(
             self.text, self.source, settings, setup["scope"], self.observed, setup["lost_long"]
         )
-        # The recovered file already leaves out the nodes that are gone.
         inputs = self._common_inputs()._replace(recovering=True)
-        run_plan = self._evaluate(inputs, recovery.content, {**settings, "p2p_gone": []})
+        run_plan = self._evaluate(inputs, recovery.content)
         run_plan, lines = self._with_plan(_recovery.with_new_voters(run_plan, recovery))
         return run_plan, lines if run_plan.get("refusals") else recovery.lines + lines
 
@@ -226,23 +225,17 @@ class _Check:
             planned=[name for wave in saved_plan["waves"] for name in wave["nodes"]] if saved_plan else (),
         )
 
-    def _evaluate(
-        self, inputs: EvaluationInputs, text: bytes | None = None, settings: Settings | None = None
-    ) -> RunPlan:
-        """Return the run plan. `text` and `settings` replace the run's own hosts file and settings."""
+    def _evaluate(self, inputs: EvaluationInputs, text: bytes | None = None) -> RunPlan:
+        """Return the run plan. `text` replaces the run's own hosts file."""
         action, task_vars, state, setup = self.action, self.task_vars, self.state, self.setup
         find_release = release_finder()
+        # A recovery has its own rules for `p2p_gone`, which may name a new machine or a voter without an entry.
+        settings: Settings = {**setup["settings"], "p2p_gone": []} if state.recovers else setup["settings"]
 
         def evaluate(generated_secrets: t.Mapping[str, str]) -> RunPlan:
             settings_reader = _task_context.NodeSettingsReader(action, task_vars, generated_secrets)
             return _evaluation.evaluate(
-                text or self.text,
-                self.source,
-                settings or setup["settings"],
-                setup["scope"],
-                inputs,
-                settings_reader,
-                find_release,
+                text or self.text, self.source, settings, setup["scope"], inputs, settings_reader, find_release
             )
 
         def is_applied(run_plan: RunPlan) -> bool:

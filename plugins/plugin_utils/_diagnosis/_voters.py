@@ -243,7 +243,9 @@ def _remedy(
             _catalogue.PING, names
         )
     if not has_quorum:
-        return f"{bring_back} Only if they are permanently gone:", removal_command(lost, usable, voters)
+        # A recovery needs a confirmation for every voter that it drops, including those that have left the hosts file.
+        dropped = [*lost, *absent[Absence.GONE]]
+        return f"{bring_back} Only if they are permanently gone:", removal_command(dropped, usable, voters)
     if lost == absent[Absence.ABSTAINING]:
         return "They vote again as soon as the others agree on a leader. Check again later.", _catalogue.DIAGNOSE
     remedy = f"{bring_back} If a machine is permanently gone, {NEW_MACHINE}"

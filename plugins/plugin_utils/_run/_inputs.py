@@ -124,8 +124,11 @@ def make_plan(cluster: Cluster, observations: Observations, settings: _plan.Plan
         raise RunError("\n".join(exc.errors)) from exc
 
 
-def resolve_names(settings: Settings, text: bytes, source: str) -> Settings:
-    """Return the settings with host patterns (`vast-3*`) and alternative spellings resolved. Raises RunError."""
+def resolve_names(settings: Settings, text: bytes, source: str, recovers: bool = False) -> Settings:
+    """Return the settings with host patterns (`vast-3*`) and alternative spellings resolved. Raises RunError.
+
+    A recovery validates `p2p_gone` after the check, because only the survivors may still know a lost voter.
+    """
     hosts = list(read_cluster(text, source, settings)["hosts"])
     host_names = NameMatcher(hosts, kind=HOST_NAMES)
     resolved: dict[str, list[str]] = {}
@@ -138,7 +141,7 @@ def resolve_names(settings: Settings, text: bytes, source: str) -> Settings:
                 matching = fnmatch.filter(hosts, name)
                 errors += [] if matching else [f"{setting}: no host of {source} matches {name}"]
                 resolved[setting] += matching
-            elif match.suggestions:
+            elif match.suggestions and not (recovers and setting == "p2p_gone"):
                 errors.append(
                     f"{setting}: {name} is not a host in {source}. Did you mean {' or '.join(match.suggestions)}?"
                 )

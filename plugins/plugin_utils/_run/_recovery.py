@@ -23,7 +23,7 @@ from .._findings import _catalogue
 from .._hosts_file import _hosts_edit, _yaml_tree
 from .._hosts_file._hosts_edit import Edits
 from .._hosts_file._types import Cluster
-from .._observation._facts import Views, has_heartbeat, reported_voters
+from .._observation._facts import Views, has_heartbeat, reported_voters, runs_upstream
 from .._plan import _reachability, _voter_change
 from .._report._run_types import RunPlan
 from . import _inputs
@@ -78,12 +78,18 @@ def plan_recovery(
     if errors:
         raise _inputs.RunError("\n".join([REFUSAL_HEADING, *errors]))
 
-    errors = [f"p2p_gone: {name} is not a host in {source}" for name in settings["p2p_gone"] if name not in hosts]
+    errors = [
+        f"p2p_gone: {name} is neither a voter nor a host in {source}{_suggestion(name, [*lost, *hosts])}"
+        for name in settings["p2p_gone"]
+        if name not in hosts and name not in former
+    ]
     outside = [name for name in former if _providers.is_managed(hosts.get(name)) and name not in scope]
     if outside:
         errors.append(f"{', '.join(outside)} must be checked too: run again without --limit")
     if _form_quorum(survivors, voter_lists):
-        advice = f"Run this instead: `{_catalogue.STABILIZE} -e p2p_gone={','.join(lost)}`"
+        to_remove = ",".join(name for name in lost if name in hosts or name in cluster["voters"])
+        option = f" -e p2p_gone={to_remove}" if to_remove else ""
+        advice = f"Run this instead: `{_catalogue.STABILIZE}{option}`"
         if not _form_quorum([name for name in survivors if name not in unmanaged], voter_lists):
             # A change of voters needs leases on a quorum, and unmanaged voters hold none.
             advice = f"To replace a lost voter, {_voters.NEW_MACHINE}"
@@ -94,6 +100,15 @@ def plan_recovery(
     marked = [name for name in lost if name in hosts and hosts[name]["entry"].get(_LOST_KEY)]
     unconfirmed = [name for name in lost if name not in {*settings["p2p_gone"], *long_unreachable, *marked, *outside}]
     errors += _unconfirmed_losses(unconfirmed, survivors, settings)
+    if not runs_upstream(observations, views):
+        # The embedded orchestrator reads from a voter's entry that it is lost, and which addresses the election uses.
+        with_address = _inputs.endpoints(lost, cluster)
+        errors += [
+            f"{name} has no entry with an address in {source}, so it can't be marked as lost. Restore its entry; the "
+            "survivors' hosts files may still have it"
+            for name in lost
+            if name not in with_address
+        ]
     if cluster["preferred_leader"] in lost:
         errors.append(
             f"preferred_leader in {source} is the lost voter {cluster['preferred_leader']}: choose another node, or "
@@ -142,6 +157,11 @@ def _form_quorum(survivors: t.Collection[str], voter_lists: t.Iterable[t.Collect
     return all(2 * len(set(names) & set(survivors)) > len(set(names)) for names in voter_lists)
 
 
+def _suggestion(name: str, known: t.Sequence[str]) -> str:
+    close = difflib.get_close_matches(name, known, 1)
+    return f"; did you mean {close[0]}?" if close else ""
+
+
 def _validate_survivors(
     survivors: t.Sequence[str],
     former: t.Sequence[str],
@@ -159,8 +179,7 @@ def _validate_survivors(
     errors = []
     for name in survivors:
         if name not in former:
-            close = difflib.get_close_matches(name, reachable or former, 1)
-            suggestion = f"; did you mean {close[0]}?" if close else ""
+            suggestion = _suggestion(name, reachable or former)
             errors.append(f"p2p_survivors: {name} is not a voter{suggestion} ({valid_names})")
         elif name not in alive:
             reason = _inputs.observation_failure(observed.get(name) or {}).message

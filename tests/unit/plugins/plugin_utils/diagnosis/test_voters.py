@@ -88,3 +88,13 @@ def test_the_remedy_names_voters_that_were_removed_while_the_nodes_still_count_t
     (finding,) = [item for item in result["findings"] if item["code"] == "QUORUM_AT_RISK"]
     assert f"Bring {', '.join(removed)} back" in finding["remedy"] and "hosts file" in finding["remedy"]
     assert finding["first"].endswith("p2p_survivors=v1 -e p2p_gone=v2,v3" if "v1" in remaining else "p2p.diagnose")
+
+
+def test_the_recovery_command_confirms_a_removed_voter_beside_an_unreachable_one():
+    hosts = cluster()
+    hosts["hosts"]["v3"]["belongs"] = False
+    remaining = [name for name in NODES if name not in ("v2", "v3")]
+    observations = {name: observation(name, view=view(name, None, remaining)) for name in remaining}
+    result = diagnose_only(observations, the_cluster=hosts)
+    (finding,) = [item for item in result["findings"] if item["code"] == "QUORUM_AT_RISK"]
+    assert finding["first"].endswith("p2p_survivors=v1 -e p2p_gone=v2,v3")

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import copy
+import re
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _recovery
@@ -157,3 +158,47 @@ def test_a_quorum_that_depends_on_a_mac_is_not_sent_to_a_change_of_voters(observ
         observed[name]["observation"]["view"]["voter_node_ids"] = [*VOTERS[:4], "mac-studio"]
     message = refused(observed, text, p2p_survivors=[*LEFT, "mac-studio"])
     assert "the address of a new one" in message and "p2p_gone" not in message
+
+
+def delete_entry(observed, name):
+    """Return the hosts file without a voter that the nodes still count. Another host has a similar name."""
+    del observed[name]
+    for survivor in LEFT:
+        observed[survivor]["observation"]["view"]["voter_node_ids"] = VOTERS
+    text, count = re.subn(rf"^  {name}:\n(    .*\n)+", "", TEXT, flags=re.MULTILINE)
+    assert count == 1
+    return text + f"  x{name}:\n    ssh_host: 192.0.2.91\n"
+
+
+def test_a_lost_voter_of_ringrift_can_be_confirmed_without_an_entry(observed):
+    for name in LEFT:
+        observed[name]["observation"]["orchestrator"]["kind"] = "field"
+    text = delete_entry(observed, "hetzner-4")
+    assert "-e p2p_gone=hetzner-4`" in refused(observed, text, unseen=GONE[:2])
+    found = recover(observed, text, unseen=[], p2p_gone=GONE)
+    voters = _inputs.read_cluster(found.content, "hosts.yaml", healthy.SETTINGS)["voters"]
+    assert len(voters) == 3 and set(LEFT) < set(voters) and "hetzner-4" not in voters
+
+
+@pytest.mark.parametrize("entry", ["", "  hetzner-4: {status: terminated}\n"], ids=["deleted", "without an address"])
+def test_the_embedded_orchestrator_needs_the_entry_of_a_lost_voter(observed, entry):
+    text = delete_entry(observed, "hetzner-4") + entry
+    assert "hetzner-4 has no entry with an address in hosts.yaml" in refused(observed, text, p2p_gone=GONE)
+
+
+def test_a_mistyped_lost_voter_is_refused(observed):
+    why = refused(observed, delete_entry(observed, "hetzner-4"), p2p_gone=["hetzner4"])
+    assert "hetzner4 is neither a voter nor a host in hosts.yaml; did you mean hetzner-4?" in why
+
+
+def test_only_a_recovery_defers_the_validation_of_a_name_without_an_entry(observed):
+    text, settings = delete_entry(observed, "hetzner-4").encode(), {**healthy.SETTINGS, "p2p_gone": ["hetzner-4"]}
+    with pytest.raises(_inputs.RunError, match="is not a host"):
+        _inputs.resolve_names(settings, text, "hosts.yaml")
+    assert _inputs.resolve_names(settings, text, "hosts.yaml", recovers=True)["p2p_gone"] == ["hetzner-4"]
+
+
+def test_the_advice_for_a_quorum_omits_a_voter_that_has_left_the_hosts_file():
+    observed = copy.deepcopy(healthy.cluster(TEXT))
+    why = refused(observed, delete_entry(observed, "hetzner-4"), p2p_survivors=VOTERS[:4])
+    assert "Run this instead: `ansible-playbook ringrift.p2p.stabilize`" in why
