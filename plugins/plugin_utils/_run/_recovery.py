@@ -88,8 +88,9 @@ def plan_recovery(
         errors.append(f"{', '.join(outside)} must be checked too: run again without --limit")
     if _form_quorum(survivors, voter_lists):
         to_remove = ",".join(name for name in lost if name in hosts or name in cluster["voters"])
-        option = f" -e p2p_gone={to_remove}" if to_remove else ""
-        advice = f"Run this instead: `{_catalogue.STABILIZE}{option}`"
+        advice = f"Run this instead: `{_catalogue.STABILIZE}`"
+        if to_remove:
+            advice = f"Run this instead: `{_catalogue.STABILIZE} -e p2p_gone={to_remove}`"
         if not _form_quorum([name for name in survivors if name not in unmanaged], voter_lists):
             # A change of voters needs leases on a quorum, and unmanaged voters hold none.
             advice = f"To replace a lost voter, {_voters.NEW_MACHINE}"
