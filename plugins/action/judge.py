@@ -200,6 +200,9 @@ class _Check:
         )
         run_plan = self._evaluate(inputs)
         run_plan["look_again"] = _finalize.needs_another_check(run_plan["before"]["state"], state.health_wait)
+        if state.recovers:
+            former = [*self.setup["voters"], *self.setup["settings"]["p2p_gone"]]
+            return _recovery.with_returned_voters(run_plan, former, self.observed)
         return run_plan
 
     def _common_inputs(self) -> EvaluationInputs:

@@ -140,6 +140,8 @@ class ActionModule(_task_context.ControllerAction):
         if not rollback:
             run["lasting"] = _changes.nodes_with_lasting_changes(acts)
             run["required_step"] = run["required_step"] or _soak.required_step(state, run["lasting"])
+            if state.recovers and final_plan:
+                run["required_step"] = final_plan.get("required_step") or run["required_step"]
         final_digest = final_plan.get("digest") if final_plan else None
         report = _report.build(
             judgement["before"],

@@ -97,7 +97,11 @@ def plan_recovery(
         errors.append(f"{', '.join(survivors)} still form a quorum, so no recovery is needed. {advice}")
     # These are new machines with the names of lost voters. They are up, but have none of the lost voters' state.
     replaced = [name for name in lost if (view := views.get(name)) and view["state_lost"]]
-    errors += _signs_of_life([name for name in lost if name not in replaced], observations, views)
+    living = _signs_of_life([name for name in lost if name not in replaced], observations, views)
+    errors += [
+        f"{name} is not lost: {evidence}. Add it to p2p_survivors, or repair it first"
+        for name, evidence in living.items()
+    ]
     marked = [name for name in lost if name in hosts and hosts[name]["entry"].get(_LOST_KEY)]
     unconfirmed = [name for name in lost if name not in {*settings["p2p_gone"], *long_unreachable, *marked, *outside}]
     errors += _unconfirmed_losses(unconfirmed, survivors, settings)
@@ -148,6 +152,30 @@ def with_new_voters(run_plan: RunPlan, recovery: Recovery) -> RunPlan:
         "listed_voters": run_plan["voters"] if voters <= set(run_plan["leased"]) else [],
         "recovering": True,
         "act": True,
+        # The diagnosis describes the old list, whose lost quorum is what a recovery repairs.
+        "unsolvable_problems": [],
+    }
+
+
+def with_returned_voters(
+    final_plan: RunPlan, former: t.Sequence[str], observed: t.Mapping[str, ObserveResult]
+) -> RunPlan:
+    """Return the final evaluation of a recovery, with a problem for each dropped voter that has come back.
+
+    `former` has the voters from before the recovery. The diagnosis misses those that are no longer members.
+    """
+    dropped = [name for name in dict.fromkeys(former) if name not in final_plan["before"]["nodes"]]
+    returned = _signs_of_life(dropped, _inputs.observations(observed), _inputs.views(observed))
+    problems = [
+        f"the lost voter {name} has come back: {evidence}. With the old voter list, it may elect a second leader"
+        for name, evidence in returned.items()
+    ]
+    advice = f"Stop the orchestrator on {', '.join(returned)}, and reinstall or terminate the machine. Then check again"
+    before = final_plan["before"]
+    return {
+        **final_plan,
+        "before": {**before, "problems": [*problems, *before["problems"]]},
+        "required_step": [advice, _catalogue.DIAGNOSE] if returned else [],
     }
 
 
@@ -191,9 +219,9 @@ def _validate_survivors(
     return errors
 
 
-def _signs_of_life(lost: t.Sequence[str], observations: t.Mapping[str, Observation], views: Views) -> list[str]:
-    """Return an error with the evidence for each supposedly lost voter that is alive."""
-    errors = []
+def _signs_of_life(lost: t.Sequence[str], observations: t.Mapping[str, Observation], views: Views) -> dict[str, str]:
+    """Return the evidence for each supposedly lost voter that is alive."""
+    living = {}
     for name in lost:
         evidence = ["its machine is reachable over SSH"] if name in observations else []
         evidence += [
@@ -207,8 +235,8 @@ def _signs_of_life(lost: t.Sequence[str], observations: t.Mapping[str, Observati
         ]
         evidence += [f"it responds at {address}" for address in addresses[:1]]
         if evidence:
-            errors.append(f"{name} is not lost: {', '.join(evidence)}. Add it to p2p_survivors, or repair it first")
-    return errors
+            living[name] = ", ".join(evidence)
+    return living
 
 
 def _unconfirmed_losses(unconfirmed: t.Sequence[str], survivors: t.Sequence[str], settings: Settings) -> list[str]:

@@ -202,3 +202,32 @@ def test_the_advice_for_a_quorum_omits_a_voter_that_has_left_the_hosts_file():
     observed = copy.deepcopy(healthy.cluster(TEXT))
     why = refused(observed, delete_entry(observed, "hetzner-4"), p2p_survivors=VOTERS[:4])
     assert "Run this instead: `ansible-playbook ringrift.p2p.stabilize`" in why
+
+
+def test_the_plan_of_a_recovery_does_not_call_the_lost_quorum_unsolvable(observed):
+    for item in observed.values():
+        if "observation" in item:
+            item["observation"]["view"].update(voter_node_ids=VOTERS, leader_id=None, role="follower")
+    found = recover(observed)
+    judged = healthy.judge(found.content.decode(), list(observed), observed, recovering=True)
+    assert judged["unsolvable_problems"]
+    assert _recovery.with_new_voters(judged, found)["unsolvable_problems"] == []
+
+
+@pytest.mark.parametrize("sign", [None, "SSH", "heartbeats"])
+def test_the_final_check_reports_a_lost_voter_that_has_come_back(observed, sign):
+    text = recover(observed).content.decode()
+    after = copy.deepcopy(healthy.cluster(text)) | {name: observed[name] for name in GONE}
+    final_plan = healthy.judge(text, list(after), after, final=True)
+    if sign == "SSH":
+        after["lambda-3"] = healthy.cluster(TEXT)["lambda-3"]
+        after["lambda-3"]["observation"]["view"]["peers"] = {}
+    if sign == "heartbeats":
+        after[LEFT[0]]["observation"]["view"]["peers"]["lambda-3"] = {"moved": True}
+    result = _recovery.with_returned_voters(final_plan, [*VOTERS, *GONE], after)
+    added = [line for line in result["before"]["problems"] if line not in final_plan["before"]["problems"]]
+    if sign:
+        assert len(added) == 1 and "lambda-3 has come back" in added[0] and sign in added[0]
+        assert result["required_step"][0].startswith("Stop the orchestrator on lambda-3,")
+    else:
+        assert added == [] and result["required_step"] == []
