@@ -89,7 +89,9 @@ bugfixes:
   - A hung voter is reported and repaired even if an unmanaged leader has already marked it as silent when the check begins.
   - Seed probes that only time out on a connected node no longer cause a high ``SEEDS_UNREACHABLE``.
   - A rotation that a pause or an outdated plan stops leaves the secrets file unchanged.
-  - A run whose limit excludes the voters, such as ``-l vast``, reports ``HOSTS_FILE_OLDER`` too if two connected workers have a newer file, and leaves it in place.
+  - A run whose limit excludes the voters, such as ``-l vast``, reports ``HOSTS_FILE_OLDER`` too if two voters or connected workers have a newer file, and leaves it in place.
+  - A recovery fails and names the machine if a lost voter comes back during the run. Its plan no longer says that it cannot restore quorum.
+  - The undo program warns, with a command, if it cannot restore the modification time of a hosts file.
   - A support bundle masks the domain name in an ``ssh_host`` that also has a user or a port.
   - A host with a name such as ``mbp-16gb`` or ``macmini`` is recognized as a Mac, and is not managed. Set its ``provider`` if it is not a Mac.
   - An update or a rollback keeps unpushed commits in a branch ``ringrift-saved-<commit>``, if it moves the only branch that leads to them.

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import time
 import typing as t
 
@@ -25,6 +26,7 @@ from ..plugin_utils._run import (
     _probe_plan,
     _soak,
     _task_context,
+    _voter_hosts_files,
     _waves,
 )
 from ..plugin_utils._run._state import RunState
@@ -61,21 +63,23 @@ class ActionModule(_task_context.RunAction):
         expected, final = state.expected_nodes(), state.is_verifying
         awaited = _heartbeat_wait.awaited_nodes(setup, observed, views, expected, final)
         settled = self._leaders_known(state, observed)
+        source = _task_context.hosts_file_path(self, task_vars)
+        text = _regular_file.read(source)
         heartbeat_wait = None
         if awaited or (len(_heartbeat_wait.claimed_leaders(views)) > 1 and not settled):
-            source = _task_context.hosts_file_path(self, task_vars)
-            text = _regular_file.read(source)
             heartbeat_wait = _heartbeat_wait.plan_wait(text, source, setup, observed, views, awaited, final, settled)
         # The heartbeat wait queries nodes again that accept connections but don't respond.
         unresponsive = {name for name in awaited if views.get(name)} if heartbeat_wait else set()
         covered = _cluster_state.responses_by_node(views).keys() | unresponsive
         voters = [name for name in setup["voters_outside"] if name in expected and name not in covered]
+        hosts_files = _voter_hosts_files.voters_to_query(setup, observed, views, hashlib.sha256(text).hexdigest())
         leader_in_doubt = not settled and _probe_plan.leader_in_doubt(setup, views)
         is_special_run = self._task.check_mode or state.rolls_back or state.recovers
         repair_follows = bool(task_vars.get("__p2p_repair_follows")) and not is_special_run
         return {
-            "open": bool(voters or heartbeat_wait or leader_in_doubt),
+            "open": bool(voters or hosts_files or heartbeat_wait or leader_in_doubt),
             "voters": voters,
+            "hosts_files": hosts_files,
             "watch": heartbeat_wait or t.cast(HeartbeatWait, {}),
             "start_early": repair_follows and _early_start.is_worthwhile(setup, observed, heartbeat_wait),
         }

@@ -36,6 +36,7 @@ from ..plugin_utils._run import (
     _run_plan,
     _secrets_file,
     _task_context,
+    _voter_hosts_files,
     _waves,
 )
 from ..plugin_utils._run._state import FINAL_CHECK, FIRST_CHECK, RunState
@@ -226,6 +227,7 @@ class _Check:
             check_mode=action._task.check_mode,
             all_files=self.all_files,
             planned=[name for wave in saved_plan["waves"] for name in wave["nodes"]] if saved_plan else (),
+            outside_files=_voter_hosts_files.reported_files([*state.outside_voters(), *state.outside_hosts_files()]),
         )
 
     def _evaluate(self, inputs: EvaluationInputs, text: bytes | None = None) -> RunPlan:

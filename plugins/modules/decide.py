@@ -73,6 +73,11 @@ voters:
   type: list
   elements: str
   returned: with O(what=unheard)
+hosts_files:
+  description: Voters outside the limit whose hosts files the run compares with its own.
+  type: list
+  elements: str
+  returned: with O(what=unheard)
 watch:
   description: How M(ringrift.p2p.node_info) waits for missing heartbeats, and watches the nodes that act as leader.
     Empty if that is not needed.

@@ -122,19 +122,23 @@ def _overwritten_by_gossip(
     return ""
 
 
-def older_hosts_file(observations: Observations, cluster: Cluster, digest: str, modified: float) -> list[Finding]:
+def older_hosts_file(
+    observations: Observations, outside: t.Mapping[str, HostsFile], cluster: Cluster, digest: str, modified: float
+) -> list[Finding]:
     """Return a finding if two voters have the same different hosts file, and got it after the run's file last changed.
 
-    `digest` and `modified` describe the run's file on disk. A copy that only has the run's own edits, such as the
-    requested leader, is not different. If the run has checked too few voters, as with a limit, RingRift's workers count
-    too if they follow a leader: gossip has given them the voters' file, and would spread one that the run writes.
+    `outside` has the files of voters outside the limit. `digest` and `modified` describe the run's file on disk. A copy
+    that only has the run's own edits, such as the requested leader, is not different. If the files of too few voters
+    are known, RingRift's workers count too if they follow a leader: gossip has given them the voters' file, and would
+    spread one that the run writes.
     """
-    witnesses = [name for name in cluster["voters"] if name in observations]
+    copies = {**outside, **{name: observation["hosts_file"] for name, observation in observations.items()}}
+    witnesses = [name for name in cluster["voters"] if name in copies]
     if len(witnesses) < _failure_detector.MIN_WITNESSES:
         witnesses += [name for name, item in observations.items() if name not in witnesses and _gets_gossip(item)]
     newer: dict[str, list[str]] = {}
     for name in witnesses:
-        copy = observations[name]["hosts_file"]
+        copy = copies[name]
         is_newer = (copy["modified"] or 0.0) > modified + CLOCK_TOLERANCE
         if copy["sha256"] not in (None, digest, cluster["digest"]) and is_newer:
             newer.setdefault(str(copy["sha256"]), []).append(name)

@@ -206,6 +206,10 @@ class RunState:
         """Return the results of querying the voters outside the limit over SSH."""
         return self._loop_results("p2p_voters_asked") if self._follow_up.get("voters") else []
 
+    def outside_hosts_files(self) -> list[ObserveResult]:
+        """Return the results of querying the voters outside the limit for their hosts files."""
+        return self._loop_results("__p2p_voter_hosts_files") if self._follow_up.get("hosts_files") else []
+
     def leader_check(self) -> StabilityResult | None:
         """Return the result of `cluster_health` if the latest check left the leader in doubt and it has succeeded."""
         in_doubt = self._follow_up.get("open") and (self._variables.get("__p2p_leadership_check") or {}).get("in_doubt")

@@ -9,7 +9,7 @@ import typing as t
 
 from ...module_utils._cluster import view as _cluster_view
 from ...module_utils._cluster.view import StabilityResult, View
-from ...module_utils._observation.schema import Observation, RemoteRevision
+from ...module_utils._observation.schema import HostsFile, Observation, RemoteRevision
 from .._base import _changes, _providers
 from .._base._settings import Settings
 from .._base._task_results import ConfigResult, ObserveResult
@@ -63,6 +63,8 @@ class EvaluationInputs(t.NamedTuple):
     busy: t.Mapping[str, str] = {}
     # The nodes that the saved plan restarts. Where several nodes would do, the run chooses these again.
     planned: t.Collection[str] = ()
+    # The hosts files of voters outside the limit (`_voter_hosts_files`).
+    outside_files: t.Mapping[str, HostsFile] = {}
 
 
 class Survey(t.NamedTuple):
@@ -137,7 +139,8 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     if new_leader:
         text = _inputs.set_preferred_leader(text, source, new_leader)
         cluster = _inputs.read_cluster(text, source, settings)
-    older_file = _config_drift.older_hosts_file(observations, cluster, *inputs.saved) if inputs.saved else []
+    saved = inputs.saved
+    older_file = _config_drift.older_hosts_file(observations, inputs.outside_files, cluster, *saved) if saved else []
     repairs = _tags.RepairSelection(settings.get("p2p_tags"))
     cluster["findings"] = repairs.file_findings(
         [*cluster["findings"], *_file_findings.misspelling_findings(misspelt, source)]

@@ -76,6 +76,8 @@ class FollowUpChecks(t.TypedDict, total=False):
     open: bool
     # The voters outside the limit that have to be queried over SSH.
     voters: list[str]
+    # The voters outside the limit whose hosts files are compared with the run's file.
+    hosts_files: list[str]
     # It is empty if the run does not wait for heartbeats.
     watch: HeartbeatWait
     start_early: bool

@@ -13,7 +13,7 @@
     window: "{{ p2p_begun.settings.p2p_window }}"
     patience: 10
     expected: "{{ p2p_begun.voters + p2p_begun.scope }}"
-    probes: [view]
+    probes: [view, hosts_file]
   loop: "{{ p2p_unheard.voters }}"
   delegate_to: "{{ item }}"
   run_once: true
@@ -21,6 +21,21 @@
   ignore_unreachable: true
   ignore_errors: true  # such a voter counts as not connected
   register: p2p_voters_asked
+
+# Gossip spreads the hosts file that a run writes to one node, so that file must not be older than the voters' file.
+- name: Compare the hosts file with those of the voters outside the limit
+  ringrift.p2p.node_info:
+    node_id: "{{ item }}"
+    port: "{{ hostvars[item].p2p_port | default(omit, true) }}"
+    path: "{{ hostvars[item].p2p_path | default(omit, true) }}"
+    probes: [hosts_file]
+  loop: "{{ p2p_unheard.hosts_files }}"
+  delegate_to: "{{ item }}"
+  run_once: true
+  become: true
+  ignore_unreachable: true
+  ignore_errors: true  # the other voters or the workers are then the witnesses
+  register: __p2p_voter_hosts_files
 
 - name: Prepare to start workers that are down
   ansible.builtin.include_tasks: prepare_early_start.yml
