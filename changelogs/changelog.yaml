@@ -559,6 +559,8 @@ releases:
         Mac, and is not managed. Set its ``provider`` if it is not a Mac.
       - A hung voter is reported and repaired even if an unmanaged leader has already
         marked it as silent when the check begins.
+      - A recovery fails and names the machine if a lost voter comes back during the
+        run. Its plan no longer says that it cannot restore quorum.
       - A rotation that a pause or an outdated plan stops leaves the secrets file
         unchanged.
       - A run does not rename and restart a machine that has the name of another managed
@@ -570,7 +572,8 @@ releases:
         A diagnosis no longer suggests swapping one of three RingRift voters while
         it is down, which the guard would block.
       - A run whose limit excludes the voters, such as ``-l vast``, reports ``HOSTS_FILE_OLDER``
-        too if two connected workers have a newer file, and leaves it in place.
+        too if two voters or connected workers have a newer file, and leaves it in
+        place.
       - A support bundle masks the domain name in an ``ssh_host`` that also has a
         user or a port.
       - Alerts - a message to Discord only counts as delivered once Discord has saved
@@ -652,6 +655,8 @@ releases:
         setting ``p2p_use_tags=true``. A role that you have tagged makes every repair
         again.
       - The limit on the memory for a node's response also applies on macOS.
+      - The undo program warns, with a command, if it cannot restore the modification
+        time of a hosts file.
       - Tokens - ``TOKEN_MISMATCH`` follows what the running processes do, including
         an unmanaged leader. To find out, a check sends one POST request for a path
         that does not exist. No run gives a node a token that the rest of the cluster
