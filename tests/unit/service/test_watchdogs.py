@@ -49,6 +49,8 @@ class Node:
         for name, functions in replacements.items():
             monkeypatch.setattr(watchdogs, name, types.SimpleNamespace(**functions))
         monkeypatch.setattr(dependents, "procfs", watchdogs.procfs)
+        # It would search the real /proc, and find the jobs of other tests.
+        monkeypatch.setattr(dependents.job_processes, "running", lambda _orchestrators, _root: [])
         monkeypatch.setattr(watchdog_detection, "detect", self.detect)
         self.watchdogs = Watchdogs("p2p", self, self)
 
