@@ -26,6 +26,7 @@ def play():
     sequence.teardown()
 
 
+@pytest.mark.slow
 def test_random_sequences_violate_no_invariant():
     steps.played.clear()
     steps.search(sequences=10, steps=8, seed=1)
