@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import time
 import typing as t
 
@@ -64,15 +63,15 @@ class ActionModule(_task_context.RunAction):
         awaited = _heartbeat_wait.awaited_nodes(setup, observed, views, expected, final)
         settled = self._leaders_known(state, observed)
         source = _task_context.hosts_file_path(self, task_vars)
-        text = _regular_file.read(source)
         heartbeat_wait = None
         if awaited or (len(_heartbeat_wait.claimed_leaders(views)) > 1 and not settled):
+            text = _regular_file.read(source)
             heartbeat_wait = _heartbeat_wait.plan_wait(text, source, setup, observed, views, awaited, final, settled)
         # The heartbeat wait queries nodes again that accept connections but don't respond.
         unresponsive = {name for name in awaited if views.get(name)} if heartbeat_wait else set()
         covered = _cluster_state.responses_by_node(views).keys() | unresponsive
         voters = [name for name in setup["voters_outside"] if name in expected and name not in covered]
-        hosts_files = _voter_hosts_files.voters_to_query(setup, observed, views, hashlib.sha256(text).hexdigest())
+        hosts_files = _voter_hosts_files.voters_to_query(setup, observed, views, _regular_file.digest(source))
         leader_in_doubt = not settled and _probe_plan.leader_in_doubt(setup, views)
         is_special_run = self._task.check_mode or state.rolls_back or state.recovers
         repair_follows = bool(task_vars.get("__p2p_repair_follows")) and not is_special_run

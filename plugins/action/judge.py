@@ -12,7 +12,6 @@ import typing as t
 
 from ansible.errors import AnsibleActionFail
 
-from ..module_utils._node import files
 from ..plugin_utils._base import _regular_file, _text
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._settings import Settings
@@ -70,14 +69,6 @@ def release_finder() -> t.Callable[[NodeSettings], PackedRelease]:
         return releases[key]
 
     return find
-
-
-def _file_digest(path: str) -> str | None:
-    """Return the digest of a file, or None if it can't be read."""
-    try:
-        return files.sha256(path)
-    except OSError:
-        return None
 
 
 class ActionModule(_task_context.RunAction):
@@ -179,7 +170,7 @@ class _Check:
         observations = _inputs.observations(self.observed)
         watchdogs = {name: observation["disabled_watchdogs"] for name, observation in observations.items()}
         rollback = _rollback.plan_rollback(
-            previews, past_runs, requested_run, limited, self.digest, _file_digest, watchdogs
+            previews, past_runs, requested_run, limited, self.digest, _regular_file.digest, watchdogs
         )
         backup = None if rollback.edited_since else rollback.hosts_file
         inputs = self._common_inputs()._replace(

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import errno
+import hashlib
 import os
 import stat
 
@@ -26,3 +27,11 @@ def read(path: str) -> bytes:
         raise OSError(errno.EFBIG, f"{status.st_size} bytes, more than the limit of {MAX_BYTES // 2**20} MiB", path)
     with open(path, "rb") as stream:
         return stream.read()
+
+
+def digest(path: str) -> str | None:
+    """Return the SHA-256 of the regular file at `path`, or None if it can't be read."""
+    try:
+        return hashlib.sha256(read(path)).hexdigest()
+    except OSError:
+        return None

@@ -23,7 +23,7 @@ MAX_QUERIED_VOTERS = _failure_detector.MIN_WITNESSES + 1
 
 
 def voters_to_query(
-    setup: ProbePlan, observed: t.Mapping[str, ObserveResult], views: t.Mapping[str, View | None], digest: str
+    setup: ProbePlan, observed: t.Mapping[str, ObserveResult], views: t.Mapping[str, View | None], digest: str | None
 ) -> list[str]:
     """Return the voters outside the limit whose hosts files the run needs. `digest` is that of the run's file.
 
