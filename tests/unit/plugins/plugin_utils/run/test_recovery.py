@@ -231,3 +231,17 @@ def test_the_final_check_reports_a_lost_voter_that_has_come_back(observed, sign)
         assert result["required_step"][0].startswith("Stop the orchestrator on lambda-3,")
     else:
         assert added == [] and result["required_step"] == []
+
+
+def test_the_final_check_does_not_report_a_surviving_mac_or_a_new_machine_as_returned(observed):
+    text = TEXT + "  mac-studio:\n    ssh_host: 192.0.2.90\n    p2p_voter: true\n"
+    observed["lambda-3"] = healthy.cluster(TEXT)["lambda-3"]
+    observed["lambda-3"]["observation"]["view"].update(voting=False, state_lost=True, peers={})
+    for name in LEFT:
+        view = observed[name]["observation"]["view"]
+        view["voter_node_ids"] = [*VOTERS, "mac-studio"]
+        view["peers"]["mac-studio"] = view["peers"]["lambda-3"] = {"moved": True, "silent": False}
+    recovered = recover(observed, text, p2p_survivors=[*LEFT, "mac-studio"], p2p_gone=GONE).content.decode()
+    final_plan = healthy.judge(recovered, list(observed), observed, final=True)
+    result = _recovery.with_returned_voters(final_plan, [*VOTERS, "mac-studio"], observed)
+    assert result["before"]["problems"] == final_plan["before"]["problems"] and result["required_step"] == []
