@@ -20,6 +20,8 @@ PUBLIC_NETWORK = PREFIX + "public"
 OVERLAY_NETWORK = PREFIX + "overlay"
 # Two cores start two nodes at a time; a few more keep them busy while the daemon waits for the disk.
 WORKERS = 2 * (os.cpu_count() or 2)
+# The niceness of work that must not delay the voters.
+LOW_PRIORITY = 10
 
 
 class LabError(Exception):
@@ -168,3 +170,15 @@ def remove(names=None):
     if names is None:
         for network in docker("network", "ls", "-q", "--filter", f"label={LABEL}=network").split():
             _remove_network(network)
+
+
+def lower_ssh_priority(names: list[str]) -> None:
+    """Run everything that arrives over SSH on these nodes at a low priority.
+
+    All nodes of a lab share the processors of one machine. When a run starts a module on each of them at once, an
+    orchestrator can take longer to respond than an observer waits. Orchestrators that already run, and those
+    that systemd starts, keep their priority.
+    """
+    # Root in a container can't change the priority of other users' connections, so all open ones are closed.
+    script = f'renice -n {LOW_PRIORITY} -p "$(pgrep -o sshd)" && (pkill -f "^sshd: .*@" || true)'
+    everywhere(lambda name: execute(name, "sh", "-c", script), names)

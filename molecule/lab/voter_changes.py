@@ -58,6 +58,9 @@ class Cluster:
     """The lab as its operator sees it."""
 
     def __init__(self):
+        if not FIELD:
+            # Not for the stand-in, which may be restarted over SSH and would inherit the low priority.
+            containers.lower_ssh_priority(NODES)
         self.watch = Watch().start()
         self.voters = list(topology.load()["p2p_voters"])
 

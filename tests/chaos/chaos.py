@@ -54,7 +54,7 @@ MORE_NODES = ("hetzner-cpu3", "vast-30274241")
 FORKS = ((), ("--forks", "1"), ("--forks", "50"))
 RUN_LIMIT = 900.0
 # In the field the runs share no processor with the voters; here they take what the voters leave.
-YIELDING = ("nice", "-n", "10")
+YIELDING = ("nice", "-n", str(containers.LOW_PRIORITY))
 # Short windows: the lab's orchestrator beats every second.
 SETTINGS = {"p2p_window": 4, "p2p_stable_for": 4, "p2p_timeout": 180, "p2p_join_timeout": 60, "p2p_join_grace": 0}
 EVENTS = os.path.join(WORK, "events.jsonl")
@@ -180,11 +180,7 @@ class Chaos:
         """The neglected cluster of the lab, made whole once; the voters are watched from before that on."""
         if not self.options.no_lab:
             lab.raise_nodes(self.names, "break", len(self.names) < len(self.known))
-        # What a run does on the nodes is done by children of sshd; the voters' orchestrators are children of systemd.
-        containers.everywhere(
-            lambda name: containers.execute(name, "sh", "-c", f'renice -n {YIELDING[-1]} -p "$(pgrep -o sshd)"'),
-            self.names,
-        )
+        containers.lower_ssh_priority(self.names)
         # A lab that just came up has yet to hold its first election: what the collection does is watched from there on.
         first = self.watch()
         self.settled(first)
