@@ -68,8 +68,9 @@ def scenario(name: str, least: int) -> Part:
 class Run(t.NamedTuple):
     """The parts of one call: some run in parallel, the long ones first, and then the others run one at a time.
 
-    The `fillers` run one at a time beside the parallel parts, and use the processor while those wait. The summary warns
-    if the total time exceeds `limit` seconds, which assumes two cores.
+    The `fillers` run one at a time beside the parallel parts, and use the processor while those wait. The parts in
+    `first` run alone before all others. The summary warns if the total time exceeds `limit` seconds, which assumes two
+    cores.
     """
 
     side_by_side: tuple[Part, ...]
@@ -77,11 +78,12 @@ class Run(t.NamedTuple):
     limit: int
     at_a_time: int = 2
     fillers: tuple[Part, ...] = ()
+    first: tuple[Part, ...] = ()
 
     @property
     def parts(self) -> tuple[Part, ...]:
         """Return all parts in order."""
-        return (*self.side_by_side, *self.fillers, *self.alone)
+        return (*self.first, *self.side_by_side, *self.fillers, *self.alone)
 
 
 IN_EVERY_RUN = (scenario("quick", 4), make("unit-quick", PASSED, 2500)._replace(isolated=True))
@@ -94,8 +96,8 @@ TEST = Run(
     at_a_time=4,
 )
 # Some parts run alone. In `voters`, a single slow response of a voter counts as lost quorum, so no other lab may delay
-# it. The 22 nodes of `cluster` and the slow unit tests each use both cores. The chaos test is last, because its lab
-# stays up for inspection.
+# it. It is first, so that a machine that is too slow for it shows within minutes. The 22 nodes of `cluster` and the
+# slow unit tests each use both cores. The chaos test is last, because its lab stays up for inspection.
 TEST_ALL = Run(
     (
         scenario("leader", 12),
@@ -114,7 +116,6 @@ TEST_ALL = Run(
         *IN_EVERY_RUN,
     ),
     (
-        scenario("voters", 5),
         scenario("cluster", 12),
         make("unit-slow", PASSED, 300)._replace(isolated=True),
         make("chaos-short", r"Without a majority \| 0 s \|"),
@@ -125,6 +126,7 @@ TEST_ALL = Run(
         make("sanity", r"Running sanity test", 20)._replace(in_background=True),
         make("faults", PASSED, 20000)._replace(in_background=True),
     ),
+    first=(scenario("voters", 5),),
 )
 # The numbers of the labs that are not in use. The last one that was freed is used first.
 FREE_LABS = list(range(9, 0, -1))
@@ -206,10 +208,11 @@ def main(selection: Run) -> int:
     for old in LOGS.glob("*.log"):
         old.unlink()
     begun = time.monotonic()
+    results = {part.name: run(part) for part in selection.first}
     with ThreadPoolExecutor(selection.at_a_time) as parallel, ThreadPoolExecutor(1) as beside:
         started = {part.name: parallel.submit(run, part) for part in selection.side_by_side}
         started.update({part.name: beside.submit(run, part) for part in selection.fillers})
-    results = {name: future.result() for name, future in started.items()}
+    results.update({name: future.result() for name, future in started.items()})
     results.update({part.name: run(part) for part in selection.alone})
     lines, good = summary(selection, results, time.monotonic() - begun)
     print("\n" + "\n".join(lines))
