@@ -12,6 +12,11 @@ exclude_paths:
   - changelogs/
   - playbooks/collections/
   - tests/output/
+  # No rule applies to Python files other than plugins, and reading them takes much of the time.
+  - molecule/**/*.py
+  - plugins/module_utils/**/*.py
+  - plugins/plugin_utils/**/*.py
+  - tests/**/*.py
   # The playbooks of earlier releases, which must stay as they were.
   - tests/released/c23ed4a/
   - tests/released/3074bc2/

@@ -61,8 +61,11 @@ def mistakes(checker: t.Any, value: nodes.Expression, other: nodes.Expression, m
     is_inferred = is_constant and isinstance(other.node, nodes.Var) and other.node.is_inferred
     if spelled(value) or not (spelled(other) or is_inferred):
         return []
-    with checker.msg.filter_errors():
-        kind = checker.get_expression_type(value)
+    # Inferring a type again is slow for large unions, but the stored type of a variable can be wider.
+    kind = checker.lookup_type(value) if checker.has_type(value) and not isinstance(value, nodes.NameExpr) else None
+    if not vocabulary(kind):
+        with checker.msg.filter_errors():
+            kind = checker.get_expression_type(value)
     # mypy reduces `Literal["word"] | str` to `str`, but a variable's declaration keeps the word.
     valid = vocabulary(kind) or vocabulary(getattr(getattr(value, "node", None), "type", None))
     if valid and not spelled(other) and not vocabulary(other.node.type):
