@@ -69,7 +69,7 @@ sanity-quick: setup ## ansible-test sanity with one Python; import, pep8 and pyl
 unit: setup ## unit tests, several at a time: many of them wait for real processes
 	$(UNIT) --numprocesses 4
 
-unit-quick: setup ## the unit tests that neither run whole playbooks nor wait for real processes
+unit-quick: setup ## the unit tests that are not marked slow
 	$(UNIT) --numprocesses 2 -m "not slow"
 
 unit-slow: setup ## the others

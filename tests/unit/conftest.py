@@ -9,6 +9,7 @@ each time, so that a failure is that of the change at hand.
 
 from __future__ import annotations
 
+import gc
 import os
 
 import pytest
@@ -22,6 +23,8 @@ _dialled = 0
 # only in parallel runs, whose workers are such children.
 os.environ.pop("COLUMNS", None)
 os.unsetenv("COLUMNS")
+# With the default threshold, Python repeatedly searches the thousands of collected tests for garbage.
+gc.set_threshold(50_000)
 
 
 @pytest.fixture(autouse=True)

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import ast
+import functools
 import re
 from pathlib import Path
 
@@ -55,6 +56,7 @@ def calls(name):
     return [node for node in ast.walk(SOURCES[name]) if isinstance(node, ast.Call)]
 
 
+@functools.cache
 def imports(name):
     """Return the files of the collection that a file imports."""
     imported = set()

@@ -190,6 +190,7 @@ CURRENT = "aiohttp>=3.9\nnumpy==2.2.6\nsome-linter==1.0\n"
 NEVER, ALWAYS = "; python_version < '3'", "; python_version >= '3'"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "before, after",
     [
@@ -211,6 +212,7 @@ def test_requirements_that_the_update_does_not_break_never_block_it(python, befo
     update(python, before, after)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "before, after, arguments",
     [

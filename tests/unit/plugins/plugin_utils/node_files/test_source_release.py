@@ -205,6 +205,7 @@ def test_a_release_with_missing_packages_is_refused(checkout, tmp_path):
         install(tmp_path / "node", packed, switch=True, requirements=["requirements.txt"], check=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("source", ["git", "local"])
 def test_a_release_is_compared_with_the_checkout_and_then_with_the_current_release(checkout, tmp_path, source):
     listed, root = checkout / "ai-service" / "requirements.txt", tmp_path / "node"

@@ -147,6 +147,7 @@ def mutate(value: t.Any, chance: random.Random) -> None:
         value[key] = copy.deepcopy(chance.choice(ODD))
 
 
+@pytest.mark.slow
 def test_no_mutated_observation_breaks_a_run() -> None:
     cluster = plan_clusters.lab()
     names = list(cluster["hosts"])

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _relays as _relay_findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan, _reachability, _relays
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import plan_clusters
@@ -388,6 +389,7 @@ def test_a_limited_run_changes_no_other_nodes(seed, size, add_relays):
             assert pair == planned["relays"]["previous"].get(name, [])
 
 
+@pytest.mark.slow
 @settings(derandomize=True, max_examples=40, deadline=None)
 @given(seed=st.integers(0, 2**32), size=st.integers(2, 150))
 def test_no_client_gets_a_relay_that_does_not_respond(seed, size):

@@ -233,6 +233,7 @@ def test_seeds_follow_all_rules_for_any_hosts_file(seed, size):
     assert _plan.plan(cluster, {}, {}) == planned
 
 
+@pytest.mark.slow
 @settings(derandomize=True, max_examples=60, deadline=None)
 @given(seed=st.integers(0, 2**32), size=st.integers(2, 500), pick=st.integers(0, 10**6))
 def test_removing_a_node_changes_few_seeds(seed, size, pick):

@@ -72,6 +72,7 @@ def test_a_rollback_finds_its_run_after_weeks_of_checks(controller):
     assert _report_files.measured_restarts(controller.reports, before)
 
 
+@pytest.mark.slow
 def test_reports_without_a_notification_are_kept_for_a_day(controller):
     person, _said = controller.run(notify=False, diagnose_only=True)
     first, said = controller.look()
@@ -91,6 +92,7 @@ def test_reports_without_a_notification_are_kept_for_a_day(controller):
     assert len(controller.server.texts) == 4
 
 
+@pytest.mark.slow
 def test_a_run_that_changes_something_keeps_its_report(controller):
     controller.look()
     acted, said = controller.run()
@@ -100,6 +102,7 @@ def test_a_run_that_changes_something_keeps_its_report(controller):
     assert acted in controller.runs()
 
 
+@pytest.mark.slow
 def test_days_without_a_network_mark_no_node_as_lost(controller):
     """The laptop that runs the checks was offline."""
     controller.look()

@@ -229,6 +229,7 @@ def with_problems(problems, failures=()):
     return observed
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(st.lists(st.tuples(st.sets(st.sampled_from(list(PROBLEMS)), max_size=2), failed_probes, scopes), max_size=5))
 def test_no_alert_resolves_while_its_problem_exists(checks):
