@@ -227,7 +227,6 @@ def test_only_one_process_can_hold_a_lock(ground):
         pass
 
 
-@pytest.mark.slow
 def test_an_attacker_who_keeps_swapping_folders_and_links_gains_nothing(ground, home, vault, user):
     """Root writes, reads and creates folders in a user's folder, while the user swaps them for links to root's."""
     (home / "way").mkdir()
