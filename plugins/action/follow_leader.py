@@ -4,8 +4,12 @@
 
 from __future__ import annotations
 
-from ..plugin_utils._base._module_action import ModuleAction
+from ..modules import follow_leader
+from ..plugin_utils._node_files._direct_call import DirectAction
 
 
-class ActionModule(ModuleAction):
-    """Runs the module, and returns only what it documents."""
+class ActionModule(DirectAction):
+    """Runs the module's code, and returns only what the module documents."""
+
+    ENTRY_POINT = "_service.follow_request"
+    OPTIONS = follow_leader.ARGUMENTS

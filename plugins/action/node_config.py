@@ -8,16 +8,22 @@ import base64
 
 from ansible.errors import AnsibleActionFail
 
-from ..plugin_utils._base._module_action import ActionResult, Arguments, ModuleAction, Variables
+from ..modules import node_config
+from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._node_files import _node_code, _paths, _rendering
+from ..plugin_utils._node_files._direct_call import DirectAction
 from ..plugin_utils._run import _inputs, _secrets_file, _task_context
 from ..plugin_utils._run._state import RunState
 
 _UNDO = _rendering.undo()
 
 
-class ActionModule(ModuleAction):
+class ActionModule(DirectAction):
     """Adds content from the controller to the files, runs the module, and returns only what it documents."""
+
+    ENTRY_POINT = "_service.config_request"
+    OPTIONS = node_config.ARGUMENTS
+    REQUIRED_OPTIONS = node_config.REQUIRED_IF
 
     def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         """Run the module, with `undo.pyz` and with the stored secrets that the operator has not set."""

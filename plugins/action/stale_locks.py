@@ -4,8 +4,13 @@
 
 from __future__ import annotations
 
-from ..plugin_utils._base._module_action import ModuleAction
+from ..modules import stale_locks
+from ..plugin_utils._node_files._direct_call import DirectAction
 
 
-class ActionModule(ModuleAction):
-    """Runs the module, and returns only what it documents."""
+class ActionModule(DirectAction):
+    """Runs the module's code, and returns only what the module documents."""
+
+    ENTRY_POINT = "_service.locks_request"
+    # Only the module has the deprecated option, so a task that sets it runs the module.
+    OPTIONS = {name: option for name, option in stale_locks.ARGUMENTS.items() if name != "process_pattern"}

@@ -65,32 +65,21 @@ reason:
   type: str
 """
 
-import functools
-
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.follower import follow
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.address import join_host_port
-from ansible_collections.ringrift.p2p.plugins.module_utils._node.command import find_local_host
-from ansible_collections.ringrift.p2p.plugins.module_utils._starts import tokens
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import follow_request
+
+ARGUMENTS = {
+    "leader": {"type": "str", "required": True},
+    "port": {"type": "int", "default": 8770},
+    "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
+    "timeout": {"type": "float", "default": 60},
+}
 
 
 def main() -> None:
     """Run the module."""
-    module = AnsibleModule(
-        argument_spec={
-            "leader": {"type": "str", "required": True},
-            "port": {"type": "int", "default": 8770},
-            "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
-            "timeout": {"type": "float", "default": 60},
-        },
-        supports_check_mode=True,
-    )
-    options = module.params
-    address = join_host_port(find_local_host(options["port"]), options["port"])
-    find_token = functools.partial(tokens.for_request, options["port"], options["token_file"])
-    outcome = follow(address, options["leader"], find_token, options["timeout"], module.check_mode)
-    done = [f"cleared the former leader {name}" for name in outcome.cleared]
-    module.exit_json(changed=bool(done), done=done, reason=outcome.reason)
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    module.exit_json(**follow_request.run(module.params, module.check_mode))
 
 
 if __name__ == "__main__":

@@ -372,14 +372,8 @@ faults:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.reload import reload
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.restored_state import HOSTS_FILE_OPTIONS
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import GenerationResult, Store
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_store import TrialStore
-from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import leftovers
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceError
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import config_request
 
 # The options of each file.
 FILE_OPTIONS = {
@@ -442,6 +436,7 @@ ARGUMENTS = {
     "keep": {"type": "int", "default": 5},
     "state_dir": {"type": "path", "default": "/var/lib/ringrift-p2p/generations"},
 }
+REQUIRED_IF = [("state", "proved", ["generation"]), ("state", "synchronized", ["hosts_file"])]
 
 
 class Module(AnsibleModule):
@@ -465,53 +460,12 @@ class Module(AnsibleModule):
         super().fail_json(msg, invocation={"module_args": self.called_with()}, **result)
 
 
-def proved(store: Store, generation: str, check: bool) -> GenerationResult:
-    """Marks a generation as proved, and makes its firewall rules permanent."""
-    result = store.proved(generation, check)
-    if not check and result["generation"] == generation:
-        try:
-            firewall.activate()
-        except (OSError, TimeoutError) as exc:
-            raise GenerationError(f"the firewall can't be kept: {exc.strerror or exc}") from exc
-    return result
-
-
 def main() -> None:
-    module = Module(
-        argument_spec=ARGUMENTS,
-        required_if=[("state", "proved", ["generation"]), ("state", "synchronized", ["hosts_file"])],
-        supports_check_mode=True,
-    )
-    wanted, check = module.params, module.check_mode
-    store = TrialStore(wanted["state_dir"], finish=reload)
-    acts = {
-        "present": lambda: store.present(
-            wanted["files"],
-            wanted["remove"],
-            wanted["generation"],
-            wanted["keep"],
-            check,
-            wanted["situation"],
-            wanted["writable_by"],
-            wanted["run"],
-            wanted["untested"],
-        ),
-        "proved": lambda: proved(store, wanted["generation"], check),
-        "rolled_back": lambda: store.rolled_back(wanted["generation"], check, wanted["run"], wanted["hosts_file"]),
-        "withdrawn": lambda: store.withdrawn(wanted["generation"], check),
-        "forward": lambda: store.forward(check),
-        "absent": lambda: store.absent(check),
-        "synchronized": lambda: store.synchronized(wanted["hosts_file"], check),
-    }
-    try:
-        result = acts[wanted["state"]]()
-    except GenerationError as exc:
-        module.fail_json(msg="; ".join(exc.faults), faults=exc.faults)
-    if not check and {"path": "/etc/ringrift/keeper", "action": "removed"} in result["files"]:
-        try:
-            result["done"] += leftovers.stop_keepers()
-        except (ServiceError, OSError) as exc:
-            result["done"].append(f"could not stop the keeper, which exits by itself within a minute: {exc}")
+    """Run the module."""
+    module = Module(argument_spec=ARGUMENTS, required_if=REQUIRED_IF, supports_check_mode=True)
+    result = config_request.run(module.params, module.check_mode)
+    if result.pop("failed", False):
+        module.fail_json(**result)
     module.exit_json(**result)
 
 

@@ -70,37 +70,24 @@ done:
   elements: str
 """
 
-import typing as t
-
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._node import maintenance
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import options
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import NODE_ERRORS, local_node
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.protect import protect
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import options, watch_request
+
+ARGUMENTS = {
+    **{name: options.ARGUMENTS[name] for name in ("name", "supervisor_command", "port")},
+    "manager": {**options.ARGUMENTS["manager"], "required": False, "default": "systemd"},
+    "maintenance": {"type": "str", "choices": ["present", "absent"]},
+    "reason": {"type": "str", "default": ""},
+}
 
 
 def main() -> None:
     """Run the module."""
-    specification = {
-        **{name: options.ARGUMENTS[name] for name in ("name", "supervisor_command", "port")},
-        "manager": {**options.ARGUMENTS["manager"], "required": False, "default": "systemd"},
-        "maintenance": {"type": "str", "choices": ["present", "absent"]},
-        "reason": {"type": "str", "default": ""},
-    }
-    module = AnsibleModule(argument_spec=specification, supports_check_mode=True)
-    state, check_mode = t.cast(t.Literal["present", "absent", None], module.params["maintenance"]), module.check_mode
-    try:
-        if state == "present":
-            done = maintenance.begin(module.params["reason"], check_mode)
-        elif state == "absent":
-            done = maintenance.end(check_mode)
-        else:
-            parameters = options.with_defaults(**module.params)
-            done = protect(parameters, local_node(parameters), check_mode)
-    except NODE_ERRORS as error:
-        problem = f"{maintenance.PATH} can't be changed" if state else "The orchestrator can't be watched"
-        module.fail_json(msg=f"{problem}: {error}.")
-    module.exit_json(changed=bool(done), done=done)
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    result = watch_request.run(module.params, module.check_mode)
+    if result.pop("failed", False):
+        module.fail_json(**result)
+    module.exit_json(**result)
 
 
 if __name__ == "__main__":

@@ -104,65 +104,34 @@ locks:
       error: null
 """
 
-import typing as t
-
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._locks import cleaning, quarantine
+from ansible_collections.ringrift.p2p.plugins.module_utils._locks import cleaning
 from ansible_collections.ringrift.p2p.plugins.module_utils._released import process_pattern
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import locks_request
 
-DONE: dict[quarantine.LockAction, str] = {"reset": "reset", "quarantined": "moved into quarantine:"}
-
-
-def faults(params: dict[str, t.Any]) -> list[str]:
-    """Everything that is wrong with the parameters."""
-    found = process_pattern.faults(params["process_pattern"])
-    if not params["coordination_dir"] and not params["logs_dir"] and params["paths"] == []:
-        found.append(
-            "coordination_dir, logs_dir and paths: all are empty, so there is nothing to check; give at least one"
-        )
-    if not 0 < params["port"] < 65536:
-        found.append(f"port: {params['port']} is not between 1 and 65535")
-    if not 0 <= params["settle"] <= 60:
-        found.append(f"settle: {params['settle']:g} is not between 0 and 60 seconds")
-    for index, path in enumerate(params["paths"] or []):
-        if not path.startswith(("/", "~")):
-            found.append(f"paths[{index}]: {path} is not absolute")
-    return found
+ARGUMENTS = {
+    "coordination_dir": {"type": "path"},
+    "logs_dir": {"type": "path"},
+    "paths": {"type": "list", "elements": "str"},
+    "process_pattern": {"type": "str"},
+    "port": {"type": "int", "default": cleaning.DEFAULT_PORT},
+    "quarantine_dir": {"type": "path"},
+    "settle": {"type": "float", "default": cleaning.DEFAULT_SETTLE},
+    "accept_foreign": {"type": "bool", "default": False},
+}
 
 
 def main() -> None:
     """Run the module."""
-    module = AnsibleModule(
-        argument_spec={
-            "coordination_dir": {"type": "path"},
-            "logs_dir": {"type": "path"},
-            "paths": {"type": "list", "elements": "str"},
-            "process_pattern": {"type": "str"},
-            "port": {"type": "int", "default": cleaning.DEFAULT_PORT},
-            "quarantine_dir": {"type": "path"},
-            "settle": {"type": "float", "default": cleaning.DEFAULT_SETTLE},
-            "accept_foreign": {"type": "bool", "default": False},
-        },
-        supports_check_mode=True,
-    )
-    wrong = faults(module.params)
-    if wrong:
-        module.fail_json(msg="; ".join(wrong))
-    process_pattern.use(module.params.pop("process_pattern"))
-    locks = cleaning.clean(check=module.check_mode, **module.params)
-    freed = [lock for lock in locks if lock["action"] in DONE]
-    result = {
-        "changed": bool(freed),
-        "done": [f"{DONE[lock['action']]} {lock['path']}: {lock['reason']}" for lock in freed],
-        "locks": locks,
-        "diff": {
-            "before": "".join(f"{lock['path']}: {lock['verdict']}, PID {lock['owner_pid']}\n" for lock in freed),
-            "after": "".join(f"{lock['path']}: {lock['action']}\n" for lock in freed),
-        },
-    }
-    failed = [f"{lock['path']}: {lock['error']}" for lock in locks if lock["action"] == "failed"]
-    if failed:
-        module.fail_json(msg=f"Stale locks could not be freed: {'; '.join(failed)}", **result)
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    pattern = module.params.pop("process_pattern")
+    if process_pattern.faults(pattern):
+        errors = process_pattern.faults(pattern) + locks_request.validation_errors(module.params)
+        module.fail_json(msg="; ".join(errors))
+    process_pattern.use(pattern)
+    result = locks_request.run(module.params, module.check_mode)
+    if result.pop("failed", False):
+        module.fail_json(**result)
     module.exit_json(**result)
 
 

@@ -5,7 +5,7 @@
 
 Packing and loading that library takes up to a second, and needs free disk space. The steps that a run repeats
 therefore have an entry point in `module_utils`, with a function `run(parameters, check_mode)` that the module uses too.
-Nothing masks `no_log` values on the node, so a module with secrets can't be called like this.
+Nothing masks `no_log` values on the node, so a call with such a value runs the module.
 """
 
 from __future__ import annotations
@@ -41,9 +41,21 @@ def prepared(
         yield {"entry_point": entry_point, "code": _packed_code.packed(entry_point), "parameters": dict(parameters)}
 
 
-def _has_paths(option: t.Mapping[str, t.Any]) -> bool:
-    is_path = "path" in (option.get("type"), option.get("elements"))
-    return is_path or any(map(_has_paths, option.get("options", {}).values()))
+def _needs_module(options: t.Mapping[str, t.Any], arguments: t.Mapping[str, object]) -> bool:
+    """Return whether an argument is a secret to mask, or a path to expand on the node instead of the controller."""
+    for name, option in options.items():
+        value = arguments.get(name)
+        if not value:
+            continue
+        is_path = "path" in (option.get("type"), option.get("elements"))
+        if option.get("no_log") or (is_path and any(character in str(value) for character in "~$")):
+            return True
+        if "options" in option:
+            for item in value if isinstance(value, list) else [value]:
+                # Ansible also accepts a mapping that is written as a string.
+                if not isinstance(item, dict) or _needs_module(option["options"], item):
+                    return True
+    return False
 
 
 class DirectAction(ModuleAction):
@@ -51,12 +63,13 @@ class DirectAction(ModuleAction):
 
     ENTRY_POINT: str
     OPTIONS: t.Mapping[str, t.Any]
+    # The module's `required_if`.
+    REQUIRED_OPTIONS: t.Sequence[t.Sequence[object]] = ()
 
     def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
-        validated = ArgumentSpecValidator(self.OPTIONS).validate(dict(arguments))
-        paths = [arguments.get(name) for name, option in self.OPTIONS.items() if _has_paths(option)]
-        # The module reports errors in Ansible's usual words, and expands a path on the node instead of the controller.
-        if validated.error_messages or any(character in str(paths) for character in "~$"):
+        validated = ArgumentSpecValidator(self.OPTIONS, required_if=self.REQUIRED_OPTIONS).validate(dict(arguments))
+        # The module reports errors in Ansible's usual words.
+        if validated.error_messages or _needs_module(self.OPTIONS, arguments):
             return super().run_module(arguments, task_vars)
         with prepared(self, self.ENTRY_POINT, validated.validated_parameters) as call:
             return self.filter_result(self._execute_module(module_name=MODULE, module_args=call, task_vars=task_vars))

@@ -53,7 +53,8 @@ def undo() -> bytes:
     return _archive("_undo", "entry", all_sources(), zipfile.ZIP_DEFLATED)
 
 
-def all_sources() -> dict[str, bytes]:
+@functools.lru_cache(maxsize=None)
+def all_sources() -> t.Mapping[str, bytes]:
     """Return all files of the Python package `ringrift_node`. Raises OSError."""
     return _sources(*(path.name for path in _MODULE_UTILS.glob("_[!_]*") if path.name != "_released"))
 

@@ -49,6 +49,7 @@ def sources(entry_point: str) -> dict[str, str]:
     return needed
 
 
+@functools.lru_cache(maxsize=None)
 def without_documentation(source: str) -> str:
     """Remove the comments, and empty the docstrings. Every statement keeps its line number."""
     source = _STRING_OR_COMMENT.sub(_replacement, source)

@@ -61,8 +61,6 @@ def test_rotate_ends_with_only_the_new_secrets(tmp_path):
     for name in ("node_info", "node_config", "orchestrator_service"):
         text = NODE % (sys.executable, name, str(stages.ROOT / "playbooks" / "collections"), name, str(tmp_path))
         play.answer_by(name, "modules", text)
-    # That of node_config adds the secrets from the file.
-    (plugins / "action" / "node_config.py").symlink_to(stages.ROOT / "plugins" / "action" / "node_config.py")
     (tmp_path / "hosts.yaml").write_text(TEXT, encoding="utf-8")
     old = _cluster_secrets.Secrets({"cluster_token": healthy.TOKEN, "election_password": healthy.PASSWORD})
     secrets = tmp_path / ".secrets" / "hosts.yml"

@@ -14,7 +14,8 @@ import types
 import zlib
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.action import orchestrator_checkout
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible_collections.ringrift.p2p.plugins.action import node_config, orchestrator_checkout, stale_locks
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.lease import identity
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _packed_code
 
@@ -60,9 +61,46 @@ def test_code_can_read_the_source_of_its_own_package():
     ],
 )
 def test_the_module_expands_paths_and_reports_wrong_options(arguments, is_direct):
-    action, names = object.__new__(orchestrator_checkout.ActionModule), []
-    action._task = types.SimpleNamespace(action="ringrift.p2p.orchestrator_checkout")
+    required = {"path": "/r", "revision": "main", "interpreter": "/p"}
+    assert is_called_directly(orchestrator_checkout, {**required, **arguments}) is is_direct
+
+
+def is_called_directly(plugin, arguments):
+    action, names = object.__new__(plugin.ActionModule), []
+    action._task = types.SimpleNamespace(action=f"ringrift.p2p.{plugin.__name__.rpartition('.')[2]}")
     action._shared_loader_obj = types.SimpleNamespace(module_loader=types.SimpleNamespace(add_directory=str))
     action._execute_module = lambda module_name=None, **_others: names.append(module_name) or {}
-    action.run_module({"path": "/r", "revision": "main", "interpreter": "/p", **arguments}, {})
-    assert names == [_direct_call.MODULE if is_direct else None]
+    action.run_module(arguments, {})
+    (name,) = names
+    return name == _direct_call.MODULE
+
+
+@pytest.mark.parametrize(
+    ("plugin", "arguments", "is_direct"),
+    [
+        (node_config, {"files": [{"path": "/etc/start", "content": 'cd ~; exec "$@"'}]}, True),
+        (node_config, {"files": [{"path": "/etc/start"}, {"path": "/etc/token", "secret": "s3cret"}]}, False),
+        (node_config, {"files": [{"path": "~/start", "content": ""}]}, False),
+        (node_config, {"files": ["path=/etc/token secret=s3cret"]}, False),
+        (node_config, {"files": '{"path": "~/start"}'}, False),
+        (node_config, {"state": "proved"}, False),
+        (stale_locks, {"coordination_dir": "/data"}, True),
+        (stale_locks, {"coordination_dir": "/data", "process_pattern": "my_.*"}, False),
+    ],
+)
+def test_secrets_and_nested_paths_also_go_to_the_module(plugin, arguments, is_direct):
+    assert is_called_directly(plugin, arguments) is is_direct
+
+
+def test_a_direct_call_writes_files_and_reports_a_refusal(tmp_path):
+    def configure(path):
+        arguments = {"files": [{"path": path, "content": '"""$x\u00e9"""'}], "state_dir": str(tmp_path / "state")}
+        parameters = ArgumentSpecValidator(node_config.ActionModule.OPTIONS).validate(arguments).validated_parameters
+        entry_point = node_config.ActionModule.ENTRY_POINT
+        return called(entry_point, _packed_code.packed(entry_point), parameters)
+
+    assert configure(str(tmp_path / "start"))["changed"]
+    assert (tmp_path / "start").read_text(encoding="utf-8") == '"""$x\u00e9"""'
+    assert not configure(str(tmp_path / "start"))["changed"]
+    refusal = configure("relative")
+    assert refusal["failed"] and "relative" in refusal["msg"]

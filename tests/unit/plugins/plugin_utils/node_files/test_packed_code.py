@@ -52,6 +52,10 @@ def test_every_module_keeps_its_statements_and_their_lines():
         "_cluster.lease_request",
         "_cluster.health_wait",
         "_service.service_request",
+        "_service.config_request",
+        "_service.follow_request",
+        "_service.locks_request",
+        "_service.watch_request",
         "_release.checkout_request",
     ],
 )
