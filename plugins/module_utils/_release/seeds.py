@@ -6,8 +6,6 @@
 from __future__ import annotations
 
 import ast
-import bisect
-import collections
 import itertools
 import re
 import sys
@@ -25,6 +23,8 @@ EMBEDDED_PACKAGE = "current/ringrift_p2p"
 _SKIPPED_FOLDERS = frozenset(("__pycache__", "tests", "test", "node_modules", "venv", ".venv", ".git", "site-packages"))
 MAXIMUM_FILES = 6000
 SOURCE_LIMIT = 4 * 1024 * 1024
+# A `def` line and the lines after it that are indented further, close its parameters, or have no code.
+_FUNCTION = re.compile(r"^( *)(?:async )?def .*\n(?:\1[ )].*\n| *(?:#.*|\r)?\n)*", re.MULTILINE)
 
 
 class SeedList(t.TypedDict):
@@ -83,15 +83,14 @@ def _analyze_source(text: bytes) -> SourceAnalysis:
     from . import seed_literals
 
     try:
-        source = seed_literals.decode(text)[0]
-        tree, literals = seed_literals.parse(source, SEEDS_VARIABLE)
+        tree, literals = _parse(seed_literals.decode(text)[0])
     except seed_literals.SeedLiteralsError as exc:
         refusal = f"Python {sys.version.split()[0]} can't parse this file: {exc}"
         return SourceAnalysis([seed_literals.SeedLiteral(0, 0, "", False, [], refusal, None)])
     imports: list[str] = []
     local_names, modules, names = {SEEDS_VARIABLE}, set(), set()
     loads: list[ast.Name | ast.Attribute] = []
-    for node in _relevant_nodes(tree, seed_literals.NEWLINE.split(source)):
+    for node in ast.walk(tree):
         if isinstance(node, (ast.Name, ast.Attribute)) and isinstance(node.ctx, ast.Load):
             loads.append(node)
         elif isinstance(node, (ast.Import, ast.ImportFrom)):
@@ -108,21 +107,29 @@ def _analyze_source(text: bytes) -> SourceAnalysis:
     return SourceAnalysis(literals, uses, [*imports, *(modules if by_module else ())], names)
 
 
-def _relevant_nodes(tree: ast.AST, lines: t.Sequence[str]) -> t.Iterator[ast.AST]:
-    """Walk the tree without the statements that can't concern the seeds, which are most of RingRift's 14,000 lines."""
-    aliases = re.findall(rf"{SEEDS_VARIABLE}[\s\\]+as[\s\\]+(\w+)", "\n".join(lines))
-    words = re.compile("|".join([SEEDS_VARIABLE, "import", *invocation.SEED_VARIABLES, *aliases]))
-    numbers = [number for number, line in enumerate(lines, 1) if words.search(line)]
-    pending = collections.deque([tree])
-    while pending:
-        node = pending.popleft()
-        # The lines of a definition don't include its decorators.
-        if isinstance(node, ast.stmt) and not getattr(node, "decorator_list", None):
-            first_match = bisect.bisect_left(numbers, node.lineno)
-            if first_match == bisect.bisect_right(numbers, node.end_lineno or len(lines)):
-                continue
-        yield node
-        pending.extend(ast.iter_child_nodes(node))
+def _parse(source: str) -> tuple[ast.Module, list[seed_literals.SeedLiteral]]:
+    """Return a tree with all code that concerns the seeds, and the seed lists. Raises SeedLiteralsError."""
+    from . import seed_literals
+
+    try:
+        tree, literals = seed_literals.parse(_without_unrelated_functions(source), SEEDS_VARIABLE)
+    except seed_literals.SeedLiteralsError:
+        return seed_literals.parse(source, SEEDS_VARIABLE)
+    # A list can only be edited if its whole file can be parsed.
+    return tree, seed_literals.find_in(source, SEEDS_VARIABLE) if literals else []
+
+
+def _without_unrelated_functions(source: str) -> str:
+    """Empty the functions that can't concern the seeds. Parsing all of RingRift's 14,000 lines would be slow."""
+    aliases = re.findall(rf"{SEEDS_VARIABLE}[\s\\]+as[\s\\]+(\w+)", source)
+    words = [SEEDS_VARIABLE, *invocation.SEED_VARIABLES, *aliases]
+
+    def replacement(function: re.Match[str]) -> str:
+        text = function[0]
+        splits_string = text.count('"""') % 2 or text.count("'''") % 2
+        return text if splits_string or any(word in text for word in words) else f"{function[1]}def _(): pass\n"
+
+    return _FUNCTION.sub(replacement, source)
 
 
 def _used_files(sources: t.Mapping[str, SourceAnalysis]) -> set[str]:

@@ -99,6 +99,34 @@ def test_lists_of_older_versions_are_recognised() -> None:
     assert names == {"P2P_SEEDS"}
 
 
+IMPORT = "from app.p2p.constants import BOOTSTRAP_SEEDS as SEEDS\n"
+
+
+@pytest.mark.parametrize("newline", ["\n", "\r\n"])
+@pytest.mark.parametrize(
+    ("code", "is_used"),
+    [
+        ("class A:\n    def a(self):\n        pass\n\n    @property\n    def b(self):\n        return SEEDS\n", True),
+        ("def a(\n    x,\n):\n    pass\n# A comment.\n    return x\nprint(SEEDS)\n", True),
+        ("def a():\n\tpass\ndef b():\n\treturn SEEDS\n", True),
+        ('def a():\n    return """\nprint(SEEDS)\n"""\ndef b():\n    return """\n"""\n', False),
+        ('TEXT = """\ndef a():\n    """\nprint(SEEDS)\n', True),
+        ("def a():\n    return [\n1]\nprint(SEEDS)\n", True),
+        ('def a():\n    """Does not read SEEDS."""\n', False),
+    ],
+)
+def test_functions_that_do_not_concern_the_seeds_do_not_change_the_result(code, is_used, newline):
+    texts = {"app/p2p/constants.py": CONSTANTS, "scripts/p2p_orchestrator.py": (IMPORT + code).replace("\n", newline)}
+    assert in_effect(texts) == {("app/p2p/constants.py", 4): False, ("app/p2p/constants.py", 6): is_used}
+
+
+def test_a_list_keeps_its_line_and_is_refused_if_another_function_cannot_be_parsed():
+    source = "def a():\n    x = 1\n    return {}\n\nBOOTSTRAP_SEEDS = ['a:1']\nprint(BOOTSTRAP_SEEDS)\n"
+    assert in_effect({"x.py": source.format("x")}) == {("x.py", 5): True}
+    (refused,), _names = seeds.find_lists({"x.py": source.format("x x").encode()}, {})
+    assert "can't parse" in refused["refusal"]
+
+
 def test_a_file_that_is_not_python_is_reported() -> None:
     found, _names = seeds.find_lists({"x.py": b"BOOTSTRAP_SEEDS = [\n"}, {})
     assert found[0]["file"] == "x.py" and found[0]["refusal"] and not found[0]["in_effect"]
