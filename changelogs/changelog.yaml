@@ -729,9 +729,10 @@ releases:
         overlaps its wait for new heartbeats, and a leader that is out of reach costs
         fewer timeouts. The guard and a restarted node no longer wait for the cache
         of RingRift's ``/status``, and a diagnosis ends sooner if the leader is down
-        (``brief_without_leader``). ``cluster_health``, ``node_evidence``, ``orchestrator_checkout``,
-        ``orchestrator_service`` and ``restart_lease`` start faster, and no longer
-        log their calls to the node's syslog.
+        (``brief_without_leader``). ``cluster_health``, ``follow_leader``, ``node_evidence``,
+        ``orchestrator_checkout``, ``orchestrator_service``, ``orchestrator_watch``,
+        ``restart_lease``, ``stale_locks``, and ``node_config`` without a ``secret``,
+        start faster, and no longer log their calls to the node's syslog.
       - Updates - ``REVISION_SKEW`` reports an unmanaged leader that still runs the
         old code, with the command that updates and restarts it.
       release_summary: A check now notices work that stands still, crashes and stalls,

@@ -53,8 +53,8 @@ minor_changes:
     to settle if it has only repaired workers, or restarted nothing. The stable period of ``cluster_health`` overlaps its wait for new
     heartbeats, and a leader that is out of reach costs fewer timeouts. The guard and a restarted node no longer wait for the cache of
     RingRift's ``/status``, and a diagnosis ends sooner if the leader is down (``brief_without_leader``). ``cluster_health``,
-    ``node_evidence``, ``orchestrator_checkout``, ``orchestrator_service`` and ``restart_lease`` start faster, and no longer log their calls to
-    the node's syslog.
+    ``follow_leader``, ``node_evidence``, ``orchestrator_checkout``, ``orchestrator_service``, ``orchestrator_watch``, ``restart_lease``,
+    ``stale_locks``, and ``node_config`` without a ``secret``, start faster, and no longer log their calls to the node's syslog.
   - >-
     Rollback - the plan names the run that it undoes, and lists every change.
   - >-

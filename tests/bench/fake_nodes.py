@@ -52,7 +52,11 @@ DIRECT = {
     "_observation.probe_runner": "node_info",
     "_release.checkout_request": "orchestrator_checkout",
     "_service.alive": "orchestrator_alive",
+    "_service.config_request": "node_config",
+    "_service.follow_request": "follow_leader",
+    "_service.locks_request": "stale_locks",
     "_service.service_request": "orchestrator_service",
+    "_service.watch_request": "orchestrator_watch",
 }
 
 

@@ -14,7 +14,7 @@ from .._generation.trial_store import TrialStore
 from .._node import firewall
 
 
-def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object]:
+def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, t.Any]:
     """Return the result of the module `node_config`."""
     try:
         result = _apply(parameters, check_mode)
