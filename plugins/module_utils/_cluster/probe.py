@@ -284,6 +284,8 @@ class _StallWatch:
         self._address = node_address
         self._blocked_since = blocked_since
         self.seconds: list[float] = []
+        # The response times of slow requests for its status that were sent while it was not blocked.
+        self.slow_statuses: list[float] = []
         # Whether the node has been slow. The next stall is then worth waiting for.
         self.is_suspect = blocked_since is not None
 
@@ -294,9 +296,12 @@ class _StallWatch:
         elif delay >= STALL_SECONDS:
             self.seconds.append(round(delay, 1))
 
-    def responded(self) -> None:
-        if self._blocked_since is not None and time.monotonic() - self._blocked_since >= STALL_SECONDS:
-            self.seconds.append(round(time.monotonic() - self._blocked_since, 1))
+    def responded(self, requested_at: float) -> None:
+        now = time.monotonic()
+        if self._blocked_since is None and now - requested_at >= STALL_SECONDS:
+            self.slow_statuses.append(round(now - requested_at, 1))
+        elif self._blocked_since is not None and now - self._blocked_since >= STALL_SECONDS:
+            self.seconds.append(round(now - self._blocked_since, 1))
         self._blocked_since = None
 
 
@@ -334,6 +339,7 @@ def sample_view(
         # The embedded orchestrator measures its own delay.
         if samples and samples[-1]["answers"] and samples[-1]["lag_ms"] is None:
             stalls.before_sample()
+        requested_at = time.monotonic()
         response = http.sample_node([node_address], SAMPLE_TIMEOUT)
         status = response.get("status") or status
         loops = self_report.loops_of(status) or loops
@@ -343,7 +349,7 @@ def sample_view(
         if sample["answers"]:
             watch.add(sample)
             responded_at = time.monotonic()
-            stalls.responded()
+            stalls.responded(requested_at)
         failures_in_a_row = 0 if sample["answers"] else failures_in_a_row + 1
         remaining = started + watch.duration - time.monotonic()
         if failures_in_a_row:
@@ -389,7 +395,7 @@ def sample_view(
     queue, queue_error = work_queue.read(node_address, health, QUEUE_TIMEOUT) if health and is_leader else (None, None)
     condition = None
     if health and is_upstream and view["answers"]:
-        condition = self_report.summarize(health, status, loops, status_error, queue_error)
+        condition = self_report.summarize(health, status, loops, status_error, queue_error, stalls.slow_statuses)
     return NodeReport(
         view, health, health_error, forced, unexpected, status_error, requires_token, stalls.seconds, queue, condition
     )

@@ -52,6 +52,8 @@ class SelfReport(t.TypedDict):
     # Why its status and its work queue could not be read.
     status_error: str | None
     queue_error: str | None
+    # The response times of slow requests for its status. Other nodes may have measured these as stalls.
+    slow_statuses: list[float]
 
 
 def loops_of(status: Json) -> Loops | None:
@@ -83,7 +85,12 @@ def leaderless_seconds(status: Json) -> float | None:
 
 
 def summarize(
-    health: Json, status: Json, loops: Loops | None, status_error: str | None = None, queue_error: str | None = None
+    health: Json,
+    status: Json,
+    loops: Loops | None,
+    status_error: str | None = None,
+    queue_error: str | None = None,
+    slow_statuses: t.Sequence[float] = (),
 ) -> SelfReport:
     """Return the report from the last responses to `/health` and `/status`, and the last known state of the loops."""
     host = as_mapping(status.get("self")).get("host")
@@ -100,6 +107,7 @@ def summarize(
         "loops": loops,
         "status_error": status_error,
         "queue_error": queue_error,
+        "slow_statuses": list(slow_statuses),
     }
 
 

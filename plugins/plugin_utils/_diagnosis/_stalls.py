@@ -137,16 +137,29 @@ def find_on_leader(
     return [finding] if evidence else []
 
 
-def _is_one_short_stall(name: str, observations: t.Iterable[Observation]) -> bool:
-    seen = [stalls for observation in observations if (stalls := observation["stalls"].get(name))]
+def _measured_stalls(name: str, observations: t.Collection[Observation]) -> list[list[float]]:
+    """Return the stalls that each node has measured, except those that another node's request may have caused.
+
+    A slow request explains one stall of up to twice its length, because the measuring node then sends the same request.
+    It explains none if its own node has measured a stall too, because a blocked loop makes every request slow.
+    """
+    measured = [sorted(stalls) for observation in observations if (stalls := observation["stalls"].get(name))]
+    reports = [other["self_reports"].get(name) for other in observations if not other["stalls"].get(name)]
+    for request in sorted(seconds for report in reports if report for seconds in report["slow_statuses"]):
+        measured = [stalls[1:] if stalls and stalls[0] <= 2 * request else stalls for stalls in measured]
+    return list(filter(None, measured))
+
+
+def _is_one_short_stall(name: str, observations: t.Collection[Observation]) -> bool:
+    seen = _measured_stalls(name, observations)
     return bool(seen) and all(len(stalls) == 1 and stalls[0] < SHORT_SECONDS for stalls in seen)
 
 
-def _during_check(name: str, observations: t.Iterable[Observation], settings: Settings) -> list[str]:
+def _during_check(name: str, observations: t.Collection[Observation], settings: Settings) -> list[str]:
     """Return evidence if a node was blocked while these nodes queried it. All of them see the same stalls."""
     seen = [
-        [seconds for seconds in observation["stalls"].get(name, []) if seconds * 1000 > settings["p2p_lag_limit_ms"]]
-        for observation in observations
+        [seconds for seconds in stalls if seconds * 1000 > settings["p2p_lag_limit_ms"]]
+        for stalls in _measured_stalls(name, observations)
     ]
     if not any(seen):
         return []

@@ -51,6 +51,15 @@ def test_only_stalls_between_two_samples_are_measured(monkeypatch, slow_path, se
     assert len(report.stalls) == stalls and all(length >= seconds - 0.05 for length in report.stalls)
 
 
+@pytest.mark.parametrize(("slow_path", "seconds", "count"), [("/status", 0.6, 1), ("/ringrift", 1.8, 0)])
+def test_a_slow_status_is_reported_unless_the_node_was_already_blocked(monkeypatch, slow_path, seconds, count):
+    monkeypatch.setattr(probe, "STALL_SECONDS", 0.5)
+    monkeypatch.setattr(probe, "SAMPLE_TIMEOUT", 1.0)
+    with stalling(seconds, slow_path) as address:
+        report = probe.sample_view(address, probe.ObserverWatch("a", ["a", "b"], 1.0))
+    assert len(report.condition["slow_statuses"]) == count
+
+
 def test_a_stall_that_began_before_the_check_is_measured_on_another_node(monkeypatch):
     for name, seconds in (("STALL_SECONDS", 0.5), ("CANDIDATES_TIMEOUT", 0.3), ("SAMPLE_TIMEOUT", 0.5)):
         monkeypatch.setattr(probe, name, seconds)

@@ -6,7 +6,13 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, WORKER, Cluster
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import (
+    MAC,
+    VOTERS,
+    WORKER,
+    Cluster,
+)
 
 
 @pytest.fixture
@@ -53,6 +59,27 @@ def test_a_stall_during_the_check_needs_no_keeper(cluster, name, load, reported)
     cluster[WORKER]["resources"]["load_per_core"] = load
     expected = (name, ["2 stalls during this check; the longest response time was 3.9 s"])
     assert [(finding["node"], finding["evidence"]) for finding in found(cluster)] == [expected] * reported
+
+
+@pytest.mark.parametrize(
+    ("stalls", "requests", "measures_too", "evidence"),
+    [
+        ([3.1], [3.2], False, None),
+        ([6.3], [3.2], False, None),
+        ([20.0], [3.2], False, "1 stall during this check; the longest response time was 20.0 s"),
+        ([3.9, 3.1], [3.2], False, "1 stall during this check; the longest response time was 3.9 s"),
+        ([3.1], [3.2], True, "1 stall during this check; the longest response time was 3.1 s"),
+    ],
+    ids=["caused", "caused twice", "much longer", "one more", "always blocked"],
+)
+def test_a_stall_that_another_nodes_request_has_caused_is_not_reported(
+    cluster, stalls, requests, measures_too, evidence
+):
+    cluster[WORKER].update(stalls={MAC: stalls})
+    requester = cluster[VOTERS[0]]
+    requester["stalls"] = {MAC: stalls} if measures_too else {}
+    requester["self_reports"] = {MAC: self_report.summarize({}, {}, None, slow_statuses=requests)}
+    assert [finding["evidence"] for finding in found(cluster)] == [[evidence]] * bool(evidence)
 
 
 @pytest.mark.parametrize(
