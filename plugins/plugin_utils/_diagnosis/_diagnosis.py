@@ -250,7 +250,8 @@ class _Diagnosis:
         findings += _protection.single_leader(observed, cluster, state["leader"] if state["leader_agreed"] else None)
         findings += _membership.check_unlisted(observed, cluster)
         findings += _leader.check_preferred_leader(observed, cluster)
-        findings += _seeds.check_plan(plan) + _relays.check_shortage(plan)
+        missing = [cluster["hosts"][name] for name in state["missing"] if name in cluster["hosts"]]
+        findings += _seeds.check_plan(plan, missing) + _relays.check_shortage(plan)
         starting = {finding["node"] for finding in findings if finding.get("starting")}
         unknown = {name for name, status in self.statuses.items() if status == "unknown"}
         quorum_findings = _voters.check_quorum(

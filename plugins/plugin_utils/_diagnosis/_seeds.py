@@ -8,11 +8,16 @@ All functions are pure.
 
 from __future__ import annotations
 
+import typing as t
+
 from ...module_utils._node import address as addresses
 from ...module_utils._observation.schema import Observation
+from .._base._host import Host
 from .._base._node_plan import NodeClass, NodePlan
 from .._findings import _findings
+from .._findings._catalogue import Severity
 from .._findings._findings import Finding
+from .._plan import _reachability
 from .._plan._seeds import MAX_SEEDS
 from .._plan._types import ClusterPlan
 
@@ -47,9 +52,13 @@ def find(node: str, observation: Observation, planned: NodePlan | None, connecte
     return findings
 
 
-def check_plan(plan: ClusterPlan) -> list[Finding]:
-    """Return findings for classes of nodes with too few seeds, and for seeds that can't be used."""
+def check_plan(plan: ClusterPlan, missing: t.Iterable[Host]) -> list[Finding]:
+    """Return findings for classes of nodes with too few seeds, and for seeds that can't be used.
+
+    `missing` are the members that are not connected. That explains their dead seeds better than a wrong address does.
+    """
     findings = []
+    explained = {address for host in missing for address in _reachability.addresses(host)}
     for node_class, seeds in sorted(plan["seeds"].items()):
         if seeds["refused"]:
             findings.append(_findings.make("SEEDS_REFUSED", None, [f"{_CLASS_LABELS[node_class]}: {seeds['refused']}"]))
@@ -59,5 +68,6 @@ def check_plan(plan: ClusterPlan) -> list[Finding]:
             if seed["cause"] in ("unreached", "not_member"):
                 evidence = [f"{_CLASS_LABELS[node_class]}: {seed['address']}: {seed['reason']}{tried}"]
                 first = _findings.health_command(seed["address"])
-                findings.append(_findings.make("SEED_DEAD", None, evidence, first=first))
+                severity: Severity | None = "low" if seed["address"] in explained else None
+                findings.append(_findings.make("SEED_DEAD", None, evidence, severity=severity, first=first))
     return findings

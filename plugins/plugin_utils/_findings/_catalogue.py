@@ -408,6 +408,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Check its address in the hosts file or in `p2p_pinned_seeds`. Public addresses can change.",
         "This is harmless while enough other seeds respond. If the address is pinned, remove it.",
         first="curl -m 3 http://<address>/health",
+        other_severity="low if its node is not connected",
     ),
     "GPU_COORDINATOR": CatalogueEntry(
         "medium",

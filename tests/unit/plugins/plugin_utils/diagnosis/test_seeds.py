@@ -9,8 +9,10 @@ import pytest
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.clusters import (
     NODES,
     VOTERS,
+    cluster,
     codes,
     diagnose,
+    diagnose_only,
     observation,
     plan,
     view,
@@ -62,6 +64,18 @@ def test_timeouts_alone_are_no_alarm_on_a_connected_node(error, connected, sever
         changed[name] = observation(name, view=view(name, moved=set(NODES) - {"vast1"}))
     findings = diagnose(changed, plan(vast1={"peers": [seed]}))["findings"]
     assert [item["severity"] for item in findings if item["code"] == "SEEDS_UNREACHABLE"] == [severity]
+
+
+@pytest.mark.parametrize(("missing", "severity"), [("gpu1", "low"), ("vast1", "medium"), (None, "medium")])
+def test_a_dead_seed_is_minor_if_its_node_is_not_connected(missing, severity):
+    the_cluster, the_plan = cluster(), plan()
+    the_cluster["hosts"]["gpu1"].update(public_address="203.0.113.9", public_port=8770)
+    dead = {"address": "203.0.113.9:8770", "cause": "unreached", "reason": "refused", "tried_by": VOTERS}
+    the_plan["seeds"] = {"outside": {"left_out": [dead], "refused": None}}
+    connected = set(NODES) - {missing}
+    observations = {name: observation(name, view=view(name, moved=connected)) for name in connected}
+    findings = diagnose_only(observations, the_plan, the_cluster)["findings"]
+    assert [item["severity"] for item in findings if item["code"] == "SEED_DEAD"] == [severity]
 
 
 def test_missing_seeds_and_relays_of_the_plan_are_reported():
