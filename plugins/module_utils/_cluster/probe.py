@@ -12,6 +12,7 @@ from .._node import address
 from . import http, parallel, self_report, work_queue
 from . import view as views
 from .heartbeats import MAX_CLOCK_SKEW, RECENT_HEARTBEAT_SECONDS, HeartbeatTracker
+from .stall_watch import StallWatch
 from .view import LEADER_STABLE_SECONDS, Json, Leadership, PeerStatus, Sample, View, leadership_of
 
 # These are the timeout for one attempt on all candidates, and the delays before the failed ones are retried. One failed
@@ -32,8 +33,6 @@ MIN_LIVE_WATCHERS = 2
 # A node that accepts connections but does not respond is also queried for this long.
 GRACE_PERIOD = 60.0
 MAXIMUM_THREADS = 64
-# A longer delay is a stall. RingRift's orchestrator blocks for a second in every 30 when it is healthy.
-STALL_SECONDS = 2.5
 # Above this load per core, a machine is overloaded and processes heartbeats late.
 OVERLOADED_LOAD_PER_CORE = 3.0
 # An overloaded machine waits at most this many seconds before it reports a peer as silent, unless the window is longer.
@@ -277,34 +276,6 @@ def sample_interval(window: float) -> float:
     return min(5.0, max(0.5, window / 10.0))
 
 
-class _StallWatch:
-    """Measures how long an orchestrator's event loop is blocked while no request for its status is in progress."""
-
-    def __init__(self, node_address: str, blocked_since: float | None) -> None:
-        self._address = node_address
-        self._blocked_since = blocked_since
-        self.seconds: list[float] = []
-        # The response times of slow requests for its status that were sent while it was not blocked.
-        self.slow_statuses: list[float] = []
-        # Whether the node has been slow. The next stall is then worth waiting for.
-        self.is_suspect = blocked_since is not None
-
-    def before_sample(self) -> None:
-        delay = http.loop_delay(self._address, SAMPLE_TIMEOUT)
-        if delay >= SAMPLE_TIMEOUT:
-            self._blocked_since = time.monotonic() - delay
-        elif delay >= STALL_SECONDS:
-            self.seconds.append(round(delay, 1))
-
-    def responded(self, requested_at: float) -> None:
-        now = time.monotonic()
-        if self._blocked_since is None and now - requested_at >= STALL_SECONDS:
-            self.slow_statuses.append(round(now - requested_at, 1))
-        elif self._blocked_since is not None and now - self._blocked_since >= STALL_SECONDS:
-            self.seconds.append(round(now - self._blocked_since, 1))
-        self._blocked_since = None
-
-
 def with_dropped_leader(sample: Sample, dropped_leader: t.Callable[[], str | None]) -> Sample:
     """Return the sample of a follower in a gap (`MAX_LEADER_GAP`) with the leader that it will adopt again."""
     leaders = views.recent_peers(sample, RECENT_HEARTBEAT_SECONDS).intersection(sample["leading_peers"])
@@ -320,12 +291,13 @@ def sample_view(
     blocked_since: float | None = None,
     is_reachable: bool = True,
     dropped_leader: t.Callable[[], str | None] = lambda: None,
+    process_folder: str | None = None,
 ) -> NodeReport:
     """Sample `/status` at `node_address` until the watch is finished.
 
-    `blocked_since` is the monotonic time of an earlier, cheap request that has timed out. `is_reachable` is false if
-    an earlier attempt to connect has failed. `dropped_leader` returns the leader whose lease has only just expired on
-    the node, so that a brief watch does not have to wait for the next heartbeat of that leader.
+    `StallWatch` describes `blocked_since` and `process_folder`. `is_reachable` is false if an earlier attempt to
+    connect has failed. `dropped_leader` returns the leader whose lease has only just expired on the node, so that a
+    brief watch does not have to wait for the next heartbeat of that leader.
     """
     started = time.monotonic()
     interval = sample_interval(watch.duration)
@@ -333,13 +305,13 @@ def sample_view(
     status: Json = {}
     loops: self_report.Loops | None = None
     failures_in_a_row, responded_at = 0, started
-    stalls = _StallWatch(node_address, blocked_since)
+    stalls = StallWatch(node_address, blocked_since, process_folder)
     while True:
         queried_at = time.monotonic()
         # The embedded orchestrator measures its own delay.
         if samples and samples[-1]["answers"] and samples[-1]["lag_ms"] is None:
-            stalls.before_sample()
-        requested_at = time.monotonic()
+            stalls.measure(SAMPLE_TIMEOUT)
+        stalls.requested()
         response = http.sample_node([node_address], SAMPLE_TIMEOUT)
         status = response.get("status") or status
         loops = self_report.loops_of(status) or loops
@@ -349,7 +321,7 @@ def sample_view(
         if sample["answers"]:
             watch.add(sample)
             responded_at = time.monotonic()
-            stalls.responded(requested_at)
+            stalls.responded()
         failures_in_a_row = 0 if sample["answers"] else failures_in_a_row + 1
         remaining = started + watch.duration - time.monotonic()
         if failures_in_a_row:

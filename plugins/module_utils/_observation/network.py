@@ -46,7 +46,11 @@ def start_probes(node: ObservedNode) -> None:
             brief_without_leader=bool(node.parameters.get("brief_without_leader")),
         )
         watch = new_watch(node.node_id, expected, window, watchers, uptime, host.load_per_core())
-        sample_view = functools.partial(probe.sample_view, dropped_leader=lambda: journal.dropped_leader(node))
+        sample_view = functools.partial(
+            probe.sample_view,
+            dropped_leader=lambda: journal.dropped_leader(node),
+            process_folder=f"{node.procfs}/{node.main['pid']}" if node.main else None,
+        )
         start_query("view", timeout, sample_view, process.own_address(node), watch)
         for name, addresses in (node.parameters.get("others") or {}).items():
             start_query("others", timeout, _sample_other_node, addresses, new_watch(name, expected, window), of=name)

@@ -10,8 +10,9 @@ import re
 import shlex
 import typing as t
 
-from ...module_utils._cluster.probe import OVERLOADED_LOAD_PER_CORE, STALL_SECONDS
+from ...module_utils._cluster.probe import OVERLOADED_LOAD_PER_CORE
 from ...module_utils._cluster.self_report import SelfReport
+from ...module_utils._cluster.stall_watch import STALL_SECONDS
 from ...module_utils._observation.schema import Observation, Stall
 from ...module_utils._release import pip_command
 from .._base import _providers, _text
@@ -141,12 +142,14 @@ def _measured_stalls(name: str, observations: t.Collection[Observation]) -> list
     """Return the stalls that each node has measured, except those that another node's request may have caused.
 
     A slow request explains one stall of up to twice its length, because the measuring node then sends the same request.
-    It explains none if its own node has measured a stall too, because a blocked loop makes every request slow.
+    It explains none if its own node has measured a stall too, because a blocked loop makes every request slow. A long
+    stall is reported whatever has caused it.
     """
     measured = [sorted(stalls) for observation in observations if (stalls := observation["stalls"].get(name))]
     reports = [other["self_reports"].get(name) for other in observations if not other["stalls"].get(name)]
     for request in sorted(seconds for report in reports if report for seconds in report["slow_statuses"]):
-        measured = [stalls[1:] if stalls and stalls[0] <= 2 * request else stalls for stalls in measured]
+        longest = min(2 * request, LONG_SECONDS)
+        measured = [stalls[1:] if stalls and stalls[0] < longest else stalls for stalls in measured]
     return list(filter(None, measured))
 
 

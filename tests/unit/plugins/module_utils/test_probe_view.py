@@ -12,7 +12,7 @@ import time
 import types
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import probe, view
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import probe, stall_watch, view
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import network
 from ansible_collections.ringrift.p2p.tests.unit import web
 
@@ -44,24 +44,47 @@ def test_a_missed_sample_does_not_hide_a_wrong_name(name, responds):
     ids=["short stall", "stall beyond the timeout", "stall that the check has caused"],
 )
 def test_only_stalls_between_two_samples_are_measured(monkeypatch, slow_path, seconds, stalls):
-    monkeypatch.setattr(probe, "STALL_SECONDS", 0.5)
+    monkeypatch.setattr(stall_watch, "STALL_SECONDS", 0.5)
     monkeypatch.setattr(probe, "SAMPLE_TIMEOUT", 1.0)
     with stalling(seconds, slow_path) as address:
         report = probe.sample_view(address, probe.ObserverWatch("a", ["a", "b"], 1.0))
     assert len(report.stalls) == stalls and all(length >= seconds - 0.05 for length in report.stalls)
 
 
-@pytest.mark.parametrize(("slow_path", "seconds", "count"), [("/status", 0.6, 1), ("/ringrift", 1.8, 0)])
+@pytest.mark.parametrize(
+    ("slow_path", "seconds", "count"), [("/status", 0.6, 1), ("/status", 1.4, 1), ("/ringrift", 1.8, 0)]
+)
 def test_a_slow_status_is_reported_unless_the_node_was_already_blocked(monkeypatch, slow_path, seconds, count):
-    monkeypatch.setattr(probe, "STALL_SECONDS", 0.5)
+    monkeypatch.setattr(stall_watch, "STALL_SECONDS", 0.5)
     monkeypatch.setattr(probe, "SAMPLE_TIMEOUT", 1.0)
     with stalling(seconds, slow_path) as address:
         report = probe.sample_view(address, probe.ObserverWatch("a", ["a", "b"], 1.0))
     assert len(report.condition["slow_statuses"]) == count
 
 
+@pytest.mark.parametrize(
+    ("waits", "is_stall"),
+    [({}, True), ({7: 2.0}, False), ({7: 1.0, 8: 1.0}, False), ({8: 1.0, 9: 1.0, 10: 1.0}, True)],
+    ids=["blocked", "main thread", "main thread and holder of the lock", "other threads at the same time"],
+)
+def test_waiting_for_a_free_core_is_not_a_stall(monkeypatch, tmp_path, waits, is_stall):
+    def write_waits(added):
+        for thread in (7, 8, 9, 10):
+            folder = tmp_path / "7" / "task" / str(thread)
+            folder.mkdir(parents=True, exist_ok=True)
+            (folder / "schedstat").write_text(f"5 {int((100 + added.get(thread, 0)) * 1e9)} 3\n")
+        return 4.0
+
+    write_waits({})
+    monkeypatch.setattr(stall_watch.http, "loop_delay", lambda *_: write_waits(waits))
+    watch = stall_watch.StallWatch("a:1", process_folder=str(tmp_path / "7"))
+    watch.measure(5.0)
+    assert [round(seconds) for seconds in watch.seconds] == [4] * is_stall
+
+
 def test_a_stall_that_began_before_the_check_is_measured_on_another_node(monkeypatch):
-    for name, seconds in (("STALL_SECONDS", 0.5), ("CANDIDATES_TIMEOUT", 0.3), ("SAMPLE_TIMEOUT", 0.5)):
+    monkeypatch.setattr(stall_watch, "STALL_SECONDS", 0.5)
+    for name, seconds in (("CANDIDATES_TIMEOUT", 0.3), ("SAMPLE_TIMEOUT", 0.5)):
         monkeypatch.setattr(probe, name, seconds)
     with stalling(1.2) as address:
         report = network._sample_other_node([address], probe.ObserverWatch("a", ["a", "b"], 2.0))

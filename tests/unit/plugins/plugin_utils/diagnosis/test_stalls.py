@@ -66,11 +66,12 @@ def test_a_stall_during_the_check_needs_no_keeper(cluster, name, load, reported)
     [
         ([3.1], [3.2], False, None),
         ([6.3], [3.2], False, None),
-        ([20.0], [3.2], False, "1 stall during this check; the longest response time was 20.0 s"),
+        ([9.0], [3.2], False, "1 stall during this check; the longest response time was 9.0 s"),
+        ([20.0], [20.0], False, "1 stall during this check; the longest response time was 20.0 s"),
         ([3.9, 3.1], [3.2], False, "1 stall during this check; the longest response time was 3.9 s"),
         ([3.1], [3.2], True, "1 stall during this check; the longest response time was 3.1 s"),
     ],
-    ids=["caused", "caused twice", "much longer", "one more", "always blocked"],
+    ids=["caused", "caused twice", "much longer", "long", "one more", "always blocked"],
 )
 def test_a_stall_that_another_nodes_request_has_caused_is_not_reported(
     cluster, stalls, requests, measures_too, evidence
