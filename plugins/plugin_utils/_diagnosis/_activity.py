@@ -45,11 +45,12 @@ class Activity(t.TypedDict):
     leaders_list: LeadersList | None
     leaders_delay: LeadersDelay | None
     leaderless: t.Annotated[dict[str, list[bool]], "for the latest checks of a node, whether it named no leader"]
+    check_times: t.Annotated[list[float], "when the checks of the last hour began, because these may cause stalls"]
 
 
 def empty() -> Activity:
     """Return the activity before the first check."""
-    return {"idle": {}, "waiting": {}, "leaders_list": None, "leaders_delay": None, "leaderless": {}}
+    return {"idle": {}, "waiting": {}, "leaders_list": None, "leaders_delay": None, "leaderless": {}, "check_times": []}
 
 
 def parse(stored: object) -> Activity:
@@ -59,7 +60,9 @@ def parse(stored: object) -> Activity:
 
 def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:
     """Return the activity for a run's final check. Its first check has seen the hosts file before any correction."""
-    return {**earlier, "leaders_list": first_check["leaders_list"]} if first_check else earlier
+    if not first_check:
+        return earlier
+    return {**earlier, "leaders_list": first_check["leaders_list"], "check_times": first_check["check_times"]}
 
 
 def extended(period: Period | None, now: float) -> Period:

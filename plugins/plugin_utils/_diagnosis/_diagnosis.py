@@ -186,7 +186,8 @@ class _Diagnosis:
         findings += _leader_condition.find(leader, cluster, report, settings)
         if not any(observation["halted"] for observation in connected.values()):
             findings += _queue.unreadable_queue(leader, report, queue)
-        return findings, {**activity, "leaders_delay": delay or earlier["leaders_delay"]}
+        check_times = _stalls.with_this_check(earlier["check_times"], observed)
+        return findings, {**activity, "leaders_delay": delay or earlier["leaders_delay"], "check_times": check_times}
 
     def _node(self, name: str, codes: list[Code]) -> NodeDiagnosis:
         state = self.state["nodes"][name]
@@ -338,7 +339,9 @@ class _Diagnosis:
             *drift,
             *_machine.check_resources(name, observation, self.settings),
             *_crashes.find(name, observation),
-            *_stalls.find(name, observation, self.settings),
+            *_stalls.find(
+                name, observation, self.settings, (self.context.activity or _activity.empty())["check_times"]
+            ),
             *_machine.check_imports(name, observation),
             *_machine.check_engines(name, observation, cluster["protocols"]),
             *_tailscale.find(name, observation, host, connected),

@@ -8,6 +8,7 @@ from __future__ import annotations
 import posixpath
 import re
 import shlex
+import statistics
 import typing as t
 
 from ...module_utils._cluster.probe import OVERLOADED_LOAD_PER_CORE
@@ -35,6 +36,8 @@ SHORT_SECONDS = 5.0
 SEVERE_SECONDS = 60.0
 # The keeper notes a stall up to this many seconds after the orchestrator has logged it.
 SAME_STALL_SECONDS = 6.0
+# A check keeps a node busy for at most this many seconds. A node reports its stalls for an hour.
+CHECK_SECONDS, REPORTED_SECONDS = 30.0, 3600.0
 # The background loops of a healthy orchestrator start within this many seconds, and then lose about 3 % of their time.
 LOOPS_START_SECONDS = 20.0
 MIN_LOST_SECONDS, MIN_LOST_SHARE = 30.0, 0.1
@@ -51,13 +54,17 @@ _SUMMARIZE = "grep MainThread | grep -o '[^;]*;[^;]*$' | sed -E 's/(.*) ([0-9]+)
 _FRAME = re.compile(r'File "(?P<path>.*)", line (?P<line>\d+) in (?P<function>\S+)')
 
 
-def find(node: str, observation: Observation, settings: Settings) -> list[Finding]:
-    """Return a finding about the stalls of the running orchestrator in the last hour."""
+def find(node: str, observation: Observation, settings: Settings, check_times: t.Collection[float]) -> list[Finding]:
+    """Return a finding about the stalls of the running orchestrator in the last hour.
+
+    `check_times` is the result of `with_this_check` at the previous check.
+    """
     limit = settings["p2p_lag_limit_ms"]
     lag = observation["view"]["lag_ms"] if observation["view"] else None
     if lag is not None and lag > limit:
         return [_findings.make("LOOP_BLOCKED", node, [f"event loop blocked for {lag:.0f} ms (limit {limit:.0f} ms)"])]
     stalls = _distinct_stalls(observation, max(STALL_SECONDS, limit / 1000))
+    stalls = [stall for stall in stalls if not _may_be_caused_by_check(stall, check_times)]
     has_settled = (_facts.process_age(observation) or 0.0) >= STARTUP_SECONDS
     current = _during_check(node, [observation] * has_settled, settings)
     is_overloaded = (observation["resources"]["load_per_core"] or 0.0) > OVERLOADED_LOAD_PER_CORE
@@ -74,6 +81,19 @@ def find(node: str, observation: Observation, settings: Settings) -> list[Findin
             _findings.make("LOOP_BLOCKED", node, evidence, severity="low", summary=OVERLOADED, remedy=OVERLOADED_REMEDY)
         ]
     return _busy_loop(node, observation)
+
+
+def with_this_check(check_times: t.Sequence[float], observations: Observations) -> list[float]:
+    """Return when the checks of the last hour began. The median ignores a node with a wrong clock."""
+    if not observations:
+        return list(check_times)
+    now = statistics.median_low(observation["time"] for observation in observations.values())
+    return [*(began for began in check_times if 0 < now - began <= REPORTED_SECONDS + CHECK_SECONDS), now]
+
+
+def _may_be_caused_by_check(stall: Stall, check_times: t.Iterable[float]) -> bool:
+    """Return whether a short stall has ended during an earlier check, which has already evaluated that period."""
+    return stall["seconds"] < LONG_SECONDS and any(0 <= stall["time"] - began <= CHECK_SECONDS for began in check_times)
 
 
 def _busy_loop(node: str, observation: Observation) -> list[Finding]:

@@ -65,6 +65,7 @@ def find(
         "leaders_list": _leaders_list(cluster, queue, earlier["leaders_list"], now),
         "leaders_delay": earlier["leaders_delay"],
         "leaderless": _leaderless_checks(cluster, nodes, earlier) if queue else earlier["leaderless"],
+        "check_times": earlier["check_times"],
     }
     if is_halted:
         return [], {**activity, "waiting": {}}

@@ -513,6 +513,19 @@ def test_an_event_loop_that_never_rests_is_reported(cluster, age, computing, fou
     assert ("LOOP_BLOCKED" in cluster.report["after"]["nodes"][WORKER]["findings"]) is found
 
 
+@pytest.mark.parametrize(("after_check", "seconds", "found"), [(16, 3, False), (60, 3, True), (25, 20, True)])
+def test_short_stalls_during_earlier_checks_are_not_reported(cluster, after_check, seconds, found):
+    seen = cluster[WORKER]
+    seen["running"]["started_at"] = seen["processes"][0]["started_at"] = cluster.now - 2 * HOUR
+    cluster.check()
+    for _number in range(3):
+        seen["journal"]["stalls"].append({"time": cluster.now + after_check, "seconds": seconds, "overloaded": False})
+        cluster.check(150)
+    assert ("LOOP_BLOCKED" in cluster.report["after"]["nodes"][WORKER]["findings"]) is found
+    cluster.check(2 * HOUR)
+    assert cluster.report["history"]["activity"]["check_times"] == [cluster.now]
+
+
 @pytest.mark.parametrize(("error", "hangs"), [("timed out", True), ("Connection reset", False)])
 def test_a_queue_that_hangs_on_a_responding_leader_is_named(error, hangs):
     report = self_report.summarize({}, {}, None, queue_error=f"/work/history of mac:8770: {error}")
