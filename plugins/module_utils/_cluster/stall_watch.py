@@ -66,7 +66,8 @@ class StallWatch:
     def responded(self) -> None:
         """Note that the status has arrived."""
         seconds = 0.0 if self._requested_at is None else time.monotonic() - self._requested_at
-        if seconds >= STALL_SECONDS:
+        # A request can be the larger part of a stall without being as long as one.
+        if seconds >= STALL_SECONDS / 2:
             self.slow_statuses.append(round(seconds, 1))
         self._requested_at = None
         self._end_stall()

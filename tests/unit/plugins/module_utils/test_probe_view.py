@@ -52,7 +52,7 @@ def test_only_stalls_between_two_samples_are_measured(monkeypatch, slow_path, se
 
 
 @pytest.mark.parametrize(
-    ("slow_path", "seconds", "count"), [("/status", 0.6, 1), ("/status", 1.4, 1), ("/ringrift", 1.8, 0)]
+    ("slow_path", "seconds", "count"), [("/status", 0.3, 1), ("/status", 1.4, 1), ("/ringrift", 1.8, 0)]
 )
 def test_a_slow_status_is_reported_unless_the_node_was_already_blocked(monkeypatch, slow_path, seconds, count):
     monkeypatch.setattr(stall_watch, "STALL_SECONDS", 0.5)
