@@ -723,6 +723,7 @@ releases:
       - Restarts - ``-e p2p_force_restart=true`` restarts healthy nodes with the usual
         checks.
       - Rollback - the plan names the run that it undoes, and lists every change.
+      - Seeds - ``SEED_DEAD`` has the severity low if the seed's node is not connected.
       - Speed - a repair no longer waits for new heartbeats if recent ones are known
         (``brief`` of ``node_info``). It does not wait for the cluster to settle if
         it has only repaired workers, or restarted nothing. The stable period of ``cluster_health``
@@ -772,4 +773,4 @@ releases:
       - description: Get the tags for the tasks of the collection's playbooks
         name: repair_tags
         namespace: null
-    release_date: '2026-12-30'
+    release_date: '2026-12-31'

@@ -56,6 +56,8 @@ minor_changes:
     ``follow_leader``, ``node_evidence``, ``orchestrator_checkout``, ``orchestrator_service``, ``orchestrator_watch``, ``restart_lease``,
     ``stale_locks``, and ``node_config`` without a ``secret``, start faster, and no longer log their calls to the node's syslog.
   - >-
+    Seeds - ``SEED_DEAD`` has the severity low if the seed's node is not connected.
+  - >-
     Rollback - the plan names the run that it undoes, and lists every change.
   - >-
     Updates - ``REVISION_SKEW`` reports an unmanaged leader that still runs the old code, with the command that updates and restarts it.
