@@ -86,6 +86,8 @@ class StallWatch:
 
         The event loop runs in the main thread, which also waits for whichever thread holds Python's global lock.
         """
+        if not start.cpu_waits:
+            return 0.0
         waits = {name: seconds - start.cpu_waits.get(name, 0.0) for name, seconds in self._cpu_waits().items()}
         main_thread = waits.pop(os.path.basename(self._process_folder or ""), 0.0)
         return main_thread + max(waits.values(), default=0.0)

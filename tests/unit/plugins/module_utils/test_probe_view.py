@@ -82,6 +82,15 @@ def test_waiting_for_a_free_core_is_not_a_stall(monkeypatch, tmp_path, waits, is
     assert [round(seconds) for seconds in watch.seconds] == [4] * is_stall
 
 
+def test_a_stall_counts_in_full_if_the_earlier_waits_could_not_be_read(monkeypatch):
+    readings = iter([{}, {"7": 100.0}])
+    monkeypatch.setattr(stall_watch, "cpu_waits", lambda _folder: next(readings))
+    monkeypatch.setattr(stall_watch.http, "loop_delay", lambda *_: 4.0)
+    watch = stall_watch.StallWatch("a:1", process_folder="/proc/7")
+    watch.measure(5.0)
+    assert [round(seconds) for seconds in watch.seconds] == [4]
+
+
 def test_a_stall_that_began_before_the_check_is_measured_on_another_node(monkeypatch):
     monkeypatch.setattr(stall_watch, "STALL_SECONDS", 0.5)
     for name, seconds in (("CANDIDATES_TIMEOUT", 0.3), ("SAMPLE_TIMEOUT", 0.5)):
