@@ -92,7 +92,7 @@ def with_this_check(check_times: t.Sequence[float], observations: Observations) 
 
 
 def _may_be_caused_by_check(stall: Stall, check_times: t.Iterable[float]) -> bool:
-    """Return whether a short stall has ended during an earlier check, which has already evaluated that period."""
+    """Return whether a short stall has ended while an earlier check may have kept the node busy."""
     return stall["seconds"] < LONG_SECONDS and any(0 <= stall["time"] - began <= CHECK_SECONDS for began in check_times)
 
 
