@@ -128,7 +128,7 @@ options:
   probes:
     description:
       - Run only these probes. The parts of the others stay empty.
-      - V(view) includes C(health), C(jobs), C(forced_leader) and C(unexpected), V(candidates) includes
+      - V(view) includes C(health), C(jobs), C(job_times), C(forced_leader) and C(unexpected), V(candidates) includes
         C(clock_offset), V(processes) includes C(running), V(start_mechanisms) includes C(next_start).
       - V(imports) reads the log of the service to find out whether the last start failed at an import.
     type: list
@@ -202,7 +202,7 @@ observation:
       C(service), C(protection), C(journal), C(start_mechanisms),
       C(next_start), C(orchestrator), C(offered), C(seeds), C(files), C(written), C(running), C(view), C(others),
       C(health), C(health_error), C(status_error), C(port_owner),
-      C(jobs), C(forced_leader), C(unexpected), C(candidates),
+      C(jobs), C(job_times), C(forced_leader), C(unexpected), C(candidates),
       C(coordinator_environment), C(hosts_file), C(token), C(requires_token), C(stalls), C(work_queues),
       C(self_reports), C(halted),
       C(torch), C(clock_offset), C(errors).

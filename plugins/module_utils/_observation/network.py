@@ -12,7 +12,7 @@ import typing as t
 from .._cluster import self_report
 from .._node import address
 from .._service import job_processes
-from . import host, journal, port_owner, process
+from . import host, job_times, journal, port_owner, process
 from .observed_node import ObservedNode
 from .schema import Health, ProbeName
 
@@ -132,10 +132,12 @@ def _health_fields(health: t.Mapping[str, object]) -> Health:
 
 
 def jobs(node: ObservedNode) -> dict[str, int]:
-    """Count the running jobs that a restart of the node's orchestrator might kill."""
+    """Count the running jobs that a restart of the node's orchestrator might kill, and record their CPU times."""
     counts = {"training": 0, "selfplay": 0}
     if node.observation["orchestrator"]["kind"] == "embedded":
         # The embedded orchestrator does not kill other processes when it restarts.
         return counts
     orchestrators = [scanned["pid"] for scanned in node.processes if scanned["kind"] == "orchestrator"]
-    return {**counts, **job_processes.count_jobs(job_processes.running(orchestrators, node.procfs))}
+    running = job_processes.running(orchestrators, node.procfs)
+    node.observation["job_times"] = job_times.of_jobs(node, running)
+    return {**counts, **job_processes.count_jobs(running)}

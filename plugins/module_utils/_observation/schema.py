@@ -445,6 +445,15 @@ class Journal(t.TypedDict):
     run_restart_at: float | None
 
 
+class JobTime(t.TypedDict):
+    """The CPU time that a running job and its descendants have used."""
+
+    pid: int
+    start_ticks: int
+    kind: str
+    cpu_ticks: int
+
+
 class Protection(t.TypedDict):
     """Whether the keeper protects the orchestrator against hangs."""
 
@@ -510,6 +519,7 @@ class Observation(t.TypedDict):
     # For each kind of job (see `_service/job_processes.py`), this counts those that a restart of the orchestrator might
     # kill.
     jobs: dict[str, int | None]
+    job_times: list[JobTime]
     forced_leader: bool | None
     # This maps each live peer that the run did not expect to its address.
     unexpected: dict[str, str]

@@ -41,6 +41,8 @@ class Activity(t.TypedDict):
     """What stands still, and since when."""
 
     idle: t.Annotated[dict[str, Period], "the nodes whose GPUs have no job"]
+    unused: t.Annotated[dict[str, Period], "the nodes whose GPUs no process uses, whether or not jobs run"]
+    job_states: t.Annotated[dict[str, dict[str, Period]], "for each node, its jobs by PID, start and CPU time"]
     waiting: t.Annotated[dict[str, Period], "the types of work that wait while none of it runs"]
     leaders_list: LeadersList | None
     leaders_delay: LeadersDelay | None
@@ -50,12 +52,22 @@ class Activity(t.TypedDict):
 
 def empty() -> Activity:
     """Return the activity before the first check."""
-    return {"idle": {}, "waiting": {}, "leaders_list": None, "leaders_delay": None, "leaderless": {}, "check_times": []}
+    return {
+        "idle": {},
+        "unused": {},
+        "job_states": {},
+        "waiting": {},
+        "leaders_list": None,
+        "leaders_delay": None,
+        "leaderless": {},
+        "check_times": [],
+    }
 
 
 def parse(stored: object) -> Activity:
-    """Return the activity in an earlier report, or an empty one if it has none that is valid."""
-    return _validation.checked(stored, Activity) or empty()
+    """Return the activity in an earlier report, or an empty one if it is invalid. A missing part is empty."""
+    complete = {**empty(), **stored} if isinstance(stored, dict) else None
+    return _validation.checked(complete, Activity) or empty()
 
 
 def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:

@@ -84,12 +84,22 @@ def count(observation: Observation, host: Host) -> GpuCount | None:
     if not assessment.total:
         return None
     jobs = observation["jobs"].values()
-    idle = sum(gpu["used_mib"] is not None and gpu["used_mib"] < IDLE_MIB for gpu in assessment.ready)
+    idle = sum(map(_is_unused, assessment.ready))
     known_idle = bool(jobs) and all(number == 0 for number in jobs)
     counts: GpuCount = {"total": assessment.total, "ready": len(assessment.ready), "without_job": idle * known_idle}
     if assessment.unknown:
         counts["unknown"] = assessment.unknown
     return counts
+
+
+def are_unused(observation: Observation, host: Host) -> bool:
+    """Return whether the node has ready GPUs, and no process uses any of them."""
+    ready = _assess("", observation, host).ready
+    return bool(ready) and all(map(_is_unused, ready))
+
+
+def _is_unused(gpu: Gpu) -> bool:
+    return gpu["used_mib"] is not None and gpu["used_mib"] < IDLE_MIB
 
 
 def find(node: str, observation: Observation, host: Host) -> list[Finding]:

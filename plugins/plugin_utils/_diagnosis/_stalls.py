@@ -219,14 +219,23 @@ def _describe(stalls: t.Sequence[Stall], now: float) -> list[str]:
 
 def profile_command(observation: Observation) -> str | None:
     """Return the command that shows where the main thread spends two minutes. It does not pause the process."""
-    pid, software = observation["running"]["pid"], observation["orchestrator"]
-    if not (pid and software["interpreter"] and _facts.is_upstream(observation)):
+    pid = observation["running"]["pid"]
+    options = "--duration 120 --rate 5 --idle --threads --nonblocking --format raw --output /dev/stdout"
+    return _py_spy_command(observation, f"record --pid {pid} {options} | {_SUMMARIZE}") if pid else None
+
+
+def traceback_command(observation: Observation, pid: int) -> str | None:
+    """Return the command that shows where each thread of a Python process is. It does not pause the process."""
+    return _py_spy_command(observation, f"dump --pid {pid} --nonblocking")
+
+
+def _py_spy_command(observation: Observation, rest: str) -> str | None:
+    software = observation["orchestrator"]
+    if not (software["interpreter"] and _facts.is_upstream(observation)):
         return None
     arguments = ["--quiet", "--upgrade", f"--target={PY_SPY_FOLDER}", "py-spy"]
     install = pip_command.install_argv(software["interpreter"], {**software["installer"], "owner": "root"}, arguments)
-    options = "--duration 120 --rate 5 --idle --threads --nonblocking --format raw --output /dev/stdout"
-    script = f"{shlex.join(install)} && {PY_SPY_FOLDER}/bin/py-spy record --pid {pid} {options} | {_SUMMARIZE}"
-    return _findings.command_on_node(["sh", "-c", script])
+    return _findings.command_on_node(["sh", "-c", f"{shlex.join(install)} && {PY_SPY_FOLDER}/bin/py-spy {rest}"])
 
 
 def blocking_frames(traceback: t.Sequence[str], folder: str | None) -> list[str]:

@@ -16,7 +16,7 @@ from .._hosts_file._types import Cluster
 from .._observation import _failure_detector
 from .._observation._facts import Observations, has_no_job, is_upstream, process_age
 from .._plan._types import NatStatus
-from . import _activity, _gpus, _mac_commands, _machine, _queue, _recurring_errors
+from . import _activity, _gpus, _mac_commands, _machine, _queue, _recurring_errors, _stuck_jobs
 from ._activity import Activity, LeadersList, Period
 from ._queue import LeadersQueue
 
@@ -40,8 +40,8 @@ LEADERLESS_CHECKS, SETTLED_SECONDS = 5, 300.0
 LOST_LEADER_SECONDS = 120.0
 # By this age, an orchestrator has dropped the records of jobs that ended before its start.
 CLEANUP_SECONDS = 60.0
-# An empty queue is no fault. It only becomes one if GPUs stay idle for this multiple of `p2p_idle_limit`.
-EMPTY_QUEUE_FACTOR = 6
+# An empty queue and CPU jobs are no faults, unless GPUs stay idle for this multiple of `p2p_idle_limit`.
+LONG_IDLE_FACTOR = 6
 
 
 def find(
@@ -59,8 +59,17 @@ def find(
     now = max(observation["time"] for observation in nodes.values())
     # A halted cluster is idle on purpose.
     is_halted = any(observation["halted"] for observation in nodes.values())
+    unused = [name for name, observation in nodes.items() if _has_unused_gpus(observation, cluster["hosts"][name])]
+    idle = [name for name in unused if has_no_job(nodes[name])]
+    # These keep their periods, which end once the gap between two checks is too long.
+    unchecked = cluster["hosts"].keys() - nodes.keys()
+    job_states = {name: states for name, states in earlier["job_states"].items() if name in unchecked}
+    for name, observation in nodes.items():
+        job_states[name] = _stuck_jobs.job_periods(observation, earlier["job_states"].get(name, {}), now)
     activity: Activity = {
-        "idle": {} if is_halted else _idle_periods(cluster, nodes, earlier, now),
+        "idle": _periods(idle, unchecked, earlier["idle"], now),
+        "unused": _periods(unused, unchecked, earlier["unused"], now),
+        "job_states": {name: states for name, states in job_states.items() if states},
         "waiting": _queue.waiting_periods(queue[1], earlier, nodes, now) if queue else earlier["waiting"],
         "leaders_list": _leaders_list(cluster, queue, earlier["leaders_list"], now),
         "leaders_delay": earlier["leaders_delay"],
@@ -68,7 +77,7 @@ def find(
         "check_times": earlier["check_times"],
     }
     if is_halted:
-        return [], {**activity, "waiting": {}}
+        return [], {**activity, "idle": {}, "unused": {}, "job_states": {}, "waiting": {}}
     findings = []
     for name, observation in nodes.items():
         period = activity["idle"].get(name)
@@ -87,7 +96,7 @@ def find(
                 finding = {**leaderless, "severity": "high"}
             elif leaderless and leaderless["severity"] == "medium":
                 finding = leaderless
-        finding = finding or leaderless
+        finding = finding or _most_severe(_busy_without_work(name, observation, activity, idle_limit), leaderless)
         findings += [finding] if finding else []
     return findings + (_queue.find(queue, activity["waiting"], cluster, nodes) if queue else []), activity
 
@@ -170,16 +179,31 @@ def _not_dialled(name: str, observation: Observation, cluster: Cluster, nat: Nat
     return _findings.make("NO_WORK", name, [evidence], summary=NOT_DIALLED, remedy=remedy, first=first)
 
 
-def _idle_periods(cluster: Cluster, nodes: Observations, earlier: Activity, now: float) -> dict[str, Period]:
-    """Return the idle nodes. One that was not checked keeps its period, which ends once the gap is too long."""
-    periods = {
-        name: period for name, period in earlier["idle"].items() if name in cluster["hosts"].keys() - nodes.keys()
-    }
-    for name, observation in nodes.items():
-        gpus = _gpus.count(observation, cluster["hosts"][name])
-        if gpus and 0 < gpus["ready"] == gpus["without_job"] and _takes_work(observation, cluster["hosts"][name]):
-            periods[name] = _activity.extended(earlier["idle"].get(name), now)
-    return periods
+def _has_unused_gpus(observation: Observation, host: Host) -> bool:
+    knows_jobs = bool(observation["jobs"]) and None not in observation["jobs"].values()
+    return knows_jobs and _gpus.are_unused(observation, host) and _takes_work(observation, host)
+
+
+def _periods(
+    names: t.Iterable[str], unchecked: t.Container[str], earlier: t.Mapping[str, Period], now: float
+) -> dict[str, Period]:
+    kept = {name: period for name, period in earlier.items() if name in unchecked}
+    return {**kept, **{name: _activity.extended(earlier.get(name), now) for name in names}}
+
+
+def _busy_without_work(name: str, observation: Observation, activity: Activity, limit: float) -> Finding | None:
+    hung = _stuck_jobs.hung_jobs(name, observation, activity["job_states"].get(name, {}), limit)
+    period = activity["unused"].get(name)
+    seconds = period["seen"] - period["since"] if period else 0.0
+    severity: _catalogue.Severity = "high" if seconds >= LONG_IDLE_FACTOR * limit else "medium"
+    unused = _stuck_jobs.unused_gpus(name, observation, seconds, severity) if 0 < limit <= seconds else None
+    return _most_severe(hung, unused)
+
+
+def _most_severe(*findings: Finding | None) -> Finding | None:
+    return min(
+        filter(None, findings), key=lambda finding: _catalogue.SEVERITIES.index(finding["severity"]), default=None
+    )
 
 
 def _disabled_work(host: Host) -> list[str]:
@@ -273,7 +297,7 @@ def _idle(name: str, observation: Observation, seconds: float, limit: float, que
         evidence.append(f"it looks busy to the leader, because it counts {_text.pluralize(counted, 'job')}")
     elif waiting == 0:
         remedy = "Find out why the leader creates no work. If that is intended, set `p2p_idle_limit` to 0."
-        severity: _catalogue.Severity = "high" if seconds >= EMPTY_QUEUE_FACTOR * limit else "low"
+        severity: _catalogue.Severity = "high" if seconds >= LONG_IDLE_FACTOR * limit else "low"
         return _findings.make(
             "NO_WORK", name, evidence, severity=severity, summary=NOTHING_WAITS, remedy=remedy, first=show_log
         )

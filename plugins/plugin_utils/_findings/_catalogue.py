@@ -824,8 +824,9 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         traits=Trait.WORKLOAD | Trait.NEEDS_CONNECTION | Trait.NEEDS_QUEUE,
         probes=("view", "gpus", "jobs", "orchestrator", "torch", "halted", "processes", "journal"),
         first=SHOW_LOG,
-        other_severity="low at first if the only cause is an empty queue, and low or medium if the node merely has no "
-        "leader or the wrong one, or if the leader waits for a training that no longer runs there",
+        other_severity="low at first if the only cause is an empty queue, medium at first if its jobs only use the "
+        "CPU, and low or medium if one of several jobs hangs, if the node merely has no leader or the wrong one, or if "
+        "the leader waits for a training that no longer runs there",
     ),
     "WORK_STUCK": CatalogueEntry(
         "high",

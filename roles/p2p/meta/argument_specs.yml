@@ -162,9 +162,9 @@ argument_specs:
         default: 85
       p2p_idle_limit:
         description:
-          - With RingRift's orchestrator, a worker is reported if every check in this many seconds has found no job on
-            it and all its ready GPUs idle (C(NO_WORK)). The checks must be at most two hours apart. Set it to V(0)
-            while the cluster is idle on purpose.
+          - With RingRift's orchestrator, a node is reported if every check in this many seconds has found all its
+            ready GPUs idle, or if a job has used no CPU time for that long (C(NO_WORK)). The checks must be at most
+            two hours apart. Set it to V(0) while the cluster is idle on purpose.
         type: float
         default: 3600
         version_added: 1.5.0

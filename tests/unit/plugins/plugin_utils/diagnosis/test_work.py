@@ -43,13 +43,17 @@ class WorkingCluster(Cluster):
         super().__init__()
         self.report, self.items, self.leader_started = None, [], self.now - 10 * HOUR
         self.claims = {"refusals": {}, "was_asked": None, "dispatch_error": None}
-        gpu = {**empty_record(Gpu), "name": "RTX 4090", "used_mib": 3}
+        gpu = {**empty_record(Gpu), "name": "RTX 4090", "used_mib": 9000}
         self[WORKER].update(gpus={**empty_record(Gpus), "present": True, "found": [gpu]}, jobs={"training": 1})
         self[WORKER]["orchestrator"]["torch"] = {"version": "2.7.1", "cuda": "12.8"}
 
     @property
     def now(self):
         return self[WORKER]["time"]
+
+    def run_jobs(self, count, gpu_mib):
+        self[WORKER]["jobs"] = {"training": count}
+        self[WORKER]["gpus"]["found"][0]["used_mib"] = gpu_mib
 
     def add(self, work_type, status, age, error=""):
         key = "created_at" if status in ("pending", "running") else "completed_at"
@@ -71,8 +75,8 @@ def cluster():
     return WorkingCluster()
 
 
-def idle_checks(cluster, count, **arguments):
-    cluster[WORKER]["jobs"] = {"training": 0}
+def idle_checks(cluster, count, jobs=0, **arguments):
+    cluster.run_jobs(jobs, gpu_mib=3)
     return [[item["severity"] for item in cluster.check(HOUR / 2, **arguments)] for _number in range(count)]
 
 
@@ -81,7 +85,7 @@ def test_a_gpu_that_is_idle_for_an_hour_while_work_waits_changes_the_headline(cl
     cluster.add("selfplay", "running", 60)
     assert idle_checks(cluster, 3) == [[], [], ["high"]]
     assert _headline.lines(cluster.report) == [f"{WORKER}: A ready GPU gets no work."]
-    cluster[WORKER]["jobs"] = {"training": 1}
+    cluster.run_jobs(1, gpu_mib=9000)
     assert not cluster.check(60) and _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
     assert idle_checks(cluster, 2) == [[], []]
 

@@ -1,0 +1,68 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Report nodes that look busy but do no work, because their jobs hang or leave the GPUs unused. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._observation.schema import JobTime, Observation
+from .._base import _text
+from .._findings import _findings
+from .._findings._catalogue import Severity
+from .._findings._findings import Finding
+from . import _activity, _machine, _recurring_errors, _stalls
+from ._activity import Period
+
+HUNG = "A job hangs"
+UNUSED = "The node's jobs do not use its GPU"
+SHOWN_JOBS = 3
+
+
+def _state_of(job: JobTime) -> str:
+    """Return a key that stays the same for as long as the job uses no CPU time."""
+    return f"{job['pid']}:{job['start_ticks']}:{job['cpu_ticks']}"
+
+
+def job_periods(observation: Observation, earlier: t.Mapping[str, Period], now: float) -> dict[str, Period]:
+    """Return since when each job has used no CPU time. A job without any runs on a kernel that does not count it."""
+    states = [_state_of(job) for job in observation["job_times"] if job["cpu_ticks"]]
+    return {state: _activity.extended(earlier.get(state), now) for state in states}
+
+
+def hung_jobs(name: str, observation: Observation, periods: t.Mapping[str, Period], limit: float) -> Finding | None:
+    """Return a finding if jobs have stood still for `limit` seconds. It is minor while another job makes progress."""
+    lengths = {state: period["seen"] - period["since"] for state, period in periods.items()}
+    hung = [job for job in observation["job_times"] if 0 < limit <= lengths.get(_state_of(job), 0.0)]
+    if not hung:
+        return None
+    evidence = [
+        f"its {job['kind']} job with PID {job['pid']} has used no CPU time for "
+        f"{_text.format_duration(lengths[_state_of(job)])}"
+        for job in hung[:SHOWN_JOBS]
+    ]
+    evidence += [f"and {len(hung) - SHOWN_JOBS} more"] * (len(hung) > SHOWN_JOBS)
+    return _findings.make(
+        "NO_WORK",
+        name,
+        evidence,
+        severity="high" if len(hung) == len(observation["job_times"]) else "medium",
+        summary=HUNG,
+        remedy="Find out what the job waits for. If it can't go on, kill it. The command shows its traceback.",
+        first=_stalls.traceback_command(observation, hung[0]["pid"]) or _machine.log_command(observation),
+    )
+
+
+def unused_gpus(name: str, observation: Observation, seconds: float, severity: Severity) -> Finding:
+    """Return a finding about ready GPUs that no process has used for this many seconds, although jobs have run."""
+    evidence = f"jobs have run, but no process used a GPU at any check in the last {_text.format_duration(seconds)}"
+    remedy = (
+        "Read the end of the node's log for jobs that fall back to the CPU or fail at once. If it is meant to run CPU "
+        "jobs only, mute this finding for the node."
+    )
+    logged = _recurring_errors.related_entry(observation, _recurring_errors.WORK.pattern)
+    show_log = _machine.log_command(observation)
+    return _findings.make(
+        "NO_WORK", name, [evidence, *logged], severity=severity, summary=UNUSED, remedy=remedy, first=show_log
+    )

@@ -1,0 +1,108 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Nodes that look busy, although their jobs hang or leave the GPU unused."""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import sys
+import time
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import job_times
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity, _stuck_jobs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _resolution
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import (
+    HOUR,
+    WORKER,
+    WorkingCluster,
+    idle_checks,
+)
+
+
+@pytest.fixture
+def cluster():
+    return WorkingCluster()
+
+
+def job(pid=7, cpu_ticks=500, start_ticks=1):
+    return {"pid": pid, "start_ticks": start_ticks, "kind": "training", "cpu_ticks": cpu_ticks}
+
+
+def last_check(cluster, jobs_at, interval=HOUR / 2, **arguments):
+    """Check three times, and return the severities of the last check."""
+    for number in range(3):
+        cluster[WORKER]["job_times"] = jobs_at(number)
+        found = cluster.check(interval, **arguments)
+    return [finding["severity"] for finding in found]
+
+
+def test_jobs_that_never_use_the_gpu_are_minor_at_first(cluster):
+    assert idle_checks(cluster, 13, jobs=1) == [[], [], *[["medium"]] * 10, ["high"]]
+    assert _headline.lines(cluster.report) == [f"{WORKER}: {_stuck_jobs.UNUSED}."]
+    cluster.run_jobs(1, gpu_mib=9000)
+    assert not cluster.check(60) and _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
+
+
+def test_jobs_that_fail_at_once_do_not_hide_an_idle_gpu(cluster):
+    assert [idle_checks(cluster, 1, jobs=number % 2)[0] for number in range(4)] == [[], [], ["medium"], ["medium"]]
+
+
+def test_a_hung_job_is_reported_until_it_goes_on(cluster):
+    cluster[WORKER]["orchestrator"]["interpreter"] = "/usr/bin/python3"
+    assert last_check(cluster, lambda _number: [job()]) == ["high"]
+    (finding,) = cluster.check(60)
+    assert finding["evidence"] == ["its training job with PID 7 has used no CPU time for 61 min"]
+    assert "py-spy dump --pid 7 " in finding["first"]
+    cluster[WORKER]["job_times"] = [job(cpu_ticks=501)]
+    assert not cluster.check(60) and _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
+
+
+@pytest.mark.parametrize(
+    ("jobs_at", "severities"),
+    [
+        pytest.param(lambda number: [job(), job(8, 500 + number)], ["medium"], id="one of two hangs"),
+        pytest.param(lambda number: [job(cpu_ticks=500 + number)], [], id="slow"),
+        pytest.param(lambda number: [job(start_ticks=number)], [], id="reused PID"),
+        pytest.param(lambda _number: [job(cpu_ticks=0)], [], id="CPU time is not counted"),
+    ],
+)
+def test_only_a_job_that_stands_still_hangs(cluster, jobs_at, severities):
+    assert last_check(cluster, jobs_at) == severities
+
+
+@pytest.mark.parametrize("arguments", [{"interval": 3 * HOUR}, {"settings": {"p2p_idle_limit": 0}}])
+def test_nothing_is_reported_after_long_gaps_or_without_a_limit(cluster, arguments):
+    cluster.run_jobs(1, gpu_mib=3)
+    assert not last_check(cluster, lambda _number: [job()], **arguments)
+
+
+def test_an_activity_that_lacks_a_part_keeps_the_others():
+    idle = {"a": {"since": 1.0, "seen": 2.0}}
+    assert _activity.parse({"idle": idle}) == {**_activity.empty(), "idle": idle}
+
+
+def test_the_cpu_time_of_a_job_includes_its_children():
+    program = "import os\nif os.fork(): os.wait()\nelse: print(os.getpid(), flush=True)\nwhile True: pass"
+    with subprocess.Popen([sys.executable, "-c", program], stdout=subprocess.PIPE) as parent:
+        child = int(parent.stdout.readline())
+
+        def ticks_after_pause(kind="training"):
+            time.sleep(0.5)
+            found = Job(parent.pid, procfs.start_ticks(parent.pid), kind)
+            return [entry["cpu_ticks"] for entry in job_times.of_jobs(ObservedNode({"node_id": "a"}), [found])]
+
+        try:
+            assert ticks_after_pause() < ticks_after_pause()
+            os.kill(child, signal.SIGSTOP)
+            assert ticks_after_pause() == ticks_after_pause() > [0]
+            assert ticks_after_pause("other") == []
+        finally:
+            os.kill(child, signal.SIGKILL)
+            parent.kill()
