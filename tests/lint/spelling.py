@@ -55,17 +55,28 @@ def spelled(expression: nodes.Expression) -> list[str]:
     return [expression.value] if isinstance(expression, nodes.StrExpr) else []
 
 
+_INFERRED: dict[nodes.Expression, t.Any] = {}
+
+
+def inferred_type(checker: t.Any, value: nodes.Expression) -> t.Any:
+    """Return the type of an expression. The stored type of a variable can be wider, so that one is inferred again."""
+    kind = checker.lookup_type(value) if checker.has_type(value) and not isinstance(value, nodes.NameExpr) else None
+    if vocabulary(kind):
+        return kind
+    # mypy calls a hook for each member of a union, and inferring a large union is slow.
+    if not vocabulary(_INFERRED.get(value)):
+        with checker.msg.filter_errors():
+            _INFERRED[value] = checker.get_expression_type(value)
+    return _INFERRED[value]
+
+
 def mistakes(checker: t.Any, value: nodes.Expression, other: nodes.Expression, method: str) -> list[str]:
     """Return the messages for the words in `other` that `value` can never be or contain."""
     is_constant = isinstance(other, nodes.RefExpr) and other.kind == nodes.GDEF
     is_inferred = is_constant and isinstance(other.node, nodes.Var) and other.node.is_inferred
     if spelled(value) or not (spelled(other) or is_inferred):
         return []
-    # Inferring a type again is slow for large unions, but the stored type of a variable can be wider.
-    kind = checker.lookup_type(value) if checker.has_type(value) and not isinstance(value, nodes.NameExpr) else None
-    if not vocabulary(kind):
-        with checker.msg.filter_errors():
-            kind = checker.get_expression_type(value)
+    kind = inferred_type(checker, value)
     # mypy reduces `Literal["word"] | str` to `str`, but a variable's declaration keeps the word.
     valid = vocabulary(kind) or vocabulary(getattr(getattr(value, "node", None), "type", None))
     if valid and not spelled(other) and not vocabulary(other.node.type):
