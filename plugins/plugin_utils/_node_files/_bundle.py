@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import functools
 import gzip
 import importlib.util
 import io
@@ -232,9 +233,14 @@ def archive(files: t.Mapping[str, bytes]) -> bytes:
     return packed.getvalue()
 
 
+@functools.cache
+def _has_pip() -> bool:
+    return importlib.util.find_spec("pip") is not None
+
+
 def why_unbuildable(bundle_plan: BundlePlan, cache: str) -> str | None:
     """Return why this controller can't build a bundle and what to do, or None if it can or has it cached."""
-    if importlib.util.find_spec("pip") or any(Path(os.path.expanduser(cache)).glob(f"*-{bundle_plan.release}*.tar.gz")):
+    if _has_pip() or any(Path(os.path.expanduser(cache)).glob(f"*-{bundle_plan.release}*.tar.gz")):
         return None
     return (
         f"the node's bundle is built on the controller, whose Python ({sys.executable}) has no pip: run "

@@ -77,6 +77,8 @@ def _required(record: t.Any) -> dict[str, t.Any]:
 
 
 def _complete_value(hint: t.Any, value: t.Any) -> object:
+    if hint in (str, int, float, bool):
+        return hint() if value is None else value
     kind, arguments = t.get_origin(hint), t.get_args(hint)
     if kind in (t.Union, types.UnionType):
         is_record = t.is_typeddict(arguments[0])
@@ -90,7 +92,7 @@ def _complete_value(hint: t.Any, value: t.Any) -> object:
     # Only the collection creates findings, so they are complete.
     if t.is_typeddict(hint) and hint is not Finding:
         return complete(hint, value)
-    return hint() if value is None and hint in (str, int, float, bool) else value
+    return value
 
 
 def observation(partial: Partial) -> Observation:

@@ -51,6 +51,7 @@ def exchange(asker, answerer, now):
 # The frame
 
 
+@pytest.mark.slow
 @BOUNDED
 @given(
     st.dictionaries(NAMES, st.tuples(WHOLE, WHOLE, WHOLE).map(list), max_size=5),

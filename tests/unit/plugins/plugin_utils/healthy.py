@@ -8,6 +8,9 @@ Every node runs the embedded orchestrator with the very files that it should hav
 
 from __future__ import annotations
 
+import copy
+import functools
+
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.view import View
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_digest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
@@ -139,6 +142,11 @@ def observation(name: str, peers: list[str], leader: str) -> dict:
 
 def given(name, cluster, seen, planned):
     """The operator's variables: only what is necessary."""
+    return copy.deepcopy(_validated_variables())
+
+
+@functools.cache
+def _validated_variables():
     secrets = {"orchestrator_election_password": PASSWORD, "orchestrator_cluster_token": TOKEN}
     return _settings.validate(_role_options.options("orchestrator"), secrets)
 

@@ -31,7 +31,7 @@ def codes(judgement):
     return {(item["code"], item["node"]) for item in judgement["before"]["findings"]}
 
 
-@pytest.mark.parametrize("node", [WORKER, VOTERS[0]])
+@pytest.mark.parametrize("node", [pytest.param(WORKER, marks=pytest.mark.slow), VOTERS[0]])
 @pytest.mark.parametrize("probe", t.get_args(ProbeName))
 def test_a_failed_probe_is_shown_and_proves_nothing(probe, node):
     judgement = failing(Cluster(), node, probe)

@@ -45,6 +45,7 @@ def judged(observation: t.Any, where: t.Any) -> tuple[t.Any, list[str]]:
 BROKEN = ["GPU_UNUSABLE"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "case, gpu, provider, jobs, expected",
     [

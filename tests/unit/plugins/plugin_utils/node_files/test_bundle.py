@@ -172,6 +172,7 @@ def test_a_controller_without_pip_is_reported_unless_it_has_the_bundle(source, t
     wanted = plan(source)
     assert _bundle.why_unbuildable(wanted, str(tmp_path)) is None
     monkeypatch.setattr(importlib.util, "find_spec", lambda _name: None)
+    monkeypatch.setattr(_bundle, "_has_pip", _bundle._has_pip.__wrapped__)
     assert "ensurepip" in _bundle.why_unbuildable(wanted, str(tmp_path))
     (tmp_path / f"embedded-{wanted.release}.tar.gz").touch()
     assert _bundle.why_unbuildable(wanted, str(tmp_path)) is None

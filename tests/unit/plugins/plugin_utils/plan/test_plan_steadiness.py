@@ -57,6 +57,7 @@ def differences(before, after, names):
     return {name for name in names if in_force(before, name) != in_force(after, name)}
 
 
+@pytest.mark.slow
 @settings(derandomize=True, max_examples=60, deadline=None)
 @given(seed=st.integers(0, 2**32) | st.none(), size=st.integers(6, 60), pick=st.integers(0, 10**6))
 def test_a_node_that_is_away_does_not_change_the_plan_of_others(seed, size, pick):
@@ -80,6 +81,7 @@ def test_a_node_that_is_away_does_not_change_the_plan_of_others(seed, size, pick
     assert differences(before, plan(cluster, observations, working=names), names) == set()
 
 
+@pytest.mark.slow
 @settings(derandomize=True, max_examples=60, deadline=None)
 @given(seed=st.integers(0, 2**32) | st.none(), size=st.integers(6, 40), pick=st.integers(0, 10**9))
 def test_one_failed_attempt_does_not_change_the_plan(seed, size, pick):

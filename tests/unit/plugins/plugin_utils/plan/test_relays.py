@@ -294,6 +294,7 @@ def _works(cluster, client, relay):
     )
 
 
+@pytest.mark.slow
 @settings(derandomize=True, max_examples=80, deadline=None)
 @given(
     seed=st.integers(0, 2**32),

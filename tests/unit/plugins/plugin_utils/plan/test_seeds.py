@@ -215,6 +215,7 @@ def _check_rules(cluster, kind, seeds, dead=()):
     assert bool(seeds["refused"]) == (bool(of_class) and not enough)
 
 
+@pytest.mark.slow
 @settings(derandomize=True, max_examples=60, deadline=None)
 @given(seed=st.integers(0, 2**32), size=st.integers(1, 500))
 def test_seeds_follow_all_rules_for_any_hosts_file(seed, size):

@@ -135,6 +135,7 @@ def checks(outages, monkeypatch):
         yield made
 
 
+@pytest.mark.slow
 def test_the_last_day_has_each_outage_and_a_week_is_kept(monkeypatch):
     *_earlier, last = checks([()] * (7 * 48 + 5) + [[A]] * 2 + [()] * 3, monkeypatch)
     assert len(last["history"]["checks"]) == 7 * 48 + 1

@@ -1154,6 +1154,7 @@ def test_later_heartbeats_are_merged_into_the_first_check(observed):
     assert _probe_plan.with_heartbeat_wait(observed, {"unreachable": True}) == observed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("unreachable", [False, True])
 def test_eight_times_as_many_nodes_take_eight_times_as_long(unreachable):
     """Counted in function calls, which depend on no other program."""

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import ast
+import functools
 import importlib
 import pathlib
 import re
@@ -24,6 +25,7 @@ REGISTERED = {*re.findall(r"register: (\w+)", TASKS), "p2p_stopped", OUTCOME_VAR
 STATE, COMPAT = "plugin_utils/_run/_state.py", "plugin_utils/_run/_compat.py"
 
 
+@functools.cache
 def words_in(path):
     """Return the strings, attributes and typed keys in a file's code."""
     nodes = ast.walk(ast.parse((ROOT / "plugins" / path).read_text("utf-8")))
