@@ -18,7 +18,7 @@ from .._hosts_file._types import Cluster
 from .._observation._facts import Observations, has_no_job
 from .._plan import _reachability
 from . import _activity, _machine
-from ._activity import Activity, Period
+from ._activity import Activity, LeadersList, Period
 
 # Work is stuck if none has run or completed for this many seconds, and an item has waited for long. It is a minor
 # finding from DELAYED_SECONDS, because the leader drops a waiting item after 90 minutes.
@@ -80,15 +80,20 @@ def leaders_queue(leader: str | None, observations: Observations) -> LeadersQueu
     return (leader, queue) if leader and queue else None
 
 
-def waiting_periods(queue: WorkQueue, earlier: Activity, nodes: Observations, now: float) -> dict[str, Period]:
+def waiting_periods(
+    queue: WorkQueue, earlier: Activity, nodes: Observations, now: float, leader: LeadersList | None
+) -> dict[str, Period]:
     """Return the types of work that wait while none of it runs, since the last time that any was known to progress."""
+    # Every node has its own queue, in which nothing could progress while another node led.
+    has_just_taken_over = bool(leader and leader["is_successor"] and now - leader["started_at"] < LONG_WAIT_SECONDS)
     periods = {}
     for work_type, items in queue["types"].items():
         if items["waiting"] and (not items["running"] or _only_runs_in_queue(work_type, items, nodes)):
             since = _activity.extended(earlier["waiting"].get(work_type), now)["since"]
-            since = min(since, now - (items["oldest_waiting_age"] or 0.0), now - (items["abandoned_age"] or 0.0))
+            oldest_age = max(items["oldest_waiting_age"] or 0.0, items["abandoned_age"] or 0.0)
             completed_age = items["last_completed_age"]
-            periods[work_type] = Period(since=since if completed_age is None else now - completed_age, seen=now)
+            by_queue = min(since, now - oldest_age) if completed_age is None else now - completed_age
+            periods[work_type] = Period(since=max(since, by_queue) if has_just_taken_over else by_queue, seen=now)
     return periods
 
 

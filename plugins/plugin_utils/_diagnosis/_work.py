@@ -66,12 +66,14 @@ def find(
     job_states = {name: states for name, states in earlier["job_states"].items() if name in unchecked}
     for name, observation in nodes.items():
         job_states[name] = _stuck_jobs.job_periods(observation, earlier["job_states"].get(name, {}), now)
+    leaders_list = _leaders_list(cluster, queue, earlier["leaders_list"], now)
+    waiting = _queue.waiting_periods(queue[1], earlier, nodes, now, leaders_list) if queue else earlier["waiting"]
     activity: Activity = {
         "idle": _periods(idle, unchecked, earlier["idle"], now),
         "unused": _periods(unused, unchecked, earlier["unused"], now),
         "job_states": {name: states for name, states in job_states.items() if states},
-        "waiting": _queue.waiting_periods(queue[1], earlier, nodes, now) if queue else earlier["waiting"],
-        "leaders_list": _leaders_list(cluster, queue, earlier["leaders_list"], now),
+        "waiting": waiting,
+        "leaders_list": leaders_list,
         "leaders_delay": earlier["leaders_delay"],
         "leaderless": _leaderless_checks(cluster, nodes, earlier) if queue else earlier["leaderless"],
         "check_times": earlier["check_times"],
@@ -223,7 +225,8 @@ def _leaders_list(
     ):
         return earlier
     disabled = {name: _disabled_work(host) for name, host in cluster["hosts"].items()}
-    return {"leader": queue[0], "started_at": now - uptime, "disabled": disabled}
+    is_successor = earlier is not None and earlier["leader"] != queue[0]
+    return {"leader": queue[0], "started_at": now - uptime, "is_successor": is_successor, "disabled": disabled}
 
 
 def _unhealthy(name: str, observation: Observation, host: Host) -> Finding | None:

@@ -26,9 +26,10 @@ def lines(snapshot: ClusterSnapshot) -> list[str]:
     if not pending:
         return [f"protected {protected} of {total} nodes"] if total else []
     names = _text.compact_names(pending) if len(pending) < total else "all"
+    verb, their = ("recovers", "its") if len(pending) == 1 else ("recover", "their")
     return [
         f"fully protected {protected - len(pending)} of {total} nodes",
-        f"{len(pending)} more recover, but a crash before their next start kills their trainings: {names}",
+        f"{len(pending)} more {verb}, but a crash before {their} next start kills {their} trainings: {names}",
     ]
 
 

@@ -137,6 +137,19 @@ def test_waiting_is_remembered_although_the_leader_replaces_its_items(cluster):
     assert found == [["medium"], ["medium"], ["high"], ["high"]]
 
 
+@pytest.mark.parametrize(
+    ("former_leader", "was_stuck", "at_once"), [(VOTERS[0], False, False), (VOTERS[0], True, True), (MAC, False, True)]
+)
+def test_the_old_items_of_a_new_leader_get_time_to_start(cluster, former_leader, was_stuck, at_once):
+    cluster.add("selfplay", "pending", 5 * HOUR)
+    cluster.add("selfplay", "completed", 48 * HOUR)
+    old_items, cluster.items = cluster.items, cluster.items * was_stuck
+    assert bool(cluster.check()) is was_stuck
+    cluster.report["history"]["activity"]["leaders_list"]["leader"] = former_leader
+    cluster.items, cluster.leader_started = old_items, cluster.now
+    assert [bool(cluster.check(seconds)) for seconds in (60, 60, 900)] == [at_once, at_once, True]
+
+
 def test_work_that_keeps_failing_is_reported_until_an_item_completes(cluster):
     for age in (100, 200, 300):
         cluster.add("gauntlet", "failed", age, "no such model")
