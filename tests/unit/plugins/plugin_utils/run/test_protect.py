@@ -115,7 +115,7 @@ def test_reports_count_protected_nodes_and_diagnose_recommends_protect(observed)
     report = report_of(judge(observed), diagnose_only=True)
     lines = _screen.report_lines(report)
     for text in (_page.as_html(report), _page.as_markdown(report)):
-        assert "fully protected 0 of 8 nodes" in text and f"kills their trainings: {own.WORKER}" in text
+        assert "fully protected 0 of 8 nodes" in text and f"kills its trainings: {own.WORKER}" in text
     assert lines[-1].endswith(" protected=1/8")
     assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.protect"
 
@@ -125,7 +125,7 @@ def test_the_embedded_orchestrator_has_no_jobs_that_wait_for_protection(observed
     seen["protection"] = WATCHED
     seen["orchestrator"]["kind"] = "embedded"
     text = _page.as_markdown(report_of(judge(observed), diagnose_only=True))
-    assert "protected 1 of" in text and "kills their trainings" not in text
+    assert "protected 1 of" in text and "next start kills" not in text
 
 
 @pytest.mark.parametrize(("age", "reported"), [(600, True), (90_000, False)])
