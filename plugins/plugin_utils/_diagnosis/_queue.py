@@ -80,12 +80,16 @@ def leaders_queue(leader: str | None, observations: Observations) -> LeadersQueu
     return (leader, queue) if leader and queue else None
 
 
+def has_just_taken_over(leader: LeadersList | None, now: float) -> bool:
+    """Return whether the leader is new. Its own queue could make no progress while another node led."""
+    return bool(leader and leader["is_successor"] and now - leader["started_at"] < LONG_WAIT_SECONDS)
+
+
 def waiting_periods(
     queue: WorkQueue, earlier: Activity, nodes: Observations, now: float, leader: LeadersList | None
 ) -> dict[str, Period]:
     """Return the types of work that wait while none of it runs, since the last time that any was known to progress."""
-    # Every node has its own queue, in which nothing could progress while another node led.
-    has_just_taken_over = bool(leader and leader["is_successor"] and now - leader["started_at"] < LONG_WAIT_SECONDS)
+    is_new = has_just_taken_over(leader, now)
     periods = {}
     for work_type, items in queue["types"].items():
         if items["waiting"] and (not items["running"] or _only_runs_in_queue(work_type, items, nodes)):
@@ -93,7 +97,7 @@ def waiting_periods(
             oldest_age = max(items["oldest_waiting_age"] or 0.0, items["abandoned_age"] or 0.0)
             completed_age = items["last_completed_age"]
             by_queue = min(since, now - oldest_age) if completed_age is None else now - completed_age
-            periods[work_type] = Period(since=max(since, by_queue) if has_just_taken_over else by_queue, seen=now)
+            periods[work_type] = Period(since=max(since, by_queue) if is_new else by_queue, seen=now)
     return periods
 
 

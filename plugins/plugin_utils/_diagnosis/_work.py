@@ -225,7 +225,8 @@ def _leaders_list(
     ):
         return earlier
     disabled = {name: _disabled_work(host) for name, host in cluster["hosts"].items()}
-    is_successor = earlier is not None and earlier["leader"] != queue[0]
+    # A restart soon after the takeover has left the old items no time either.
+    is_successor = earlier is not None and (earlier["leader"] != queue[0] or _queue.has_just_taken_over(earlier, now))
     return {"leader": queue[0], "started_at": now - uptime, "is_successor": is_successor, "disabled": disabled}
 
 

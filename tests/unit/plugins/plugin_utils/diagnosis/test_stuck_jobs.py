@@ -83,6 +83,13 @@ def test_nothing_is_reported_after_long_gaps_or_without_a_limit(cluster, argumen
     assert not last_check(cluster, lambda _number: [job()], **arguments)
 
 
+def test_a_failed_probe_does_not_resolve_a_hung_job(cluster):
+    assert last_check(cluster, lambda _number: [job()]) == ["high"]
+    cluster[WORKER].update(job_times=[], jobs={"training": None}, errors={"jobs": "no result within 10 s"})
+    cluster.check(60)
+    assert not _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
+
+
 def test_an_activity_that_lacks_a_part_keeps_the_others():
     idle = {"a": {"since": 1.0, "seen": 2.0}}
     assert _activity.parse({"idle": idle}) == {**_activity.empty(), "idle": idle}

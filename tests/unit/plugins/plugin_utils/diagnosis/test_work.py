@@ -150,6 +150,17 @@ def test_the_old_items_of_a_new_leader_get_time_to_start(cluster, former_leader,
     assert [bool(cluster.check(seconds)) for seconds in (60, 60, 900)] == [at_once, at_once, True]
 
 
+@pytest.mark.parametrize(("restart_after", "is_stuck"), [(120, False), (HOUR, True)])
+def test_only_an_early_restart_of_a_new_leader_gives_its_items_more_time(cluster, restart_after, is_stuck):
+    cluster.check()
+    cluster.report["history"]["activity"]["leaders_list"]["leader"] = VOTERS[0]
+    cluster.add("selfplay", "pending", 5 * HOUR)
+    cluster.leader_started = cluster.now
+    assert not cluster.check(60)
+    cluster.leader_started += restart_after
+    assert bool(cluster.check(restart_after)) is is_stuck
+
+
 def test_work_that_keeps_failing_is_reported_until_an_item_completes(cluster):
     for age in (100, 200, 300):
         cluster.add("gauntlet", "failed", age, "no such model")
