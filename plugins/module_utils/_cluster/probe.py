@@ -322,6 +322,8 @@ def sample_view(
             watch.add(sample)
             responded_at = time.monotonic()
             stalls.responded()
+            # A stall that falls into a request for the status is not counted, so a thorough watch waits for the next.
+            stalls.is_suspect = stalls.is_suspect or (bool(stalls.slow_statuses) and not watch.brief)
         failures_in_a_row = 0 if sample["answers"] else failures_in_a_row + 1
         remaining = started + watch.duration - time.monotonic()
         if failures_in_a_row:

@@ -13,6 +13,7 @@ from .view import Json, as_mapping, as_number
 MAX_LOOPS, MAX_LENGTH = 20, 300
 # Loops with at most this many seconds between two runs serve as a clock that stands still during a stall.
 MAX_CLOCK_INTERVAL = 10.0
+EVENT_GROUPS = ("daemon_events", "feedback_signals", "manager_events")
 # Larger numbers are not plausible.
 _MAX_NUMBER = 1e12
 
@@ -49,6 +50,15 @@ class SelfReport(t.TypedDict):
     # It tells the leader that it runs this many self-play and training jobs.
     jobs: int
     loops: Loops | None
+    # It could not subscribe to these groups of events when it started, so it does not react to them.
+    failed_events: list[str]
+    # It counts too few of its peers, or too few voters, as alive.
+    is_partitioned: bool
+    lacks_quorum: bool
+    # It has the leader's role, but fails the check with which it guards a leader's work.
+    denies_lead: bool
+    # For each peer that a leader knows, why it gives that peer no jobs, or an empty string. None for other nodes.
+    peer_faults: dict[str, str] | None
     # Why its status and its work queue could not be read.
     status_error: str | None
     queue_error: str | None
@@ -94,6 +104,7 @@ def summarize(
 ) -> SelfReport:
     """Return the report from the last responses to `/health` and `/status`, and the last known state of the loops."""
     host = as_mapping(status.get("self")).get("host")
+    events, leadership = as_mapping(status.get("event_subscriptions")), as_mapping(status.get("leadership_consistency"))
     return {
         "advertised_host": host[:MAX_LENGTH] if isinstance(host, str) else None,
         "uptime_seconds": _count(health.get("uptime_seconds")) or None,
@@ -105,6 +116,11 @@ def summarize(
             sum(_count(as_mapping(status.get("self")).get(f"{kind}_jobs")) for kind in ("selfplay", "training"))
         ),
         "loops": loops,
+        "failed_events": [group for group in EVENT_GROUPS if events.get(group) is False],
+        "is_partitioned": as_mapping(status.get("partition")).get("partition_status") in ("minority", "isolated"),
+        "lacks_quorum": status.get("voter_quorum_ok") is False,
+        "denies_lead": leadership.get("role_is_leader") is True and leadership.get("is_leader_call") is False,
+        "peer_faults": _peer_faults(status) if leadership.get("role_is_leader") is True else None,
         "status_error": status_error,
         "queue_error": queue_error,
         "slow_statuses": list(slow_statuses),
@@ -130,6 +146,21 @@ def _training_start(status: Json) -> float | None:
     ]
     is_counted = _count(as_mapping(status.get("self")).get("training_jobs")) > 0
     return (max(starts, default=0.0) or None) if is_counted else None
+
+
+def _peer_faults(status: Json) -> dict[str, str] | None:
+    # `peers` only lists those that are alive, and older revisions lack `all_peers`.
+    known, alive = status.get("all_peers"), as_mapping(status.get("peers"))
+    if not isinstance(known, dict):
+        return None
+    faults = {name: "dead" if as_mapping(peer).get("is_alive") is False else "" for name, peer in known.items()}
+    faults.update({name: "retired" for name, peer in alive.items() if as_mapping(peer).get("retired") is True})
+    unhealthy = as_mapping(as_mapping(status.get("cluster_observability")).get("unhealthy_nodes"))
+    names, reasons = unhealthy.get("node_ids"), as_mapping(unhealthy.get("reasons"))
+    for name in (name for name in faults if isinstance(names, list) and name in names):
+        reason = secrets.mask_text(str(reasons.get(name) or ""))[:MAX_LENGTH]
+        faults[name] = f"unhealthy ({reason})" if reason else "unhealthy"
+    return faults
 
 
 def _stopped_manager(error: str) -> FailingLoop:

@@ -36,6 +36,7 @@ from . import (
     _locks,
     _machine,
     _membership,
+    _misjudged_cluster,
     _protection,
     _queue,
     _recurring_errors,
@@ -186,6 +187,8 @@ class _Diagnosis:
         findings += _leader_condition.find(leader, cluster, report, settings)
         if not any(observation["halted"] for observation in connected.values()):
             findings += _queue.unreadable_queue(leader, report, queue)
+            if leader and report and leader == self.state["leader"]:
+                findings += _misjudged_cluster.find_on_leader(leader, report, self.state["quorum"]["ok"])
         check_times = _stalls.with_this_check(earlier["check_times"], observed)
         return findings, {**activity, "leaders_delay": delay or earlier["leaders_delay"], "check_times": check_times}
 

@@ -108,6 +108,9 @@ def find(node: str, observation: Observation | None, report: SelfReport | None) 
         reason = next((f" ({loop['error']})" for loop in loops if loop["stopped"] and loop["error"]), "")
         evidence = f"stopped background loops: {_text.join_names(stopped, 4)}{reason}"
         errors.append(_Error(" ".join(stopped) + reason, evidence))
+    if report and report["failed_events"]:
+        groups = _text.join_names(report["failed_events"])
+        errors.append(_Error(groups, f"it could not subscribe to {groups} when it started, so it ignores those events"))
     for loop in filter(_keeps_failing, loops):
         if not any(f"[{loop['name']}]" in error.text for error in logged):
             evidence = f"the background loop {loop['name']} has failed {loop['failures']} times in a row"

@@ -16,7 +16,17 @@ from .._hosts_file._types import Cluster
 from .._observation import _failure_detector
 from .._observation._facts import Observations, has_no_job, is_upstream, process_age
 from .._plan._types import NatStatus
-from . import _activity, _gpus, _mac_commands, _machine, _queue, _recurring_errors, _stuck_jobs
+from . import (
+    _activity,
+    _gpus,
+    _leader_condition,
+    _mac_commands,
+    _machine,
+    _misjudged_cluster,
+    _queue,
+    _recurring_errors,
+    _stuck_jobs,
+)
 from ._activity import Activity, LeadersList, Period
 from ._queue import LeadersQueue
 
@@ -81,6 +91,7 @@ def find(
     if is_halted:
         return [], {**activity, "idle": {}, "unused": {}, "job_states": {}, "waiting": {}}
     findings = []
+    leaders_report = _leader_condition.report_of(queue[0], nodes) if queue else None
     for name, observation in nodes.items():
         period = activity["idle"].get(name)
         idle_for = now - period["since"] if period else 0.0
@@ -88,17 +99,18 @@ def find(
         finding = finding or _dead_training(name, observation, cluster["hosts"][name])
         finding = finding or (_refused(name, cluster, activity["leaders_list"], nodes) if queue else None)
         finding = finding or (_not_dialled(name, observation, cluster, nat.get(name)) if queue else None)
-        leaderless = _leaderless(name, activity["leaderless"].get(name, []))
+        obstacle = _leaderless(name, activity["leaderless"].get(name, []))
         if queue and _takes_work(observation, cluster["hosts"][name]):
-            leaderless = _lost_leader(name, observation, queue) or leaderless
-            leaderless = _absent_leader(name, observation, queue, cluster, nodes) or leaderless
+            obstacle = _lost_leader(name, observation, queue) or obstacle
+            obstacle = _absent_leader(name, observation, queue, cluster, nodes) or obstacle
+            obstacle = obstacle or _misjudged_cluster.find_on_worker(name, observation, queue[0], leaders_report)
         if not finding and 0 < idle_limit <= idle_for:
             finding = _idle(name, observation, idle_for, idle_limit, queue)
-            if leaderless and finding["severity"] == "high":
-                finding = {**leaderless, "severity": "high"}
-            elif leaderless and leaderless["severity"] == "medium":
-                finding = leaderless
-        finding = finding or _most_severe(_busy_without_work(name, observation, activity, idle_limit), leaderless)
+            if obstacle and finding["severity"] == "high":
+                finding = {**obstacle, "severity": "high"}
+            elif obstacle and obstacle["severity"] == "medium":
+                finding = obstacle
+        finding = finding or _most_severe(_busy_without_work(name, observation, activity, idle_limit), obstacle)
         findings += [finding] if finding else []
     return findings + (_queue.find(queue, activity["waiting"], cluster, nodes) if queue else []), activity
 

@@ -826,7 +826,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         first=SHOW_LOG,
         other_severity="low at first if the only cause is an empty queue, medium at first if its jobs only use the "
         "CPU, and low or medium if one of several jobs hangs, if the node merely has no leader or the wrong one, or if "
-        "the leader waits for a training that no longer runs there",
+        "the leader leaves it out or waits for a training that no longer runs there",
     ),
     "WORK_STUCK": CatalogueEntry(
         "high",
@@ -835,12 +835,12 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "command lists the latest failures, except timeouts.",
         "It is resolved when such an item runs or none waits. Repeated failures stay reported for up to three hours "
         "after the last one. It is also reported while the leader responds to requests for its queue with a server "
-        "error.",
+        "error, or doubts its own role, quorum or connections.",
         traits=Trait.WORKLOAD | Trait.NEEDS_QUEUE,
         probes=("view",),
         first="curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'",
         other_severity="medium for waiting or failing items until none has completed for three hours, or three items "
-        "in a row have failed",
+        "in a row have failed, and for a leader that only doubts its quorum or connections",
     ),
     "RECURRING_ERROR": CatalogueEntry(
         "medium",

@@ -62,6 +62,14 @@ def test_a_slow_status_is_reported_unless_the_node_was_already_blocked(monkeypat
     assert len(report.condition["slow_statuses"]) == count
 
 
+@pytest.mark.parametrize("brief", [False, True])
+def test_a_slow_status_prolongs_only_a_thorough_watch(monkeypatch, brief):
+    monkeypatch.setattr(stall_watch, "STALL_SECONDS", 0.2)
+    watch = probe.ObserverWatch("a", ["a"], 2.0, brief=brief)
+    with stalling(0.2, "/status") as address:
+        assert (probe.sample_view(address, watch).view["samples"] > 2) is not brief
+
+
 @pytest.mark.parametrize(
     ("waits", "is_stall"),
     [({}, True), ({7: 2.0}, False), ({7: 1.0, 8: 1.0}, False), ({8: 1.0, 9: 1.0, 10: 1.0}, True)],

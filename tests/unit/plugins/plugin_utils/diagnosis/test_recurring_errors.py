@@ -212,3 +212,12 @@ def test_an_orchestrator_without_loops_is_reported(cluster, name, section, reaso
     cluster[WORKER]["self_reports"][name]["loops"] = self_report.loops_of(status)
     expected = [f"stopped background loops: all ({reason})"]
     assert [(finding["node"], finding["evidence"]) for finding in found(cluster)] == [(name, expected)]
+
+
+@pytest.mark.parametrize("name", [WORKER, MAC])
+@pytest.mark.parametrize("has_subscribed", [True, False, None])
+def test_events_that_an_orchestrator_could_not_subscribe_to(cluster, name, has_subscribed):
+    status = {"event_subscriptions": {"daemon_events": True, "manager_events": has_subscribed}}
+    cluster[WORKER]["self_reports"] = {name: self_report.summarize({"uptime_seconds": 500}, status, None)}
+    named = [(finding["node"], "to manager_events when" in finding["evidence"][0]) for finding in found(cluster)]
+    assert named == [(name, True)] * (has_subscribed is False)
