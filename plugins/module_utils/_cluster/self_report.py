@@ -57,7 +57,7 @@ class SelfReport(t.TypedDict):
     lacks_quorum: bool
     # It has the leader's role, but fails the check with which it guards a leader's work.
     denies_lead: bool
-    # For each peer that a leader knows, why it gives that peer no jobs, or an empty string. None for other nodes.
+    # For each peer that a leader knows, `dead`, `retired` or an empty string. None for other nodes.
     peer_faults: dict[str, str] | None
     # Why its status and its work queue could not be read.
     status_error: str | None
@@ -155,11 +155,6 @@ def _peer_faults(status: Json) -> dict[str, str] | None:
         return None
     faults = {name: "dead" if as_mapping(peer).get("is_alive") is False else "" for name, peer in known.items()}
     faults.update({name: "retired" for name, peer in alive.items() if as_mapping(peer).get("retired") is True})
-    unhealthy = as_mapping(as_mapping(status.get("cluster_observability")).get("unhealthy_nodes"))
-    names, reasons = unhealthy.get("node_ids"), as_mapping(unhealthy.get("reasons"))
-    for name in (name for name in faults if isinstance(names, list) and name in names):
-        reason = secrets.mask_text(str(reasons.get(name) or ""))[:MAX_LENGTH]
-        faults[name] = f"unhealthy ({reason})" if reason else "unhealthy"
     return faults
 
 

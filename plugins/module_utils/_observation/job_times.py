@@ -1,11 +1,13 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Probes how much CPU time each job has used, so that the controller can tell a job that hangs."""
+"""Probes how much CPU time each job has used, so that the controller can tell one that hangs or runs twice."""
 
 from __future__ import annotations
 
 import collections
+import hashlib
+import os
 import typing as t
 
 from .._node import procfs
@@ -14,6 +16,8 @@ from .observed_node import ObservedNode
 from .schema import JobTime
 
 MAX_JOBS = 50
+_RANKS = ("RANK=", "LOCAL_RANK=")
+_SALT = os.urandom(16)
 
 
 def of_jobs(node: ObservedNode, jobs: t.Iterable[job_processes.Job]) -> list[JobTime]:
@@ -30,8 +34,26 @@ def of_jobs(node: ObservedNode, jobs: t.Iterable[job_processes.Job]) -> list[Job
         for pid in tree:
             tree += children.pop(pid, ())
         ticks = sum(_cpu_ticks(node, pid) for pid in tree)
-        times.append({"pid": job.pid, "start_ticks": job.start_ticks, "kind": job.kind, "cpu_ticks": ticks})
+        times.append(
+            {
+                "pid": job.pid,
+                "start_ticks": job.start_ticks,
+                "kind": job.kind,
+                "cpu_ticks": ticks,
+                "command_digest": _command_digest(node, job.pid),
+            }
+        )
     return times
+
+
+def _command_digest(node: ObservedNode, pid: int) -> str | None:
+    process = procfs.process(pid, node.procfs)
+    if not (process and process.argv):
+        return None
+    # The ranks of a distributed training share their command line.
+    rank = [line for line in (node.files.text(f"/proc/{pid}/environ") or "").split("\0") if line.startswith(_RANKS)]
+    # The salt differs in each check, so the hash says nothing about a secret in the command line.
+    return hashlib.sha256(_SALT + ascii([process.cwd, process.argv, rank]).encode()).hexdigest()[:16]
 
 
 def _cpu_ticks(node: ObservedNode, pid: int) -> int:

@@ -18,6 +18,8 @@ _ROUTINE = re.compile(
     r"\S+\.service: ((Main|Control) process exited|Failed with result|Failed to run '|Scheduled restart job|Succeeded\."
     r"|Deactivated successfully|Start request repeated|Service (hold-off|RestartSec)|Consumed |Unit process )"
     r"|(Started|Starting|Stopped|Stopping|Finished|Reloading|Reloaded|Failed to start) .*\.\Z"
+    # RingRift's orchestrator logs every request.
+    r"|.* - aiohttp\.access - "
 )
 Run = t.Callable[[t.Sequence[str], float], command.CommandResult]
 

@@ -1,10 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Report nodes that look busy but do no work, because their jobs hang or leave the GPUs unused. Pure."""
+"""Report nodes that look busy but do no work, because their jobs hang, run twice or leave the GPUs unused. Pure."""
 
 from __future__ import annotations
 
+import collections
 import typing as t
 
 from ...module_utils._observation.schema import JobTime, Observation
@@ -17,6 +18,7 @@ from ._activity import Period
 
 HUNG = "A job hangs"
 UNUSED = "The node's jobs do not use its GPU"
+REPEATED = "The node runs the same training several times at once"
 SHOWN_JOBS = 3
 
 
@@ -51,6 +53,26 @@ def hung_jobs(name: str, observation: Observation, periods: t.Mapping[str, Perio
         summary=HUNG,
         remedy="Find out what the job waits for. If it can't go on, kill it. The command shows its traceback.",
         first=_stalls.traceback_command(observation, hung[0]["pid"]) or _machine.log_command(observation),
+    )
+
+
+def repeated_trainings(name: str, observation: Observation) -> Finding | None:
+    """Return a minor finding if trainings have the same command line, and so write the same files."""
+    pids = collections.defaultdict(list)
+    for job in observation["job_times"]:
+        if job["kind"] == "training" and job["command_digest"]:
+            pids[job["command_digest"]].append(str(job["pid"]))
+    copies = max(pids.values(), key=len, default=[])
+    if len(copies) < 2:
+        return None
+    return _findings.make(
+        "NO_WORK",
+        name,
+        [f"{len(copies)} trainings have the same command line: PIDs {_text.join_names(copies, SHOWN_JOBS)}"],
+        severity="medium",
+        summary=REPEATED,
+        remedy="They probably overwrite each other's model. Keep the oldest, and kill the others.",
+        first=_findings.command_on_node(["ps", "-ww", "-o", "pid,etime,args", "-p", ",".join(copies)]),
     )
 
 

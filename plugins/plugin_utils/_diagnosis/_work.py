@@ -211,7 +211,7 @@ def _busy_without_work(name: str, observation: Observation, activity: Activity, 
     seconds = period["seen"] - period["since"] if period else 0.0
     severity: _catalogue.Severity = "high" if seconds >= LONG_IDLE_FACTOR * limit else "medium"
     unused = _stuck_jobs.unused_gpus(name, observation, seconds, severity) if 0 < limit <= seconds else None
-    return _most_severe(hung, unused)
+    return _most_severe(hung, unused, _stuck_jobs.repeated_trainings(name, observation))
 
 
 def _most_severe(*findings: Finding | None) -> Finding | None:

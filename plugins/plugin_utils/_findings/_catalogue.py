@@ -825,8 +825,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         probes=("view", "gpus", "jobs", "orchestrator", "torch", "halted", "processes", "journal"),
         first=SHOW_LOG,
         other_severity="low at first if the only cause is an empty queue, medium at first if its jobs only use the "
-        "CPU, and low or medium if one of several jobs hangs, if the node merely has no leader or the wrong one, or if "
-        "the leader leaves it out or waits for a training that no longer runs there",
+        "CPU, and low or medium if one of several jobs hangs, if a training runs twice, if the node merely has no "
+        "leader or the wrong one, or if the leader leaves it out or waits for a training that no longer runs there",
     ),
     "WORK_STUCK": CatalogueEntry(
         "high",

@@ -113,6 +113,7 @@ AGAIN = ["x.service: Scheduled restart job, restart counter is at 1.", "Stopped 
         ),
         ([START, "x.service: Main process exited, code=exited, status=217/USER", END], "status=217/USER"),
         (["Starting x.service...", "x.service: start operation timed out. Terminating.", END], "timed out"),
+        (["12:00 - p2p - ERROR - no memory", '12:01 - aiohttp.access - INFO - "GET /health"'], "no memory"),
         (["no log of systemd"], "no log of systemd"),
         ([START], START),
     ],

@@ -21,7 +21,6 @@ HEALTHY = {
 }
 DENIES_LEAD = {"leadership_consistency": {"role_is_leader": True, "is_leader_call": False}}
 CUT_OFF = {"partition": {"partition_status": "minority"}}
-UNHEALTHY = {"unhealthy_nodes": {"node_ids": [WORKER], "reasons": {WORKER: "out of memory"}}}
 
 
 def report(status, uptime=500):
@@ -41,7 +40,6 @@ def found(cluster, **reports):
         (CUT_OFF, ("WORK_STUCK", None, "medium"), "cut off"),
         ({"all_peers": {**ALIVE, WORKER: {"is_alive": False}}}, ("NO_WORK", WORKER, "medium"), "as dead"),
         ({"peers": {**ALIVE, WORKER: {"retired": True}}}, ("NO_WORK", WORKER, "medium"), "as retired"),
-        ({"cluster_observability": UNHEALTHY}, ("NO_WORK", WORKER, "medium"), "as unhealthy (out of memory)"),
         (
             {"all_peers": {name: ALIVE[name] for name in ALIVE.keys() - {WORKER}}},
             ("NO_WORK", WORKER, "medium"),
@@ -63,7 +61,7 @@ def test_a_healthy_or_unreadable_status_has_no_finding(status):
 def test_a_halted_cluster_has_no_finding():
     cluster = WorkingCluster()
     cluster[WORKER]["halted"] = True
-    assert not found(cluster, **{MAC: report({**DENIES_LEAD, "cluster_observability": UNHEALTHY})})
+    assert not found(cluster, **{MAC: report({**DENIES_LEAD, "all_peers": {}})})
 
 
 def test_a_leader_without_quorum_is_right_to_hold_back():

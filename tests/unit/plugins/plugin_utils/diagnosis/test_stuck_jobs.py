@@ -31,8 +31,8 @@ def cluster():
     return WorkingCluster()
 
 
-def job(pid=7, cpu_ticks=500, start_ticks=1):
-    return {"pid": pid, "start_ticks": start_ticks, "kind": "training", "cpu_ticks": cpu_ticks}
+def job(pid=7, cpu_ticks=500, start_ticks=1, kind="training", digest=None):
+    return {"pid": pid, "start_ticks": start_ticks, "kind": kind, "cpu_ticks": cpu_ticks, "command_digest": digest}
 
 
 def last_check(cluster, jobs_at, interval=HOUR / 2, **arguments):
@@ -113,3 +113,30 @@ def test_the_cpu_time_of_a_job_includes_its_children():
         finally:
             os.kill(child, signal.SIGKILL)
             parent.kill()
+
+
+@pytest.mark.parametrize(
+    ("kind", "digests", "is_reported"),
+    [("training", "aba", True), ("training", "abc", False), ("selfplay", "aa", False), ("training", [None] * 2, False)],
+)
+def test_a_training_that_runs_twice(cluster, kind, digests, is_reported):
+    cluster[WORKER]["job_times"] = [job(pid, kind=kind, digest=digest) for pid, digest in enumerate(digests, 7)]
+    found = [(item["summary"], "7,9" in item["first"]) for item in cluster.check()]
+    assert found == [(_stuck_jobs.REPEATED, True)] * is_reported
+
+
+def test_only_jobs_with_the_same_arguments_folder_and_rank_are_copies(tmp_path):
+    def started(*arguments, **options):
+        command = [sys.executable, "-c", "print(flush=True); input()", *arguments]
+        process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, **options)
+        process.stdout.readline()
+        return process
+
+    processes = [started(), started(), started("x"), started(cwd=tmp_path), started(env={**os.environ, "RANK": "1"})]
+    try:
+        jobs = [Job(process.pid, order, "training") for order, process in enumerate(processes)]
+        digests = [entry["command_digest"] for entry in job_times.of_jobs(ObservedNode({"node_id": "a"}), jobs)]
+    finally:
+        for process in processes:
+            process.communicate(b"\n")
+    assert digests[0] == digests[1] and len(set(digests)) == 4
