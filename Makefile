@@ -28,7 +28,7 @@ MUTATIONS ?= 100000
 SECONDS_OF_ATTACK ?= 60
 
 .DEFAULT_GOAL := help
-.PHONY: help setup host demo demo-down lint sanity sanity-quick unit unit-quick unit-slow unit-user explore attack matrix matrix-short molecule test test-all docs docsite unit-controller check-run images bench chaos chaos-short model faults sequences sequences-mutants safety operator drill overload power-cuts mutation regressions build clean
+.PHONY: help setup host demo demo-down lint lint-python lint-ansible sanity sanity-quick unit unit-quick unit-slow unit-user explore attack matrix matrix-short molecule test test-all docs docsite unit-controller check-run images bench chaos chaos-short model faults sequences sequences-mutants safety operator drill overload power-cuts mutation regressions build clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -51,14 +51,18 @@ demo: setup ## diagnose and repair 22 nodes in Docker, 9 of them disconnected; O
 demo-down: setup ## remove the lab's nodes, networks and images
 	$(LAB) down --images
 
-# Its own ANSIBLE_HOME: ansible-lint looks there first, and a collection that is installed there must not stand in for this one.
-lint: setup ## ruff, mypy, import-linter, ansible-lint (profile production) and antsibull-docs
+lint: lint-python lint-ansible ## both of the following
+
+lint-python: setup ## ruff, mypy, import-linter and antsibull-docs
 	$(BIN)/ruff check . && $(BIN)/ruff format --check .
 	$(BIN)/mypy
 	$(BIN)/lint-imports --cache-dir .cache/import-linter
+	$(BIN)/antsibull-docs lint-collection-docs --plugin-docs --skip-rstcheck .
+
+# Its own ANSIBLE_HOME: ansible-lint looks there first, and a collection that is installed there must not stand in for this one.
+lint-ansible: setup ## ansible-lint with the profile production
 	rm -rf .cache/lint
 	ANSIBLE_HOME=$(CURDIR)/.cache/lint P2P_DISTRIBUTED_HOSTS=$(CURDIR)/inventory/distributed_hosts.example.yaml $(BIN)/ansible-lint --offline --config-file .config/ansible-lint.yml
-	$(BIN)/antsibull-docs lint-collection-docs --plugin-docs --skip-rstcheck .
 
 sanity: setup ## ansible-test sanity on a copy of the work tree, without ignores
 	$(BIN)/python tests/sanity/run.py

@@ -87,13 +87,16 @@ class Run(t.NamedTuple):
 
 
 IN_EVERY_RUN = (scenario("quick", 4), make("unit-quick", PASSED, 2500)._replace(isolated=True))
-LINT = make("lint", r"Passed: 0 failure")._replace(in_background=True)
+LINT = (
+    make("lint-ansible", r"Passed: 0 failure")._replace(in_background=True),
+    make("lint-python", r"no issues found in (\d+) source files", 200)._replace(in_background=True),
+)
 TEST = Run(
-    (*IN_EVERY_RUN, LINT, make("sanity-quick", r"Running sanity test", 20)._replace(in_background=True)),
+    (*IN_EVERY_RUN, *LINT, make("sanity-quick", r"Running sanity test", 20)._replace(in_background=True)),
     (),
     10 * 60,
     # The linters use the processor while the tests wait.
-    at_a_time=4,
+    at_a_time=5,
 )
 # Some parts run alone. In `voters`, a single slow response of a voter counts as lost quorum, so no other lab may delay
 # it. It is first, so that a machine that is too slow for it shows within minutes. The 22 nodes of `cluster` and the
@@ -122,7 +125,7 @@ TEST_ALL = Run(
     ),
     150 * 60,
     fillers=(
-        LINT,
+        *LINT,
         make("sanity", r"Running sanity test", 20)._replace(in_background=True),
         make("faults", PASSED, 20000)._replace(in_background=True),
     ),

@@ -32,7 +32,7 @@ def test_a_part_that_did_less_than_it_must_fails(log):
 
 
 def test_a_log_may_be_coloured():
-    lint = next(part for part in gate.TEST.parts if part.name == "lint")
+    lint = next(part for part in gate.TEST.parts if part.name == "lint-ansible")
     assert gate.shortcoming(lint, 0, "\x1b[32mPassed\x1b[0m: 0 failure(s), 0 warning(s)") is None
 
 
