@@ -35,12 +35,14 @@ class ActionModule(node_info.ActionModule):
         task_vars = task_vars or {}
         if task_vars["inventory_hostname"] not in RunState.load(task_vars).setup["scope"]:
             return {"changed": False, "outside_run": True, "msg": "This host is not part of the run."}
-        return super().run(tmp, task_vars)
+        result = super().run(tmp, task_vars)
+        if "observation" in result and "ansible_python_interpreter" not in task_vars:
+            result["ansible_facts"] = {_direct_call.SYSTEM_PYTHON_FACT: True}
+        return result
 
     def _query(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         # The keeper gets the interpreter of the check, which must not change because a newer Python was discovered.
-        is_configured = "ansible_python_interpreter" in (task_vars or {})
-        shebang = _direct_call.ANSIBLE_PYTHON if is_configured else _direct_call.SYSTEM_PYTHON
+        shebang = _direct_call.shebang_for(task_vars or {}, system_python_works=True)
         with _direct_call.prepared(self, ENTRY_POINT, arguments, shebang) as call:
             return super()._query(call, task_vars)
 

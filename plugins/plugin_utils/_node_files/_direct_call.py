@@ -25,20 +25,26 @@ from . import _packed_code
 
 # Ansible replaces the first with the configured or discovered interpreter, and leaves the second as it is.
 ANSIBLE_PYTHON, SYSTEM_PYTHON = b"#!/usr/bin/python\n", b"#!/usr/bin/python3\n"
+# This fact says that a check has run with SYSTEM_PYTHON. Later calls use it too, which saves each a discovery.
+SYSTEM_PYTHON_FACT = "ringrift_system_python_works"
 MODULE = "ansible.legacy.ringrift_direct"
 PROGRAM = pathlib.Path(bootstrap.__file__).read_bytes()
 
 
 @contextlib.contextmanager
-def prepared(
-    action: ActionBase, entry_point: str, parameters: Arguments, shebang: bytes = ANSIBLE_PYTHON
-) -> t.Iterator[Arguments]:
+def prepared(action: ActionBase, entry_point: str, parameters: Arguments, shebang: bytes) -> t.Iterator[Arguments]:
     """Make MODULE available to an action, and yield the arguments with which it runs the entry point."""
     # Ansible needs a module file that starts with a shebang, and ansible-test forbids such a file here.
     with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as folder:
         pathlib.Path(folder, f"{MODULE.rpartition('.')[2]}.py").write_bytes(shebang + PROGRAM)
         action._shared_loader_obj.module_loader.add_directory(folder)
         yield {"entry_point": entry_point, "code": _packed_code.packed(entry_point), "parameters": dict(parameters)}
+
+
+def shebang_for(host_variables: Variables, system_python_works: bool) -> bytes:
+    """Return the shebang for a node. An interpreter that the operator has set for it always applies."""
+    is_configured = "ansible_python_interpreter" in host_variables
+    return SYSTEM_PYTHON if system_python_works and not is_configured else ANSIBLE_PYTHON
 
 
 def _needs_module(options: t.Mapping[str, t.Any], arguments: t.Mapping[str, object]) -> bool:
@@ -71,5 +77,11 @@ class DirectAction(ModuleAction):
         # The module reports errors in Ansible's usual words.
         if validated.error_messages or _needs_module(self.OPTIONS, arguments):
             return super().run_module(arguments, task_vars)
-        with prepared(self, self.ENTRY_POINT, validated.validated_parameters) as call:
+        with prepared(self, self.ENTRY_POINT, validated.validated_parameters, self._shebang(task_vars or {})) as call:
             return self.filter_result(self._execute_module(module_name=MODULE, module_args=call, task_vars=task_vars))
+
+    def _shebang(self, task_vars: Variables) -> bytes:
+        variables = task_vars
+        if self._task.delegate_to:
+            variables = task_vars.get("ansible_delegated_vars", {}).get(self._task.delegate_to, {})
+        return shebang_for(variables, SYSTEM_PYTHON_FACT in variables.get("ansible_facts", {}))

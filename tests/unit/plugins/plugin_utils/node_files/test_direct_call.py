@@ -67,7 +67,7 @@ def test_the_module_expands_paths_and_reports_wrong_options(arguments, is_direct
 
 def is_called_directly(plugin, arguments):
     action, names = object.__new__(plugin.ActionModule), []
-    action._task = types.SimpleNamespace(action=f"ringrift.p2p.{plugin.__name__.rpartition('.')[2]}")
+    action._task = types.SimpleNamespace(action=f"ringrift.p2p.{plugin.__name__.rpartition('.')[2]}", delegate_to=None)
     action._shared_loader_obj = types.SimpleNamespace(module_loader=types.SimpleNamespace(add_directory=str))
     action._execute_module = lambda module_name=None, **_others: names.append(module_name) or {}
     action.run_module(arguments, {})
@@ -104,3 +104,24 @@ def test_a_direct_call_writes_files_and_reports_a_refusal(tmp_path):
     assert not configure(str(tmp_path / "start"))["changed"]
     refusal = configure("relative")
     assert refusal["failed"] and "relative" in refusal["msg"]
+
+
+CHECKED = {"ansible_facts": {_direct_call.SYSTEM_PYTHON_FACT: True}}
+
+
+@pytest.mark.parametrize(
+    ("own", "delegate", "is_system_python"),
+    [
+        (CHECKED, None, True),
+        ({}, None, False),
+        ({**CHECKED, "ansible_python_interpreter": "/opt/bin/python"}, None, False),
+        ({}, CHECKED, True),
+        (CHECKED, {"ansible_facts": {}}, False),
+    ],
+    ids=["checked", "not checked", "configured", "checked delegate", "delegate outside the limit"],
+)
+def test_only_a_node_that_was_checked_with_the_system_python_needs_no_discovery(own, delegate, is_system_python):
+    action = object.__new__(stale_locks.ActionModule)
+    action._task = types.SimpleNamespace(delegate_to=delegate and "voter")
+    shebang = action._shebang({**own, "ansible_delegated_vars": {"voter": delegate}})
+    assert shebang == (_direct_call.SYSTEM_PYTHON if is_system_python else _direct_call.ANSIBLE_PYTHON)
