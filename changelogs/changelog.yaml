@@ -689,9 +689,10 @@ releases:
         or cron (``p2p_check_interval``). With ``p2p_heartbeat_url``, each check pings
         a dead man's switch.
       - Work - the new findings ``NO_WORK`` and ``WORK_STUCK`` report idle GPUs and
-        hung jobs (``p2p_idle_limit``), nodes that the leader gives no work, and work
-        that waits or keeps failing. ``RECURRING_ERROR`` reports a part of an orchestrator
-        that keeps failing, with the error from its log.
+        hung jobs (``p2p_idle_limit``), trainings that run twice, nodes that the leader
+        gives no work, a leader that holds back work, and work that waits or keeps
+        failing. ``RECURRING_ERROR`` reports a part of an orchestrator that keeps
+        failing, with the error from its log.
       minor_changes:
       - Alerts - a dead or stalled leader alerts at the first check, and a problem
         that keeps returning opens an alert. The daily message lists the outages and

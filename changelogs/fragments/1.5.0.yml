@@ -12,8 +12,9 @@ major_changes:
     come last. The new playbook ``status`` prints only the nodes, and ``reports/latest/status.txt`` has the latest table. The summary line is
     unchanged, and ``report.json`` only has new keys.
   - >-
-    Work - the new findings ``NO_WORK`` and ``WORK_STUCK`` report idle GPUs and hung jobs (``p2p_idle_limit``), nodes that the leader gives no
-    work, and work that waits or keeps failing. ``RECURRING_ERROR`` reports a part of an orchestrator that keeps failing, with the error from its log.
+    Work - the new findings ``NO_WORK`` and ``WORK_STUCK`` report idle GPUs and hung jobs (``p2p_idle_limit``), trainings that run twice,
+    nodes that the leader gives no work, a leader that holds back work, and work that waits or keeps failing.
+    ``RECURRING_ERROR`` reports a part of an orchestrator that keeps failing, with the error from its log.
   - >-
     Scheduled checks - the new playbook ``schedule`` installs the check with launchd or cron (``p2p_check_interval``). With
     ``p2p_heartbeat_url``, each check pings a dead man's switch.
