@@ -28,6 +28,8 @@ for unit in apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub
     fstrim.timer getty.target systemd-tmpfiles-clean.timer systemd-update-utmp.service; do
   ln -sf /dev/null "$root/etc/systemd/system/$unit"
 done
+# Without systemd, cron runs the same jobs at 06:25. Their files would look like changes that a run has made.
+rm -f "$root"/etc/cron.daily/*
 
 # Docker gives a default route even where nothing lies beyond it. In the lab what is not on a node's own networks has no route.
 cat >"$root/etc/systemd/system/lab-routes.service" <<'UNIT'
