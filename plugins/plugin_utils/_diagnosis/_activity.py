@@ -25,7 +25,7 @@ class LeadersList(t.TypedDict):
 
     leader: str
     started_at: float
-    is_successor: t.Annotated[bool, "whether another node led before this process was first seen"]
+    took_over_at: t.Annotated[float | None, "the earliest time at which it may have replaced another leader"]
     disabled: t.Annotated[dict[str, list[str]], "each host, with the kinds of work that its entry disabled"]
 
 

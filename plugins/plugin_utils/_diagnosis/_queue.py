@@ -82,7 +82,8 @@ def leaders_queue(leader: str | None, observations: Observations) -> LeadersQueu
 
 def has_just_taken_over(leader: LeadersList | None, now: float) -> bool:
     """Return whether the leader is new. Its own queue could make no progress while another node led."""
-    return bool(leader and leader["is_successor"] and now - leader["started_at"] < LONG_WAIT_SECONDS)
+    took_over_at = leader["took_over_at"] if leader else None
+    return took_over_at is not None and now - took_over_at < LONG_WAIT_SECONDS
 
 
 def waiting_periods(

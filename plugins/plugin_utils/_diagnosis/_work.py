@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._observation.schema import Observation
+from ...module_utils._observation.schema import Observation, ProbeName
 from .._base import _text
 from .._base._host import Host
 from .._findings import _catalogue, _findings
@@ -52,6 +52,8 @@ LOST_LEADER_SECONDS = 120.0
 CLEANUP_SECONDS = 60.0
 # An empty queue and CPU jobs are no faults, unless GPUs stay idle for this multiple of `p2p_idle_limit`.
 LONG_IDLE_FACTOR = 6
+# Without these probes, it is unknown whether a node has ready GPUs that are idle.
+GPU_PROBES: frozenset[ProbeName] = frozenset(("gpus", "orchestrator", "torch"))
 
 
 def find(
@@ -72,11 +74,13 @@ def find(
     unused = [name for name, observation in nodes.items() if _has_unused_gpus(observation, cluster["hosts"][name])]
     idle = [name for name in unused if has_no_job(nodes[name])]
     # These keep their periods, which end once the gap between two checks is too long.
-    unchecked = cluster["hosts"].keys() - nodes.keys()
-    job_states = {name: states for name, states in earlier["job_states"].items() if name in unchecked}
-    for name, observation in nodes.items():
-        job_states[name] = _stuck_jobs.job_periods(observation, earlier["job_states"].get(name, {}), now)
-    leaders_list = _leaders_list(cluster, queue, earlier["leaders_list"], now)
+    with_jobs = {name: observation for name, observation in nodes.items() if "jobs" not in observation["errors"]}
+    with_gpus = {name for name, observation in with_jobs.items() if GPU_PROBES.isdisjoint(observation["errors"])}
+    unchecked = cluster["hosts"].keys() - with_gpus
+    job_states = {name: states for name, states in earlier["job_states"].items() if name in cluster["hosts"]}
+    for name, observation in with_jobs.items():
+        job_states[name] = _stuck_jobs.job_periods(observation, job_states.get(name, {}), now)
+    leaders_list = _leaders_list(cluster, queue, earlier, now)
     waiting = _queue.waiting_periods(queue[1], earlier, nodes, now, leaders_list) if queue else earlier["waiting"]
     activity: Activity = {
         "idle": _periods(idle, unchecked, earlier["idle"], now),
@@ -93,7 +97,7 @@ def find(
     findings = []
     leaders_report = _leader_condition.report_of(queue[0], nodes) if queue else None
     for name, observation in nodes.items():
-        period = activity["idle"].get(name)
+        period = activity["idle"].get(name) if name in idle else None
         idle_for = now - period["since"] if period else 0.0
         finding = _unhealthy(name, observation, cluster["hosts"][name])
         finding = finding or _dead_training(name, observation, cluster["hosts"][name])
@@ -110,7 +114,8 @@ def find(
                 finding = {**obstacle, "severity": "high"}
             elif obstacle and obstacle["severity"] == "medium":
                 finding = obstacle
-        finding = finding or _most_severe(_busy_without_work(name, observation, activity, idle_limit), obstacle)
+        busy = _busy_without_work(name, observation, name in unused, activity, idle_limit)
+        finding = finding or _most_severe(busy, obstacle)
         findings += [finding] if finding else []
     return findings + (_queue.find(queue, activity["waiting"], cluster, nodes) if queue else []), activity
 
@@ -205,9 +210,11 @@ def _periods(
     return {**kept, **{name: _activity.extended(earlier.get(name), now) for name in names}}
 
 
-def _busy_without_work(name: str, observation: Observation, activity: Activity, limit: float) -> Finding | None:
+def _busy_without_work(
+    name: str, observation: Observation, has_unused_gpus: bool, activity: Activity, limit: float
+) -> Finding | None:
     hung = _stuck_jobs.hung_jobs(name, observation, activity["job_states"].get(name, {}), limit)
-    period = activity["unused"].get(name)
+    period = activity["unused"].get(name) if has_unused_gpus else None
     seconds = period["seen"] - period["since"] if period else 0.0
     severity: _catalogue.Severity = "high" if seconds >= LONG_IDLE_FACTOR * limit else "medium"
     unused = _stuck_jobs.unused_gpus(name, observation, seconds, severity) if 0 < limit <= seconds else None
@@ -224,9 +231,8 @@ def _disabled_work(host: Host) -> list[str]:
     return ["training"] * (host["training_enabled"] is False) + ["selfplay"] * (host["selfplay_enabled"] is False)
 
 
-def _leaders_list(
-    cluster: Cluster, queue: LeadersQueue | None, earlier: LeadersList | None, now: float
-) -> LeadersList | None:
+def _leaders_list(cluster: Cluster, queue: LeadersQueue | None, activity: Activity, now: float) -> LeadersList | None:
+    earlier = activity["leaders_list"]
     uptime = queue[1]["leader_uptime"] if queue else None
     if queue is None or uptime is None:
         return earlier
@@ -239,7 +245,9 @@ def _leaders_list(
     disabled = {name: _disabled_work(host) for name, host in cluster["hosts"].items()}
     # A restart soon after the takeover has left the old items no time either.
     is_successor = earlier is not None and (earlier["leader"] != queue[0] or _queue.has_just_taken_over(earlier, now))
-    return {"leader": queue[0], "started_at": now - uptime, "is_successor": is_successor, "disabled": disabled}
+    # A leader that was elected without a restart did not lead at the last check yet.
+    took_over_at = max([now - uptime, *activity["check_times"]]) if is_successor else None
+    return {"leader": queue[0], "started_at": now - uptime, "took_over_at": took_over_at, "disabled": disabled}
 
 
 def _unhealthy(name: str, observation: Observation, host: Host) -> Finding | None:

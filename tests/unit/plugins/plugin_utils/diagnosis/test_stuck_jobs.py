@@ -90,6 +90,20 @@ def test_a_failed_probe_does_not_resolve_a_hung_job(cluster):
     assert not _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
 
 
+@pytest.mark.parametrize("is_idle", [False, True], ids=["hung job", "idle GPU"])
+@pytest.mark.parametrize("probe", ["jobs", "gpus"])
+def test_a_failed_probe_does_not_restart_the_clock(cluster, is_idle, probe):
+    if is_idle:
+        cluster.run_jobs(0, gpu_mib=3)
+    assert last_check(cluster, lambda _number: [job()] * (not is_idle))
+    before = dict(cluster[WORKER])
+    unknown = {"job_times": [], "jobs": {"training": None}} if probe == "jobs" else {"gpus": None}
+    cluster[WORKER].update(unknown, errors={probe: "no result within 10 s"})
+    cluster.check(60)
+    cluster[WORKER].update({key: before[key] for key in (*unknown, "errors")})
+    assert cluster.check(60)
+
+
 def test_an_activity_that_lacks_a_part_keeps_the_others():
     idle = {"a": {"since": 1.0, "seen": 2.0}}
     assert _activity.parse({"idle": idle}) == {**_activity.empty(), "idle": idle}

@@ -161,6 +161,13 @@ def test_only_an_early_restart_of_a_new_leader_gives_its_items_more_time(cluster
     assert bool(cluster.check(restart_after)) is is_stuck
 
 
+def test_a_leader_that_was_elected_without_a_restart_gets_time_too(cluster):
+    cluster.check()
+    cluster.report["history"]["activity"]["leaders_list"]["leader"] = VOTERS[0]
+    cluster.add("selfplay", "pending", 5 * HOUR)
+    assert [bool(cluster.check(seconds)) for seconds in (60, 60, 900)] == [False, False, True]
+
+
 def test_work_that_keeps_failing_is_reported_until_an_item_completes(cluster):
     for age in (100, 200, 300):
         cluster.add("gauntlet", "failed", age, "no such model")
