@@ -8,6 +8,7 @@ from __future__ import annotations
 import collections
 import hashlib
 import os
+import re
 import typing as t
 
 from .._node import procfs
@@ -16,7 +17,8 @@ from .observed_node import ObservedNode
 from .schema import JobTime
 
 MAX_JOBS = 50
-_RANKS = ("RANK=", "LOCAL_RANK=")
+# These variables tell apart the processes of a distributed training, and trainings that run on different GPUs.
+_PLACEMENT = re.compile(r"(\w*RANK|SLURM_PROCID|CUDA_VISIBLE_DEVICES)=")
 _SALT = os.urandom(16)
 
 
@@ -47,13 +49,12 @@ def of_jobs(node: ObservedNode, jobs: t.Iterable[job_processes.Job]) -> list[Job
 
 
 def _command_digest(node: ObservedNode, pid: int) -> str | None:
-    process = procfs.process(pid, node.procfs)
-    if not (process and process.argv):
+    process, environment = procfs.process(pid, node.procfs), node.files.text(f"/proc/{pid}/environ")
+    if not (process and process.argv and process.cwd) or environment is None:
         return None
-    # The ranks of a distributed training share their command line.
-    rank = [line for line in (node.files.text(f"/proc/{pid}/environ") or "").split("\0") if line.startswith(_RANKS)]
+    placement = sorted(filter(_PLACEMENT.match, environment.split("\0")))
     # The salt differs in each check, so the hash says nothing about a secret in the command line.
-    return hashlib.sha256(_SALT + ascii([process.cwd, process.argv, rank]).encode()).hexdigest()[:16]
+    return hashlib.sha256(_SALT + ascii([process.cwd, process.argv, placement]).encode()).hexdigest()[:16]
 
 
 def _cpu_ticks(node: ObservedNode, pid: int) -> int:

@@ -452,7 +452,7 @@ class JobTime(t.TypedDict):
     start_ticks: int
     kind: str
     cpu_ticks: int
-    # Within one check, this is equal for jobs with the same command line, folder and rank. It is None if unknown.
+    # Within one check, this is equal for jobs with the same command line, folder, rank and GPUs, or None if unknown.
     command_digest: str | None
 
 

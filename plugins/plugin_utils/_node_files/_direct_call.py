@@ -42,7 +42,7 @@ def prepared(action: ActionBase, entry_point: str, parameters: Arguments, sheban
 
 
 def shebang_for(host_variables: Variables, system_python_works: bool) -> bytes:
-    """Return the shebang for a node. An interpreter that the operator has set for it always applies."""
+    """Return the shebang for a node. Its `ansible_python_interpreter` always applies."""
     is_configured = "ansible_python_interpreter" in host_variables
     return SYSTEM_PYTHON if system_python_works and not is_configured else ANSIBLE_PYTHON
 

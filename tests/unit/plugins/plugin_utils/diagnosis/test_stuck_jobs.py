@@ -139,18 +139,27 @@ def test_a_training_that_runs_twice(cluster, kind, digests, is_reported):
     assert found == [(_stuck_jobs.REPEATED, True)] * is_reported
 
 
-def test_only_jobs_with_the_same_arguments_folder_and_rank_are_copies(tmp_path):
+def test_only_jobs_with_the_same_arguments_folder_rank_and_gpus_are_copies(tmp_path):
     def started(*arguments, **options):
         command = [sys.executable, "-c", "print(flush=True); input()", *arguments]
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, **options)
         process.stdout.readline()
         return process
 
-    processes = [started(), started(), started("x"), started(cwd=tmp_path), started(env={**os.environ, "RANK": "1"})]
+    processes = [started(), started(), started("x"), started(cwd=tmp_path)]
+    for name in ("RANK", "OMPI_COMM_WORLD_RANK", "SLURM_PROCID", "CUDA_VISIBLE_DEVICES"):
+        processes.append(started(env={**os.environ, name: "7"}))
     try:
         jobs = [Job(process.pid, order, "training") for order, process in enumerate(processes)]
         digests = [entry["command_digest"] for entry in job_times.of_jobs(ObservedNode({"node_id": "a"}), jobs)]
     finally:
         for process in processes:
             process.communicate(b"\n")
-    assert digests[0] == digests[1] and len(set(digests)) == 4
+    assert digests[0] == digests[1] and len(set(digests)) == 7
+
+
+def test_a_job_whose_environment_cannot_be_read_is_no_copy(monkeypatch):
+    node = ObservedNode({"node_id": "a"})
+    monkeypatch.setattr(node.files, "text", lambda _path: None)
+    (entry,) = job_times.of_jobs(node, [Job(os.getpid(), 1, "training")])
+    assert entry["command_digest"] is None
