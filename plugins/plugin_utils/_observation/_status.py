@@ -57,6 +57,6 @@ def quorum_status(state: ClusterState, spare: int) -> HealthStatus:
 def failed_probes(observation: Observation) -> list[ProbeName]:
     """Return the names of the probes that gave no result. `view` is the probe of the orchestrator itself."""
     failed = set(observation["errors"])
-    if not responds(observation):
+    if not responds(observation) or observation["status_error"]:
         failed.add("view")
     return sorted(failed)

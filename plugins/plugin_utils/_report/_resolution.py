@@ -57,6 +57,8 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
         return after["quorum"]["ok"]
     if code is None or CATALOGUE[code].probes == ():
         return True
+    if _lacks_leaders_status(code, node, after):
+        return False
     if code in Trait.NEEDS_QUEUE.codes and not (node and (after.get("has_queue") or _is_leader_out_of_reach(after))):
         return after.get("has_queue", False)
     if code in Trait.QUORUM.codes:
@@ -71,6 +73,14 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
     if node:
         return _is_resolved_on_node(code, node, report)
     return all(_was_checked(code, name, report) for name in _required_witnesses(report, witnesses))
+
+
+def _lacks_leaders_status(code: Code, node: str, snapshot: ClusterSnapshot) -> bool:
+    """Return whether the problem may come from the leader's status, and that could not be read."""
+    leader = snapshot["nodes"].get(snapshot["leader"] or "")
+    is_about_leader = node == snapshot["leader"] and "view" in (CATALOGUE[code].probes or ())
+    needs_status = is_about_leader or code in Trait.NEEDS_QUEUE.codes
+    return needs_status and leader is not None and "STATUS_UNREADABLE" in leader["findings"]
 
 
 def _is_leader_out_of_reach(snapshot: ClusterSnapshot) -> bool:

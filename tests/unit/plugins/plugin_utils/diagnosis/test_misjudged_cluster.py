@@ -8,6 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _misjudged_cluster
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _resolution
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import WorkingCluster
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, WORKER
 
@@ -74,3 +75,21 @@ def test_a_connected_worker_that_believes_it_is_cut_off(uptime, count):
     cluster[WORKER]["running"]["started_at"] = cluster[WORKER]["processes"][0]["started_at"] = cluster.now - uptime
     expected = ("NO_WORK", WORKER, "medium", _misjudged_cluster.MINORITY)
     assert found(cluster, **{WORKER: report(CUT_OFF)}) == [expected] * count
+
+
+@pytest.mark.parametrize("key", ["WORK_STUCK", f"NO_WORK {WORKER}", f"RECURRING_ERROR {MAC}"])
+def test_nothing_from_the_status_of_the_leader_is_resolved_while_that_is_unreadable(key):
+    cluster = WorkingCluster()
+    assert not found(cluster, **{MAC: self_report.summarize({}, {}, None, status_error="/status failed")})
+    assert not _resolution.is_resolved(key, cluster.report)
+    assert _resolution.is_resolved(f"DISK_LOW {MAC}", cluster.report)
+    assert not found(cluster, **{MAC: report({})}) and _resolution.is_resolved(key, cluster.report)
+
+
+@pytest.mark.parametrize("code", ["NO_WORK", "RECURRING_ERROR"])
+@pytest.mark.parametrize("error", [None, "/status failed"])
+def test_the_same_holds_for_the_status_of_a_worker(code, error):
+    cluster = WorkingCluster()
+    cluster[WORKER]["status_error"] = error
+    cluster.check()
+    assert _resolution.is_resolved(f"{code} {WORKER}", cluster.report) is (error is None)
