@@ -19,6 +19,8 @@ from .schema import JobTime
 MAX_JOBS = 50
 # These variables tell apart the processes of a distributed training, and trainings that run on different GPUs.
 _PLACEMENT = re.compile(r"(\w*RANK|SLURM_PROCID|CUDA_VISIBLE_DEVICES)=")
+# The kernel sets this flag (PF_FORKNOEXEC) on a process that still runs its parent's program.
+_FORKED_FLAG = 0x40
 _SALT = os.urandom(16)
 
 
@@ -52,6 +54,9 @@ def _command_digest(node: ObservedNode, pid: int) -> str | None:
     process, environment = procfs.process(pid, node.procfs), node.files.text(f"/proc/{pid}/environ")
     if not (process and process.argv and process.cwd) or environment is None:
         return None
+    # The data workers of a training have its command line, and look like jobs once it has died.
+    if any(int(flags) & _FORKED_FLAG for flags in _stat_fields(node, pid)[6:7]):
+        return None
     placement = sorted(filter(_PLACEMENT.match, environment.split("\0")))
     # The salt differs in each check, so the hash says nothing about a secret in the command line.
     return hashlib.sha256(_SALT + ascii([process.cwd, process.argv, placement]).encode()).hexdigest()[:16]
@@ -59,4 +64,8 @@ def _command_digest(node: ObservedNode, pid: int) -> str | None:
 
 def _cpu_ticks(node: ObservedNode, pid: int) -> int:
     # The 12th to 15th fields after the program's name are the ticks of the process and its finished children.
-    return sum(map(int, (node.files.text(f"/proc/{pid}/stat") or "").rpartition(")")[2].split()[11:15]))
+    return sum(map(int, _stat_fields(node, pid)[11:15]))
+
+
+def _stat_fields(node: ObservedNode, pid: int) -> list[str]:
+    return (node.files.text(f"/proc/{pid}/stat") or "").rpartition(")")[2].split()

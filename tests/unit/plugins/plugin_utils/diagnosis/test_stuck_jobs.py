@@ -158,6 +158,16 @@ def test_only_jobs_with_the_same_arguments_folder_rank_and_gpus_are_copies(tmp_p
     assert digests[0] == digests[1] and len(set(digests)) == 7
 
 
+def test_the_workers_that_a_dead_training_has_forked_are_no_copies():
+    program = "import os\nfor _ in 1, 2:\n if not os.fork(): os.write(1, b'%d\\n' % os.getpid()); os.read(0, 1); break"
+    with subprocess.Popen([sys.executable, "-c", program], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as training:
+        workers = [Job(int(training.stdout.readline()), order, "training") for order in range(2)]
+        training.wait()
+        entries = job_times.of_jobs(ObservedNode({"node_id": "a"}), workers)
+        assert all(os.path.exists(f"/proc/{worker.pid}/cwd") for worker in workers)
+    assert [entry["command_digest"] for entry in entries] == [None, None]
+
+
 def test_a_job_whose_environment_cannot_be_read_is_no_copy(monkeypatch):
     node = ObservedNode({"node_id": "a"})
     monkeypatch.setattr(node.files, "text", lambda _path: None)
