@@ -36,7 +36,7 @@ class ActionModule(node_info.ActionModule):
         if task_vars["inventory_hostname"] not in RunState.load(task_vars).setup["scope"]:
             return {"changed": False, "outside_run": True, "msg": "This host is not part of the run."}
         result = super().run(tmp, task_vars)
-        if "observation" in result and "ansible_python_interpreter" not in task_vars:
+        if "observation" in result and not _direct_call.has_configured_python(task_vars):
             result["ansible_facts"] = {_direct_call.SYSTEM_PYTHON_FACT: True}
         return result
 

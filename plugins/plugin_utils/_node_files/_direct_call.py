@@ -41,6 +41,12 @@ def prepared(action: ActionBase, entry_point: str, parameters: Arguments, sheban
         yield {"entry_point": entry_point, "code": _packed_code.packed(entry_point), "parameters": dict(parameters)}
 
 
+def has_configured_python(host_variables: Variables) -> bool:
+    """Return whether the operator has chosen a node's interpreter, with a variable or in Ansible's configuration."""
+    is_discovered = str(C.config.get_config_value("INTERPRETER_PYTHON")).startswith("auto")
+    return "ansible_python_interpreter" in host_variables or not is_discovered
+
+
 def shebang_for(host_variables: Variables, system_python_works: bool) -> bytes:
     """Return the shebang for a node. Its `ansible_python_interpreter` always applies."""
     is_configured = "ansible_python_interpreter" in host_variables

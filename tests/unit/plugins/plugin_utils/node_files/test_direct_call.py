@@ -15,7 +15,13 @@ import zlib
 
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible_collections.ringrift.p2p.plugins.action import node_config, orchestrator_checkout, stale_locks
+from ansible_collections.ringrift.p2p.plugins.action import (
+    node_config,
+    node_info,
+    observe,
+    orchestrator_checkout,
+    stale_locks,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.lease import identity
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _packed_code
 
@@ -125,3 +131,12 @@ def test_only_a_node_that_was_checked_with_the_system_python_needs_no_discovery(
     action._task = types.SimpleNamespace(delegate_to=delegate and "voter")
     shebang = action._shebang({**own, "ansible_delegated_vars": {"voter": delegate}})
     assert shebang == (_direct_call.SYSTEM_PYTHON if is_system_python else _direct_call.ANSIBLE_PYTHON)
+
+
+@pytest.mark.parametrize(("setting", "skips_discovery"), [("auto_silent", True), ("/opt/bin/python", False)])
+def test_a_check_does_not_override_the_interpreter_in_the_configuration(monkeypatch, setting, skips_discovery):
+    monkeypatch.setenv("ANSIBLE_PYTHON_INTERPRETER", setting)
+    monkeypatch.setattr(observe.RunState, "load", lambda _variables: types.SimpleNamespace(setup={"scope": ["a"]}))
+    monkeypatch.setattr(node_info.ActionModule, "run", lambda *_arguments: {"observation": {}})
+    result = object.__new__(observe.ActionModule).run(task_vars={"inventory_hostname": "a"})
+    assert ("ansible_facts" in result) is skips_discovery
