@@ -668,6 +668,8 @@ releases:
         allow a new member at once.
       - '``QUORUM_AT_RISK`` names the voters to bring back if they were removed from
         the hosts file while the nodes still count them.'
+      - '``VOTERS_DIFFER`` prints the command that restarts a node whose files are
+        already correct, instead of a ``stabilize`` that does nothing.'
       - '``cluster_health`` limits the time and the memory for a node''s response.'
       - '``protect`` and forced restarts do not write a seed list that ``SEEDS_REFUSED``
         has refused.'

@@ -77,6 +77,7 @@ bugfixes:
   - A Mac among the voters no longer blocks ``recover``, or a change of voters for which the other voters form a quorum.
   - "``recover`` accepts a cluster of two voters, and lost voters of RingRift's orchestrator whose entries were deleted from the hosts file."
   - "``QUORUM_AT_RISK`` names the voters to bring back if they were removed from the hosts file while the nodes still count them."
+  - "``VOTERS_DIFFER`` prints the command that restarts a node whose files are already correct, instead of a ``stabilize`` that does nothing."
   - A run refuses ``p2p_gone`` before it edits the hosts file if too few of RingRift's voters would remain for their restarts.
   - Edited seed lists don't count as local changes for a deployment from ``git`` or ``local``.
   - A deployment from ``git`` or ``local`` skips a node if the check for local changes fails or times out.

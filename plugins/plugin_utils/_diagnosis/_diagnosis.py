@@ -336,7 +336,7 @@ class _Diagnosis:
             *seeds_and_relays,
             *_relays.check_advertised(name, observation, host),
             *_leader.check_coordinator(name, observation, host, plan, cluster),
-            *_voters.check_voter_list(name, observation, cluster),
+            *_voters.check_voter_list(name, observation, cluster, is_current=bool(target) and not drift),
             *_voters.check_voting(name, observation, cluster),
             *_leader.check_forced_leader(name, observation, host, plan, cluster),
             *drift,

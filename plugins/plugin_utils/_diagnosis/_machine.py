@@ -42,7 +42,6 @@ PACKAGES = {"yaml": "PyYAML", "dotenv": "python-dotenv", "jwt": "PyJWT", "zmq": 
 UPDATE = f"{_catalogue.STABILIZE_NODE} -e orchestrator_update=true"
 READ_ONLY = "The orchestrator's storage is read-only"
 REMOUNT = "Look for disk errors in the kernel's log. Mount the folder writable again, or replace the machine."
-RESTART = f"{_catalogue.STABILIZE_NODE} -e p2p_force_restart=true"
 # With -e, these variables would replace the operator's own, and only last until the next run.
 SWIM_OVER_TCP = (
     "SWIM over TCP never forms a cluster: set its transport to UDP, or add RINGRIFT_SWIM_ENABLED=false and "
@@ -94,7 +93,9 @@ def check_resources(node: str, observation: Observation, settings: Settings) -> 
             add("DESCRIPTORS_LOW", evidence, first=raise_limit)
         else:
             remedy = "They have probably leaked. A restart frees them."
-            findings.append(_findings.make("DESCRIPTORS_LOW", node, [evidence], remedy=remedy, first=RESTART))
+            findings.append(
+                _findings.make("DESCRIPTORS_LOW", node, [evidence], remedy=remedy, first=_catalogue.RESTART_NODE)
+            )
     if (usage["zombies"] or 0) >= ZOMBIE_LIMIT:
         add("ZOMBIES", f"{usage['zombies']} zombies", severity="medium" if usage["zombies"] >= RUNAWAY_LIMIT else None)
     jobs = {kind: count for kind, count in observation["jobs"].items() if count}

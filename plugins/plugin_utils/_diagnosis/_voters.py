@@ -66,8 +66,11 @@ def _is_member(name: str, cluster: Cluster) -> bool:
     return name in cluster["hosts"] and cluster["hosts"][name]["belongs"]
 
 
-def check_voter_list(node: str, observation: Observation, cluster: Cluster) -> list[Finding]:
-    """Return a finding if the node's voter list differs from the hosts file. It may omit non-members."""
+def check_voter_list(node: str, observation: Observation, cluster: Cluster, is_current: bool = False) -> list[Finding]:
+    """Return a finding if the node's voter list differs from the hosts file. It may omit non-members.
+
+    `is_current` means that the node runs with the desired files, so a run has no reason to restart it.
+    """
     used, listed = reported_voters(observation), cluster["voters"]
     members = [name for name in listed if _is_member(name, cluster)]
     if not used or same_voters(used, listed, members):
@@ -82,6 +85,9 @@ def check_voter_list(node: str, observation: Observation, cluster: Cluster) -> l
     ]
     if _voter_change.has_own_voters(observation):
         evidence.append(f"{VOTERS_VARIABLE} is set in its environment, and overrides the hosts file")
+    elif is_current and is_upstream(observation):
+        remedy = "Its files are correct, but it only reads the list when it starts. Restart its orchestrator."
+        return [_findings.make("VOTERS_DIFFER", node, evidence, remedy=remedy, first=_catalogue.RESTART_NODE)]
     return [_findings.make("VOTERS_DIFFER", node, evidence)]
 
 

@@ -36,7 +36,6 @@ DISK_PERCENT, MEMORY_PERCENT = 70.0, 75.0
 WRONG_MEMORY_POINTS = 30.0
 # Two measurements of the leader's start may differ by this many seconds, because of clocks and the check's length.
 SAME_START = 300.0
-RESTART = f"{_catalogue.STABILIZE_NODE} -e p2p_force_restart=true"
 UNHEALTHY = "The node tells the leader that it is unhealthy, so the leader sends it no jobs"
 REFUSED = "The leader refuses the node's requests for work until the leader restarts"
 NOTHING_WAITS = "A ready GPU has no job, and no work is waiting"
@@ -172,14 +171,20 @@ def _absent_leader(
     evidence = f"it follows {_text.join_names(named, 3)}, but {queue[0]} leads"
     remedy = "Restart its orchestrator. If it returns to that leader, update its code."
     return _findings.make(
-        "NO_WORK", name, [evidence], severity="medium", summary=WRONG_LEADER, remedy=remedy, first=RESTART
+        "NO_WORK",
+        name,
+        [evidence],
+        severity="medium",
+        summary=WRONG_LEADER,
+        remedy=remedy,
+        first=_catalogue.RESTART_NODE,
     )
 
 
 def _leaderless_finding(name: str, evidence: t.Sequence[str], severity: _catalogue.Severity) -> Finding:
     remedy = "Restart its orchestrator. If that does not help, check that it and the leader reach each other's port."
     return _findings.make(
-        "NO_WORK", name, evidence, severity=severity, summary=LEADERLESS, remedy=remedy, first=RESTART
+        "NO_WORK", name, evidence, severity=severity, summary=LEADERLESS, remedy=remedy, first=_catalogue.RESTART_NODE
     )
 
 
@@ -301,7 +306,7 @@ def _refused(name: str, cluster: Cluster, known: LeadersList | None, nodes: Obse
     remedy = f"Restart the orchestrator on {leader}, once its own hosts file has the change."
     command = None
     if leader in nodes:
-        command = _findings.with_node_names(RESTART, [leader])
+        command = _findings.with_node_names(_catalogue.RESTART_NODE, [leader])
     elif _mac_commands.is_mac(leader, cluster):
         remedy, command = f"{remedy} Run this there:", _mac_commands.RESTART
     evidence = f"{leader} read the hosts file when it started, before {change}"

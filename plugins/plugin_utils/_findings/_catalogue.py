@@ -81,6 +81,7 @@ PROBLEM_PROBES: dict[Problem, tuple[ProbeName, ...]] = {
 
 STABILIZE = "ansible-playbook ringrift.p2p.stabilize"
 STABILIZE_NODE = f"{STABILIZE} -l NODE"
+RESTART_NODE = f"{STABILIZE_NODE} -e p2p_force_restart=true"
 DIAGNOSE = "ansible-playbook ringrift.p2p.diagnose"
 PROTECT = "ansible-playbook ringrift.p2p.protect"
 FETCH_HOSTS_FILE = "ansible-playbook ringrift.p2p.fetch_hosts_file"
@@ -691,8 +692,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Run `stabilize` without --limit. It gives the node the list from the hosts file, and removes "
         "RINGRIFT_P2P_VOTERS. RingRift's orchestrator needs a restart for that.",
         "Correct RINGRIFT_P2P_VOTERS in `orchestrator_environment`, or remove it to use the hosts file. Resolve "
-        'HOSTS_FILE_OLDER first, if it is reported. A run can refuse the change; see "Change voters" in machines.md. '
-        "If RingRift's orchestrator still uses an old list, restart it with `p2p_force_restart`.",
+        'HOSTS_FILE_OLDER first, if it is reported. A run can refuse the change; see "Change voters" in machines.md.',
         traits=Trait.CAUSE,
         first=STABILIZE,
     ),

@@ -66,7 +66,7 @@ def block_lines(group: FindingGroup, snapshot: ClusterSnapshot, width: int | Non
     first = names if width is None else _layout.wrap(names, columns - _layout.INDENT - len(code) - 2)[0]
     title = f"{_label(group, snapshot):<{_layout.INDENT}}{first}"
     # A voter list has no repair stage. It is written with the node's other files.
-    is_fixed = group["repair"] or code == "VOTERS_DIFFER"
+    is_fixed = group["repair"] or (code == "VOTERS_DIFFER" and group["remedy"] == CATALOGUE[code].remedy)
     who = "stabilize fixes it." if is_fixed else "" if group["severity"] == "low" else "It needs you."
     is_routine = group["repair"] and CATALOGUE[code].tag not in ("other", "restart")
     details = [

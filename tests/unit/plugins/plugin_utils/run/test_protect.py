@@ -12,7 +12,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Fi
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import options, protect
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths, _rendering
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _page, _report, _screen
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, report_cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
@@ -286,3 +286,23 @@ def test_no_node_gets_a_seed_list_that_was_refused(observed, settings):
     run_plan = judge(observed, settings, text=text)
     assert findings(run_plan, "SEEDS_REFUSED") and run_plan["configure"] == [] and run_plan["waves"] == []
     assert "SEEDS_REFUSED" in run_plan["refused"][own.WORKER][0]
+
+
+def test_a_node_with_correct_files_and_an_old_voter_list_is_told_to_restart(protected):
+    def advice():
+        report = report_of(judge(protected), diagnose_only=True)
+        screen = " ".join(_screen.report_lines(report))
+        return _next_step.next_step(report).command, "from the hosts file. stabilize fixes it" in screen
+
+    seen = protected[own.WORKER]["observation"]
+    seen["view"]["voter_node_ids"] = ["gone-1", "gone-2", own.VOTER]
+    assert advice() == ("ansible-playbook ringrift.p2p.stabilize", True)
+    work = judge(protected)["nodes"][own.WORKER]
+    complete = [entry for entry in work["files"] if entry.keys() & {"content", "content_base64"}]
+    digests = {entry["path"]: _rendering.digest_of(entry) for entry in complete}
+    seen["files"] = {path: {"exists": True, "sha256": digest, "mode": "0600"} for path, digest in digests.items()}
+    seen["running"]["generation"] = seen["written"]["generation"] = work["generation"]
+    assert not judge(protected)["waves"]
+    assert advice() == (f"ansible-playbook ringrift.p2p.stabilize -l {own.WORKER} -e p2p_force_restart=true", False)
+    restart = judge(protected, {"p2p_force_restart": True})["nodes"][own.WORKER]
+    assert restart["state"] == "restarted"
