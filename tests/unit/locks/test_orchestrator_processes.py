@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 import tempfile
@@ -21,11 +22,15 @@ SCENES = ("bystanders", "duplicates", "stubborn", "unmanaged", "make_room", "con
 
 @pytest.fixture(scope="module")
 def scenes(isolation):
+    # The module reports variables of the orchestrators, so they must not inherit any from whoever runs the tests.
+    reported = processes.public_environment(os.environ)
+    environment = {name: value for name, value in os.environ.items() if name not in reported}
     with tempfile.TemporaryDirectory() as work:
         done = subprocess.run(
             [*isolation, sys.executable, str(HERE / "process_lab.py"), work, *SCENES],
             capture_output=True,
             encoding="utf-8",
+            env=environment,
             check=False,
         )
     assert done.returncode == 0, done.stderr
