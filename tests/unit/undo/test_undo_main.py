@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.managed_files import STATE_FOLDER
 from ansible_collections.ringrift.p2p.plugins.module_utils._undo import program
-from ansible_collections.ringrift.p2p.tests.safety.simulated_node import Process
+from ansible_collections.ringrift.p2p.tests.safety.simulated_node import Process, Store
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import BROKEN, RecordedNode
 
 OBSERVATION = {
@@ -165,3 +165,9 @@ def test_all_remaining_steps_are_listed(undo):
     node.responses.update({"Original.launch": BROKEN, "Watchdogs.restore": ([], ["cron: read-only"])})
     status, lines = undo(node, "apply")
     assert status == 1 and lines[-2].startswith("start the orchestrator: ") and lines[-1] == "cron: read-only"
+
+
+def test_a_warning_about_the_restored_files_is_printed(undo):
+    node, warning = RecordedNode(generations=["first"]), "could not backdate the hosts file"
+    node.responses["Store.absent"] = lambda check=False: {**Store(node).absent(check), "done": [warning] * (not check)}
+    assert warning in undo(node, "apply")[1]
