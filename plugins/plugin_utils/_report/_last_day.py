@@ -65,12 +65,15 @@ def lines(checks: t.Sequence[PastCheck], snapshot: ClusterSnapshot, now: float, 
     blind = [check["time"] for check in last_day if NO_NODE in check["causes"]]
     restarts = {name: node["vitals"]["restarts"] for name, node in snapshot["nodes"].items() if "vitals" in node}
     restarted = [name for name, count in restarts.items() if count]
-    result = []
+    counts, outages = [], []
     if len(recent) > 1:
         connected = sum(not check["down_count"] for check in recent)
-        result = [f"all nodes were connected in {connected} of {len(recent)} checks", *_outages(recent, complete)]
+        counts.append(f"all nodes were connected in {connected} of {len(recent)} checks")
+        outages = _outages(recent, complete)
     if blind and len(last_day) > 1:
-        result.append(f"{_text.pluralize(len(blind), 'check')} reached no node, the last at {_clock(blind[-1])}")
+        counts.append(f"{_text.pluralize(len(blind), 'check')} reached no node, the last at {_clock(blind[-1])}")
+    # All checks are counted in the first line, because a long message only has room for that one.
+    result = ["; ".join(counts), *outages] if counts else []
     if restarted:
         count = _text.pluralize(sum(restarts.values()), "restart")
         last = max(snapshot["nodes"][name]["vitals"]["last_restart"] or 0.0 for name in restarted)

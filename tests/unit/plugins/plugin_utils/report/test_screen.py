@@ -219,6 +219,16 @@ def test_checks_that_reached_no_node_count_neither_as_good_nor_as_an_outage(monk
     _first, second = checks([(), ()], monkeypatch)
     blind = report([make("CONTROLLER_OFFLINE")], NODES, started=second["run"]["started"])
     assert _last_day.of_report(_report.with_history(blind, json.loads(json.dumps(second)))) == [
-        "all nodes were connected in 2 of 2 checks",
-        "1 check reached no node, the last at 00:30",
+        "all nodes were connected in 2 of 2 checks; 1 check reached no node, the last at 00:30"
     ]
+
+
+@pytest.mark.parametrize("findings", [[], [make(code, A) for code in ("SERVICE_DOWN", "STALE_LOCK", "RESTART_LOOP")]])
+def test_a_crowded_daily_message_has_the_checks_that_reached_no_node(findings, monkeypatch):
+    *_earlier, last = checks([out for name in NODES[:5] for out in ([name], ())], monkeypatch)
+    started = last["run"]["started"]
+    blind = _report.with_history(report([make("CONTROLLER_OFFLINE")], NODES, started=started), last)
+    current = report([*findings, make("SERVICE_HUNG", B)], started=started)
+    current["after"]["nodes"][C]["gpus"] = {"total": 1, "ready": 1, "without_job": 0}
+    check = _alerts.check_result(_report.with_history(current, blind), [])
+    assert "1 check reached no node" in _alerts.decide(check, _alerts.parse_state(None), healthy.NOW).text
