@@ -119,11 +119,15 @@ def _may_join(
     return not any(name in nodes and nodes <= {*batch, name} for nodes in seeds)
 
 
+def leader_last(planned: t.Sequence[t.Sequence[str]], leader: str | None) -> list[list[str]]:
+    """Return the `planned` waves in the order in which they run. If `leader` restarts alone, it goes last."""
+    return sorted(map(list, planned), key=lambda wave: wave == [leader])
+
+
 def next_wave(planned: t.Sequence[t.Sequence[str]], done: t.Container[str], leader: str | None) -> list[str]:
     """Return the next of the `planned` waves that is not `done`, or an empty list if there is none.
 
     The leader may have changed since the waves were planned. If the current `leader` would restart alone, other waves
     go first. Every wave still runs exactly once.
     """
-    pending = [list(wave) for wave in planned if not any(name in done for name in wave)]
-    return next((wave for wave in pending if wave != [leader]), pending[0] if pending else [])
+    return next((wave for wave in leader_last(planned, leader) if not any(name in done for name in wave)), [])

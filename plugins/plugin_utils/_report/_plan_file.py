@@ -18,6 +18,7 @@ from .._base._task_results import ObserveResult, observation_of
 from .._findings._findings import Finding
 from .._hosts_file import _hosts_edit, _values
 from .._node_files import _rendering
+from .._plan import _wave_order
 from . import _console, _preconditions
 from ._run_types import RunPlan, RunSetup
 from ._types import PLAN_SCHEMA, PlannedReason, PlannedTime, PlannedWave, SavedPlan
@@ -202,7 +203,9 @@ def _waves(run_plan: RunPlan, settings: Settings, measured: RestartTimes) -> lis
     alive, voters = set(quorum["alive_ids"]), set(run_plan["voters"])
     down = set(run_plan["before"]["work"]["down"])
     waves: list[PlannedWave] = []
-    for nodes in run_plan["waves"]:
+    # A leader that is being replaced keeps its place.
+    leader = None if "handover" in run_plan else run_plan["before"]["state"]["leader"]
+    for nodes in _wave_order.leader_last(run_plan["waves"], leader):
         wave_voters, alive_during_wave = voters & set(nodes), alive - set(nodes)
         seconds = max(_restart_time(name, settings, measured) for name in nodes)
         if wave_voters - down:

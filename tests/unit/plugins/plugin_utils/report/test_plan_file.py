@@ -21,7 +21,13 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _report,
     _report_files,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _finalize, _probe_plan, _run_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import (
+    _finalize,
+    _probe_plan,
+    _recovery,
+    _run_plan,
+    _waves,
+)
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.report.test_page import EVIL, Page
@@ -594,3 +600,18 @@ def test_the_page_shows_the_order_the_risk_and_the_reasons(look):
         "4 of 5, 3 needed",
     ):
         assert part in text, part
+
+
+@pytest.mark.parametrize("handover", [{}, {"handover": {"former": [LEADER], "hosts_file": None}}])
+def test_a_recovery_lists_its_waves_in_the_order_in_which_they_run(look, handover):
+    look.plan()
+    recovery = _recovery.Recovery(b"", {}, None, [VOTER, LEADER], [])
+    run_plan = {**_recovery.with_new_voters(look.told, recovery), **handover}
+    restarted, wave = [], None
+    while (wave := _waves.next_wave(acts.state(run_plan, dict.fromkeys(restarted, acts.restarted()), wave), 0.0))[
+        "nodes"
+    ]:
+        restarted += wave["nodes"]
+    plan = _plan_file.build(run_plan, look.observed, look.begun, COLLECTION)
+    assert [name for wave in plan["waves"] for name in wave["nodes"]] == restarted and len(restarted) == 3
+    assert plan["nodes"][LEADER]["wave"] == restarted.index(LEADER) + 1
