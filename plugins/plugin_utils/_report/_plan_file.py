@@ -12,6 +12,7 @@ import typing as t
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node.files import FileState
 from ...module_utils._observation.schema import HostsFile, Observation
+from ...module_utils._service.operation import plan_stop_and_start
 from .._base import _text
 from .._base._settings import Settings
 from .._base._task_results import ObserveResult, observation_of
@@ -20,13 +21,14 @@ from .._hosts_file import _hosts_edit, _values
 from .._node_files import _rendering
 from .._plan import _wave_order
 from . import _console, _preconditions
-from ._run_types import RunPlan, RunSetup
+from ._run_types import NodeWork, RunPlan, RunSetup
 from ._types import PLAN_SCHEMA, PlannedReason, PlannedTime, PlannedWave, SavedPlan
 
 NEW_PLAN_ADVICE = "make a new one: `ansible-playbook ringrift.p2p.plan`"
 # How long a restart takes a node out of the cluster, measured with RingRift's orchestrator.
 DEFAULT_RESTART_SECONDS = 30.0
 RestartTimes = t.Mapping[str, t.Sequence[float]]
+CLEAR_FLAG = "clear the forced-leader flag"
 HOUSEKEEPING_STEPS = {
     "begin_maintenance": "create the maintenance file, so that the keeper starts and kills nothing",
     "end_maintenance": "remove the maintenance file that a run has created",
@@ -168,11 +170,25 @@ def _steps(name: str, run_plan: RunPlan, observation: Observation | None, wave_o
     if name in wave_of:
         action = "start" if name in run_plan["before"]["work"]["down"] else "restart"
         if work["reset_leader"]:
-            steps.append("clear the forced-leader flag")
-        if name in run_plan["before"]["work"]["restart"] or not work["reset_leader"]:
+            steps.append(CLEAR_FLAG)
+        if name in run_plan["before"]["work"]["restart"] or not work["reset_leader"] or _is_started(work, observation):
             steps.append(f"{action} the orchestrator in wave {wave_of[name]}")
         steps += ["stop orchestrators that do not belong to the service"] if work["duplicates"] else []
     return steps
+
+
+def _is_started(work: NodeWork, observation: Observation) -> bool:
+    """Return whether the gate will start an orchestrator on the node, by the gate's own rule."""
+    running = observation["running"]
+    return plan_stop_and_start(work["state"], bool(running["pid"]), running["generation"], work["generation"])[1]
+
+
+def only_clears_flag(plan: SavedPlan, name: str) -> bool:
+    """Return whether a node's turn in its wave only clears the forced-leader flag.
+
+    The file's format has no key for this. Steps that stop or start a process come after that one.
+    """
+    return name in plan["nodes"] and plan["nodes"][name]["does"][-1:] == [CLEAR_FLAG]
 
 
 def is_up_to_date(entry: FileEntry, observation: Observation) -> bool:

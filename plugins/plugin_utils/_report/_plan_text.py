@@ -14,7 +14,7 @@ from .._diagnosis import _config_drift
 from .._observation._facts import is_upstream
 from . import _console, _plan_file
 from ._run_types import RunPlan, RunSetup
-from ._types import SavedPlan
+from ._types import PlannedWave, SavedPlan
 
 
 def describe_tolerance(plan: SavedPlan) -> str:
@@ -32,10 +32,25 @@ def describe_tolerance(plan: SavedPlan) -> str:
     return "; ".join(parts)
 
 
+def wave_actions(plan: SavedPlan, wave: PlannedWave) -> dict[str, list[str]]:
+    """Return the nodes of a wave by what happens to them, in words that their names can follow."""
+    cleared = [name for name in wave["nodes"] if _plan_file.only_clears_flag(plan, name)]
+    actions = {
+        wave["act"]: [name for name in wave["nodes"] if name not in cleared],
+        f"{_plan_file.CLEAR_FLAG} on": cleared,
+    }
+    return {action: names for action, names in actions.items() if names}
+
+
+def _restarting_waves(plan: SavedPlan) -> list[list[str]]:
+    """Return the nodes that are started or restarted, for each wave that has any."""
+    return list(filter(None, (wave_actions(plan, wave).get(wave["act"]) for wave in plan["waves"])))
+
+
 def describe_time(plan: SavedPlan) -> str:
     """Describe how long the run takes, and how that was estimated."""
     time = plan["time"]
-    if not plan["waves"]:
+    if not _restarting_waves(plan):
         return f"about {_text.format_duration(time['seconds'])}, no restarts"
     if time["basis"] == "measured":
         basis = f"based on {_text.pluralize(time['restarts'], 'measured restart')}"
@@ -52,7 +67,11 @@ def describe_jobs(plan: SavedPlan) -> list[str]:
         "leave": "the run skips the node",
         "restart": "the node is restarted, which may kill them",
     }[plan["busy"]]
-    return [f"{name} runs {node['jobs']}: {consequence}" for name, node in plan["nodes"].items() if node["jobs"]]
+    return [
+        f"{name} runs {node['jobs']}: {consequence}"
+        for name, node in plan["nodes"].items()
+        if node["jobs"] and not _plan_file.only_clears_flag(plan, name)
+    ]
 
 
 def gossip_warning(run_plan: RunPlan, observed: t.Mapping[str, ObserveResult], setup: RunSetup) -> list[str]:
@@ -91,17 +110,18 @@ def lines(plan: SavedPlan) -> list[str]:
     skipped = [f"skipped  {name}: {_text.one_line('; '.join(reasons))}" for name, reasons in plan["left"].items()]
     if not plan["nodes"] and not plan["hosts_file"]:
         return ["plan     nothing to do", *skipped]
-    restarts = sum(len(wave["nodes"]) for wave in plan["waves"])
+    restarting = _restarting_waves(plan)
+    restarts = sum(map(len, restarting))
     counts = f"{_text.pluralize(len(plan['nodes']), 'node')} to change"
     if restarts:
-        counts += f", {_text.pluralize(restarts, 'restart')} in {_text.pluralize(len(plan['waves']), 'wave')}"
+        counts += f", {_text.pluralize(restarts, 'restart')} in {_text.pluralize(len(restarting), 'wave')}"
     summary = [f"plan     {counts}: {describe_time(plan)}"]
     hosts = [f"hosts    {_text.one_line(edit)}" for edit in plan["hosts_file"]]
     summary += _console.shortened(hosts, "changes to the hosts file")
-    waves = [
-        f"{f'wave {number}':<8} {wave['act']} {_text.compact_names(wave['nodes'])}"
-        for number, wave in enumerate(plan["waves"], 1)
-    ]
+    waves = []
+    for number, wave in enumerate(plan["waves"], 1):
+        actions = [f"{action} {_text.compact_names(names)}" for action, names in wave_actions(plan, wave).items()]
+        waves.append(f"{f'wave {number}':<8} {'; '.join(actions)}")
     summary += _console.shortened(waves, "waves")
     summary.append(f"quorum   {describe_tolerance(plan)}")
     jobs = describe_jobs(plan) or ["no training is at risk"]

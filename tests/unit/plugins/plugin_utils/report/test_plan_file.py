@@ -615,3 +615,41 @@ def test_a_recovery_lists_its_waves_in_the_order_in_which_they_run(look, handove
     plan = _plan_file.build(run_plan, look.observed, look.begun, COLLECTION)
     assert [name for wave in plan["waves"] for name in wave["nodes"]] == restarted and len(restarted) == 3
     assert plan["nodes"][LEADER]["wave"] == restarted.index(LEADER) + 1
+
+
+@pytest.fixture
+def forced(look, whole):
+    """Only the worker has work: its forced-leader flag is cleared."""
+    look.observed = copy.deepcopy(whole)
+    look.node(WORKER)["forced_leader"] = True
+    look.node(WORKER)["jobs"]["training"] = 1
+    look.given = healthy.given_with(orchestrator_reset_leader=True)
+    return look
+
+
+def test_clearing_the_forced_leader_flag_is_not_shown_as_a_restart(forced):
+    plan = forced.plan()
+    text = "\n".join(_plan_text.lines(plan))
+    assert f"wave 1   clear the forced-leader flag on {WORKER}" in text and "no training is at risk" in text
+    assert "no restarts" in text and text.count("restart") == 1
+    assert f"clear the forced-leader flag on {WORKER}" in _page.plan_as_html(plan)
+    # Programs that read the file know no other value.
+    assert plan["waves"][0]["act"] == "restart"
+    jsonschema.validate(plan, json.loads((ROOT / "docs" / "plan.schema.json").read_text()))
+
+
+def test_a_wave_shows_which_of_its_nodes_restart(forced):
+    forced.node(WELL)["running"]["generation"] = "another"
+    assert "1 restart in 1 wave" in _plan_text.lines(forced.plan())[0] and len(forced.told["waves"]) == 2
+    plan = _plan_file.build({**forced.told, "waves": [[WELL, WORKER]]}, forced.observed, forced.begun, COLLECTION)
+    text = "\n".join(_plan_text.lines(plan))
+    assert f"restart {WELL}; clear the forced-leader flag on {WORKER}" in text and "1 restart in 1 wave" in text
+
+
+@pytest.mark.parametrize("work", [{"state": "restarted"}, {"generation": "another"}])
+def test_a_restart_that_no_finding_requires_is_shown_beside_the_cleared_flag(forced, work):
+    forced.plan()
+    forced.told["nodes"][WORKER].update(work)
+    plan = _plan_file.build(forced.told, forced.observed, forced.begun, COLLECTION)
+    assert plan["nodes"][WORKER]["does"] == ["clear the forced-leader flag", "restart the orchestrator in wave 1"]
+    assert f"wave 1   restart {WORKER}" in _plan_text.lines(plan)
