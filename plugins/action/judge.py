@@ -34,6 +34,7 @@ from ..plugin_utils._run import (
     _rollback_text,
     _run_plan,
     _secrets_file,
+    _soak,
     _task_context,
     _voter_hosts_files,
     _waves,
@@ -190,7 +191,7 @@ class _Check:
             not_started=_waves.not_started(state),
             busy=_waves.skipped_for_jobs(state),
         )
-        run_plan = self._evaluate(inputs)
+        run_plan = _soak.with_failed_change(self._evaluate(inputs), state)
         run_plan["look_again"] = _finalize.needs_another_check(run_plan["before"]["state"], state.health_wait)
         if state.recovers:
             former = [*self.setup["voters"], *self.setup["settings"]["p2p_gone"]]

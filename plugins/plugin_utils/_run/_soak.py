@@ -14,6 +14,7 @@ from .._base import _text
 from .._base._outcome import OutcomeStatus, StartedProcess
 from .._diagnosis import _machine
 from .._findings import _catalogue, _findings
+from .._findings._catalogue import Trait
 from .._report._run_types import RunPlan
 from . import _handover, _waves
 from ._state import RunState
@@ -21,6 +22,8 @@ from ._types import Confirmation, Wave
 
 # A long wait is split into this many checks, which are at least this many seconds apart.
 CHECKS_PER_SOAK, MIN_CHECK_INTERVAL = 8, 15.0
+CHANGE_FAILED = "The node does not run with the requested change, which has failed in this run"
+FIX_CHANGE = "Fix the new code or settings before you run `stabilize` with them again."
 
 
 def started_processes(state: RunState) -> dict[str, StartedProcess]:
@@ -78,6 +81,18 @@ def nodes_with_failed_change(state: RunState) -> list[str]:
     """Return the nodes whose files have code or settings with which some node has failed."""
     failed = {change for name in crashed_nodes(state) for change in _changes(state.plan, name)}
     return [name for name in state.outcomes if failed & _changes(state.plan, name)]
+
+
+def with_failed_change(final_plan: RunPlan, state: RunState) -> RunPlan:
+    """Return the final evaluation, in which a change that has failed is no longer offered as a repair."""
+    names = set(nodes_with_failed_change(state))
+    findings: list[_findings.Finding] = []
+    for finding in final_plan["before"]["findings"]:
+        if finding["node"] in names and finding["code"] in Trait.DRIFT.codes:
+            findings.append({**_findings.without_repair(finding), "summary": CHANGE_FAILED, "remedy": FIX_CHANGE})
+        else:
+            findings.append(finding)
+    return {**final_plan, "before": {**final_plan["before"], "findings": findings}}
 
 
 def reverting_waves(state: RunState) -> list[list[str]]:

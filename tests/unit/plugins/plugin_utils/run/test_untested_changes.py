@@ -6,8 +6,12 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _operator_settings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _screen
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _soak, _waves
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
 
 TEXT = healthy.hosts_file(9)
 WORKER, VOTER = "nebius-6", "vultr-1"
@@ -51,3 +55,20 @@ def test_another_release_is_a_change_of_code():
     observed = healthy.cluster(TEXT)
     observed[WORKER]["observation"]["orchestrator"]["release"] = "older"
     assert plan(observed, orchestrator_update=True)["nodes"][WORKER]["changes"] == ["code"]
+
+
+@pytest.mark.parametrize(("failed_at", "is_repairable"), [("join", False), ("exit", False), ("guard", True)])
+def test_a_change_that_has_failed_is_not_offered_as_a_repair(failed_at, is_repairable):
+    observed = healthy.cluster(TEXT)
+    for name in (WORKER, VOTER):
+        observed[name]["observation"]["orchestrator"]["release"] = "older"
+        observed[name]["observation"]["running"]["generation"] = "with the older release"
+    run_plan = plan(observed, orchestrator_update=True)
+    wave = _waves.next_wave(acts.state(run_plan), 0.0)
+    assert wave["nodes"] == [WORKER]
+    outcomes = {WORKER: acts.failed(failed_at=failed_at), VOTER: NodeOutcome()}
+    # After the rollback, the final check finds the same as the first.
+    final = _soak.with_failed_change(run_plan, acts.state(run_plan, outcomes, wave))["before"]
+    text = " ".join(_screen.diagnosis_lines(final))
+    assert "CONFIG_DRIFT" in text and ("stabilize fixes it" in text) is is_repairable
+    assert {item["repairable"] for item in final["findings"] if item["code"] == "CONFIG_DRIFT"} == {is_repairable}
