@@ -261,6 +261,7 @@ class _Check:
                 f"remains  {problem}. This run cannot fix that and will not wait for it."
                 for problem in run_plan["unsolvable_problems"]
             ),
+            *_plan_text.unprotectable_nodes(run_plan),
             *_plan_text.dropped_settings(run_plan),
             *_plan_text.gossip_warning(run_plan, self.observed, self.setup),
         ]

@@ -105,6 +105,16 @@ def dropped_settings(run_plan: RunPlan) -> list[str]:
     return _console.shortened(setting_lines, "settings that are not kept")
 
 
+def unprotectable_nodes(run_plan: RunPlan) -> list[str]:
+    """List why nodes that the run works on don't get the keeper. Equal reasons of several nodes share one line."""
+    reasons = [(name, text) for name, texts in run_plan.get("unprotectable", {}).items() for text in texts]
+    reason_lines = [
+        f"remains  {_text.join_names(nodes, 4)}: {_text.one_line(text)}"
+        for nodes, text in _console.group_by_text(reasons)
+    ]
+    return _console.shortened(reason_lines, "reasons")
+
+
 def lines(plan: SavedPlan) -> list[str]:
     """Summarize the plan in a few lines."""
     skipped = [f"skipped  {name}: {_text.one_line('; '.join(reasons))}" for name, reasons in plan["left"].items()]

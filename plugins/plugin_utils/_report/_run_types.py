@@ -278,6 +278,8 @@ class OptionalPart(t.TypedDict, total=False):
     # In a rollback, each node gets the watchdogs back that this run and later ones have disabled.
     watchdogs_since: dict[str, str]
     handover: Handover
+    # Why nodes that have other work, and so are not skipped, don't get the keeper.
+    unprotectable: dict[str, list[str]]
     # The nodes that a rollback makes a second leader again, each with the cause.
     second_leaders: dict[str, str]
     # What the operator has to do about a refusal, and the command for it. It is empty if no single step resolves it.

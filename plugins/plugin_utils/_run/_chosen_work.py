@@ -38,6 +38,8 @@ class ChosenWork(t.NamedTuple):
     hosts_files: dict[str, HostsFileRequest] = {}
     copies_hosts_files: bool = False
     second_leaders: dict[str, str] = {}
+    # Why nodes that have other work don't get the keeper.
+    unprotectable: SkippedNodes = {}
 
 
 def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> ChosenWork:
@@ -54,7 +56,12 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
     without_seeds = _work_limits.without_seeds(work.restart, desired.nodes)
     outdated = [name for name in work.restart if desired.nodes[name].files_are_current and name not in without_seeds]
     work = work._replace(configure=sorted({*work.configure, *outdated}))
+    has_other_work = set(work.touched)
     work, unprotectable = _with_protection(survey, desired, diagnosis, work, skipped)
+    diagnosis = _protect.with_reasons(diagnosis, unprotectable)
+    # A node with other work is not skipped. Its finding UNPROTECTED remains.
+    skipped = {**skipped, **{name: reasons for name, reasons in unprotectable.items() if name not in has_other_work}}
+    unprotectable = {name: reasons for name, reasons in unprotectable.items() if name in has_other_work}
     if survey.is_leader_edited and survey.leaders and desired.successor in work.restart:
         work = _only_with_restarts(work)
     rewritten = {
@@ -71,7 +78,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
         "unsolvable_problems": _leader_forecast.unresolved_problems(diagnosis, needed, work.restart),
     }
     effects = _effects(survey, desired._replace(nodes=nodes), work)
-    return ChosenWork(work, {**skipped, **unprotectable}, nodes, diagnosis, effects, leadership, refusals)
+    return ChosenWork(work, skipped, nodes, diagnosis, effects, leadership, refusals, unprotectable=unprotectable)
 
 
 def _only_with_restarts(work: WorkPlan) -> WorkPlan:
@@ -187,9 +194,7 @@ def _with_protection(
     with_keepers, unprotectable = _protect.with_protection(
         work, {name: node for name, node in candidates.items() if name not in blocked}
     )
-    # A node with other work is not skipped. Its finding UNPROTECTED remains.
-    skipped, has_other_work = {**blocked, **unprotectable}, set(work.touched)
-    return with_keepers, {name: reasons for name, reasons in skipped.items() if name not in has_other_work}
+    return with_keepers, {**blocked, **unprotectable}
 
 
 def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> ChosenWork:

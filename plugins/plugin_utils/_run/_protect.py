@@ -10,7 +10,7 @@ import typing as t
 from ...module_utils._service import keeper_state, survival
 from .._base._settings import Settings
 from .._diagnosis import _protection
-from .._diagnosis._types import DiagnosisSummary
+from .._diagnosis._types import Diagnosis, DiagnosisSummary
 from .._findings._catalogue import Code
 from .._node_files import _desired_state, _paths, _rendering
 from .._observation._facts import file_digest
@@ -106,6 +106,15 @@ def with_protection(
             chosen.append(name)
     configure, touched = sorted({*work.configure, *chosen}), sorted({*work.touched, *chosen})
     return work._replace(configure=configure, touched=touched, protect=chosen), skipped
+
+
+def with_reasons(diagnosis: Diagnosis, unprotectable: t.Mapping[str, t.Sequence[str]]) -> Diagnosis:
+    """Return the diagnosis with the reasons why nodes can't be protected as the first evidence of UNPROTECTED."""
+    findings = [finding.copy() for finding in diagnosis["findings"]]
+    for finding in findings:
+        if finding["code"] == "UNPROTECTED":
+            finding["evidence"] = [*unprotectable.get(finding["node"] or "", ()), *finding["evidence"]]
+    return {**diagnosis, "findings": findings}
 
 
 def healthy_nodes(scope: t.Iterable[str], diagnosis: DiagnosisSummary) -> list[str]:

@@ -77,6 +77,8 @@ def _optional_part(survey: Survey, chosen: ChosenWork) -> OptionalPart:
     if survey.is_rollback:
         part["second_leaders"] = chosen.second_leaders
         part["hosts_copies"] = chosen.hosts_files if chosen.copies_hosts_files else {}
+    if chosen.unprotectable:
+        part["unprotectable"] = chosen.unprotectable
     if survey.inputs.all_files:
         part["wanted"] = {name: _node_work.desired_state(node) for name, node in chosen.nodes.items()}
     return part

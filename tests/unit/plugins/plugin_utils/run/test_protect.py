@@ -13,7 +13,13 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import 
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import options, protect
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths, _rendering
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _page, _report, _screen
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
+    _next_step,
+    _page,
+    _plan_text,
+    _report,
+    _screen,
+)
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, report_cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_nodes_with_original_startup as own
@@ -222,16 +228,22 @@ def test_next_does_not_repeat_protect_for_a_node_that_only_a_restart_protects(ea
     assert not run_plan["act"] and _next_step.next_step(report).command == command
 
 
-@pytest.mark.parametrize("requested", [False, True])
-def test_an_embedded_orchestrator_is_only_restarted_for_its_protection_on_request(requested):
-    embedded = healthy.cluster(own.TEXT)
-    for item in embedded.values():
+@pytest.fixture
+def embedded():
+    """The embedded orchestrator runs unprotected. On the worker, it was started by hand."""
+    cluster = healthy.cluster(own.TEXT)
+    for item in cluster.values():
         item["observation"]["protection"] = dict(UNPROTECTED)
         item["observation"]["token"] = {"configured": True, "fingerprint": process.fingerprint(healthy.TOKEN)}
-    by_hand = embedded[own.WORKER]["observation"]
+    by_hand = cluster[own.WORKER]["observation"]
     by_hand["files"] = {}
     by_hand["running"]["generation"] = None
     by_hand["written"].update(generation=None, files={})
+    return cluster
+
+
+@pytest.mark.parametrize("requested", [False, True])
+def test_an_embedded_orchestrator_is_only_restarted_for_its_protection_on_request(embedded, requested):
     settings = {"p2p_protect": True, "p2p_protect_by_restart": requested}
     run_plan = healthy.judge(own.TEXT, list(embedded), embedded, settings=settings)
     assert run_plan["waves"] == [[own.WORKER]] * requested
@@ -316,3 +328,19 @@ def test_the_rollback_of_any_protect_does_not_restart_the_original_orchestrator(
     node = acts.Node()
     node.restart(back=run_plan["nodes"][own.WORKER]["back"])
     assert node.calls == ["node_config rolled_back"]
+
+
+def test_a_node_with_other_work_that_cannot_be_protected_has_the_reason(embedded):
+    def evaluate(**inputs):
+        return healthy.judge(own.TEXT, list(embedded), embedded, settings={"p2p_protect": True}, **inputs)
+
+    reason = "it can't be protected without a restart: it runs the embedded orchestrator"
+    seen = embedded[own.WORKER]["observation"]
+    seen["rivals"] = [{"kind": "cron", "name": "watchdog", "location": "/etc/cron.d/w", "active": False, "held": True}]
+    run_plan = evaluate()
+    assert run_plan["touched"] == [own.WORKER] and own.WORKER not in run_plan["refused"] and not run_plan["waves"]
+    assert reason in findings(run_plan, "UNPROTECTED")[own.WORKER]
+    assert _plan_text.unprotectable_nodes(run_plan) == [f"remains  {own.WORKER}: {reason}"]
+    # The report shows the final check, at which the other work is done.
+    seen["rivals"] = []
+    assert reason in findings(evaluate(final=True), "UNPROTECTED")[own.WORKER]
