@@ -534,8 +534,9 @@ def abort(pid: int) -> list[str]:
         deadline = time.monotonic() + ABORT_SECONDS
         while state_and_parent(pid)[0] != "Z" and time.monotonic() < deadline:
             time.sleep(0.02)
-        # The main thread comes last.
-        threads = re.findall(r"first\):\n((?:  File .*\n)+)", stream.read(LOG_KEPT).decode(errors="replace"))
+        dump = stream.read(LOG_KEPT).decode(errors="replace")
+        # The main thread comes last. It is missing if Python has cut the list after 100 threads.
+        threads = [] if "\n...\n" in dump else re.findall(r"first\):\n((?:  File .*\n)+)", dump)
         return "".join(threads[-1:]).splitlines()[:40]
     return []
 

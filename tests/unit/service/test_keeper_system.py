@@ -12,6 +12,8 @@ import json
 import os
 import signal
 import stat
+import subprocess
+import sys
 import types
 from signal import SIGCHLD, SIGCONT, SIGHUP, SIGKILL, SIGTERM
 from unittest.mock import ANY
@@ -831,3 +833,20 @@ def test_the_watcher_exits_when_its_orchestrator_is_gone_and_a_keeper_runs(scena
     system.add(21, name="keeper-main", inner_pid="1")
     scenario.events = {5: lambda: system.add(22, name="keeper-main"), 15: lambda: system.remove(7)}
     assert keeper.watch(SCRIPT, "start") == 0 and scenario.elapsed == 15 and not system.made("posix_spawnp")
+
+
+@pytest.mark.parametrize(("threads", "functions"), [(3, ["blocks"]), (105, [])])
+def test_a_traceback_is_never_that_of_another_thread(tmp_path, threads, functions):
+    program = (
+        "import threading, time\n"
+        "def blocks(): print(flush=True); time.sleep(60)\n"
+        f"for _ in range({threads}): threading.Thread(target=time.sleep, args=[60], daemon=True).start()\n"
+        "blocks()"
+    )
+    command = [sys.executable, "-X", "faulthandler", "-c", program]
+    with open(tmp_path / "log", "wb") as log, subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log) as process:
+        try:
+            process.stdout.readline()
+            assert [line.split()[-1] for line in keeper.abort(process.pid)[:1]] == functions
+        finally:
+            process.kill()
