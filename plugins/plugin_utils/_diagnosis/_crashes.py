@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 import shlex
 import signal
+import statistics
 import typing as t
 
 from ...module_utils._observation.schema import Exit, LastChange, Observation
@@ -21,6 +22,8 @@ from . import _machine
 
 # A loop is this many restarts by systemd, or this many crashes in the keeper's journal within LOOP_WINDOW seconds.
 LOOP_RESTARTS, LOOP_CRASHES, LOOP_WINDOW = 5, 3, 3600.0
+# Slower crashes are severe from this many in a day.
+FREQUENT_CRASHES = 5
 # A loop is over once a process has run this long, and twice as long as the last one that crashed.
 LOOP_SECONDS = 600.0
 # A crash is reported for this many seconds. A change explains the crashes that begin within the same time.
@@ -40,6 +43,7 @@ _BUG = re.compile(
 AFTER_CHANGE = "The orchestrator keeps crashing since a run changed its code or settings"
 AGAIN = "The orchestrator has crashed twice in a row in the same way"
 AGAIN_REMEDY = "Fix the cause in the evidence, or it will probably crash again."
+FREQUENT = "The orchestrator crashes many times a day"
 FROM_OUTSIDE = "Something keeps restarting the orchestrator, although it does not crash"
 
 
@@ -61,14 +65,15 @@ def find(node: str, observation: Observation) -> list[Finding]:
             return [restarted]
         # Only systemd knows how an orchestrator has exited that the keeper did not start.
         show_log = None if crashes and crashes[-1]["status"] is None and observation["init"] == "systemd" else show_log
-        if _has_same_crash_again(observation, crashes):
+        is_frequent = _crashes_frequently(observation, crashes)
+        if is_frequent or _has_same_crash_again(observation, crashes):
             return [
                 _findings.make(
                     "CRASH_RECOVERED",
                     node,
                     evidence,
-                    severity="medium",
-                    summary=AGAIN,
+                    severity="high" if is_frequent else "medium",
+                    summary=FREQUENT if is_frequent else AGAIN,
                     remedy=AGAIN_REMEDY,
                     first=show_log,
                 )
@@ -118,6 +123,14 @@ def _loop(observation: Observation, crashes: t.Sequence[Exit]) -> str | None:
     if service["state"] in ("BACKOFF", "FATAL"):
         return f"its state in supervisord is {service['state']}"
     return f"restarted {service['restarts']} times" if (service["restarts"] or 0) >= LOOP_RESTARTS else None
+
+
+def _crashes_frequently(observation: Observation, crashes: t.Sequence[Exit]) -> bool:
+    """Return whether there were many crashes, and the process has not outlived their usual interval yet."""
+    times = [crash["time"] for crash in crashes[-FREQUENT_CRASHES:]]
+    if len(times) < FREQUENT_CRASHES:
+        return False
+    return not _is_over(observation, statistics.median(later - earlier for earlier, later in zip(times, times[1:])))
 
 
 def _has_same_crash_again(observation: Observation, crashes: t.Sequence[Exit]) -> bool:

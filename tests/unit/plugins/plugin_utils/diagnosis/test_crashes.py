@@ -174,3 +174,19 @@ def test_two_crashes_without_an_error_are_only_alike_if_both_are_kills(cluster, 
     for crash in seen["journal"]["exits"]:
         crash["error"] = None
     assert [item["severity"] for item in _crashes.find("a", seen)] == [severity]
+
+
+@pytest.mark.parametrize(
+    ("ages", "severity"),
+    [
+        ([9000, 6900, 4800, 2700, 700], "high"),
+        ([6900, 4800, 2700, 700], "low"),
+        ([13400, 11300, 9200, 7100, 5000], "low"),
+        ([50000, 49900, 49800, 49700, 700], "low"),
+    ],
+    ids=["every 35 minutes", "too few", "has stayed up", "one crash after a loop"],
+)
+def test_many_crashes_are_severe_even_if_they_are_too_slow_for_a_loop(cluster, ages, severity):
+    seen = crashing(cluster, test_failover.WORKER, ages, uptime=ages[-1] - 10.0)
+    (finding,) = _crashes.find(test_failover.WORKER, seen)
+    assert (finding["code"], finding["severity"]) == ("CRASH_RECOVERED", severity)
