@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_digest
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import gpus
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _page, _report
@@ -75,7 +76,7 @@ def _gpus(model: str) -> Data:
     gpu = {"index": 0, "name": f"NVIDIA {model}", "used_mib": 0, "driver": "570.124.06", "compute_mode": "Default"}
     unreported = ("needs", "error", "compute_capability", "fabric_state", "fabric_status", "mig_instances")
     gpu.update(dict.fromkeys(unreported))
-    return {"present": True, "found": [gpu], "error": None, "timed_out": False, "lost": 0, "compat_driver": None}
+    return {**gpus.without_gpus(present=True), "found": [gpu]}
 
 
 def _observation(name: str, hosts: Data, candidates: list[str], text: str) -> Data:

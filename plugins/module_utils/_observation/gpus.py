@@ -13,7 +13,7 @@ import re
 import time
 import typing as t
 
-from .._node import command, machine
+from .._node import command, machine, procfs
 from .._node.records import empty_record
 from . import host
 from .observed_node import PROBE_TIMEOUT, ObservedNode
@@ -35,6 +35,8 @@ DETAIL_FIELDS = (
 # A process that hangs in the driver may survive being killed, so the timeout of the whole probe is slightly longer.
 QUERY_TIMEOUT = PROBE_TIMEOUT - 1.0
 MAX_ERROR_LENGTH = 300
+# Every CUDA process has this device open. `nvidia-smi` can't name these processes inside a container.
+CUDA_DEVICE = "/dev/nvidia-uvm"
 # A driver rejects the whole query if it does not know one of the fields.
 _UNKNOWN_FIELD = re.compile(r'Field "([^"]+)" is not a valid field')
 _LOST = re.compile(r"device handle for|gpu is lost|fallen off the bus", re.IGNORECASE)
@@ -100,7 +102,17 @@ def query_gpus(node: ObservedNode) -> Gpus | None:
         "timed_out": timed_out,
         "lost": max(lost, machine.count_attached_gpus(node.files) - len(gpus) if gpus else 0),
         "compat_driver": _compat_driver(node),
+        "only_orchestrator": _only_orchestrator_uses_cuda(node),
     }
+
+
+def _only_orchestrator_uses_cuda(node: ObservedNode) -> bool:
+    def uses_cuda(pid: int) -> bool:
+        return CUDA_DEVICE in procfs.open_files(pid, node.procfs)
+
+    if not (node.main and uses_cuda(node.main["pid"])):
+        return False
+    return not any(uses_cuda(pid) for pid in procfs.pids(node.procfs) if pid != node.main["pid"])
 
 
 def _query(

@@ -92,9 +92,9 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
     if "imports" in node.requested_probes:
         node.requested_probes.update(("orchestrator", "service"))
     node.observation = _initial_observation(node)
-    gpus.start_probe(node)
     node.run_with_timeout("daemons", lambda: process.read_daemons(node), None)
     node.run_with_timeout("processes", lambda: process.read_processes(node), None)
+    gpus.start_probe(node)
     # The address of the orchestrator depends on its command line.
     network.start_probes(node)
     node.run_with_timeout(

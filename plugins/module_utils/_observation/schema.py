@@ -151,6 +151,8 @@ class Gpus(t.TypedDict):
     lost: int
     # This is the version of the newest driver library in an installed CUDA forward compatibility package.
     compat_driver: str | None
+    # This is true if the orchestrator's own process uses CUDA, and no other process does.
+    only_orchestrator: bool
 
 
 class TorchTest(t.TypedDict):
@@ -158,6 +160,8 @@ class TorchTest(t.TypedDict):
 
     # The exception that `import torch` raises.
     import_error: str | None
+    # The import was not tried, because the node runs a job.
+    skipped: bool
     # The orchestrator's CUDA_VISIBLE_DEVICES, or None if it is not set.
     visible_devices: str | None
 

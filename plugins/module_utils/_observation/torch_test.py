@@ -30,10 +30,12 @@ def start_probe(node: ObservedNode) -> None:
 def _test(node: ObservedNode) -> TorchTest:
     environment, error = process.environment(node), None
     # The import takes seconds and hundreds of megabytes, which a node with jobs may not be able to spare.
-    if not job_processes.running([node.main["pid"]] if node.main else [], node.procfs):
+    is_skipped = bool(job_processes.running([node.main["pid"]] if node.main else [], node.procfs))
+    if not is_skipped:
         interpreter, paths = str(node.observation["orchestrator"]["interpreter"]), software.import_paths(node)
         error = installed.torch_import_error(node.files, str(node.folder), interpreter, environment, paths)
     return {
         "import_error": secrets.mask_text(error)[:300] if error else None,
+        "skipped": is_skipped,
         "visible_devices": environment.get("CUDA_VISIBLE_DEVICES"),
     }

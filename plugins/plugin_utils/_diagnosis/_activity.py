@@ -45,6 +45,8 @@ class Activity(t.TypedDict):
     unused: t.Annotated[dict[str, Period], "the nodes whose GPUs no process uses, whether or not jobs run"]
     job_states: t.Annotated[dict[str, dict[str, Period]], "for each node, its jobs by PID, start and CPU time"]
     waiting: t.Annotated[dict[str, Period], "the types of work that wait while none of it runs"]
+    ran_at: t.Annotated[dict[str, float], "when a check last saw a process of each type of work on any node"]
+    import_errors: t.Annotated[dict[str, str], "for each node, why PyTorch could not be imported when last tried"]
     leaders_list: LeadersList | None
     leaders_delay: LeadersDelay | None
     leaderless: t.Annotated[dict[str, list[bool]], "for the latest checks of a node, whether it named no leader"]
@@ -58,6 +60,8 @@ def empty() -> Activity:
         "unused": {},
         "job_states": {},
         "waiting": {},
+        "ran_at": {},
+        "import_errors": {},
         "leaders_list": None,
         "leaders_delay": None,
         "leaderless": {},
@@ -78,7 +82,13 @@ def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:
     return {**earlier, "leaders_list": first_check["leaders_list"], "check_times": first_check["check_times"]}
 
 
-def extended(period: Period | None, now: float) -> Period:
-    """Return a period that ends now. It continues an earlier one if the checks are close enough."""
-    continues = period is not None and -MAX_GAP <= now - period["seen"] <= MAX_GAP
-    return {"since": period["since"] if period and continues else now, "seen": now}
+def extended(period: Period | None, now: float, reported_from: float) -> Period:
+    """Return a period that ends now.
+
+    It continues an earlier one if the checks are close enough, or if that one had lasted `reported_from` seconds. A gap
+    between two checks does not resolve a problem.
+    """
+    if period is None or now - period["seen"] < -MAX_GAP:
+        return {"since": now, "seen": now}
+    continues = now - period["seen"] <= MAX_GAP or period["seen"] - period["since"] >= reported_from
+    return {"since": period["since"] if continues else now, "seen": now}

@@ -29,6 +29,7 @@ from . import (
     _crashes,
     _failed_probes,
     _gone_machines,
+    _gpu_use,
     _gpus,
     _leader,
     _leader_condition,
@@ -122,7 +123,11 @@ class _Diagnosis:
     def result(self) -> Diagnosis:
         scope = None if self.context.scope is None else set(self.context.scope)
         queue = _queue.leaders_queue(self.state["leader"], self.observed)
+        import_errors = (self.context.activity or _activity.empty())["import_errors"]
+        self.observed = _gpu_use.completed(self.observed, queue, import_errors)
+        self.active = {name: self.observed[name] for name in self.active}
         standstill, activity = self._standstill(queue)
+        activity["import_errors"] = _gpu_use.import_errors(self.observed, import_errors, self.cluster["hosts"])
         findings = _failed_probes.without_blind_repairs(self._all_findings(), self.observed, self.voters)
         findings = _repairs.without_futile_repairs(findings + standstill)
         deferred = _repairs.deferred_nodes(findings, self.state, self.observed, self.targets)
@@ -185,7 +190,7 @@ class _Diagnosis:
         lost_time = _stalls.between_checks(delay, earlier["leaders_delay"])
         findings += _stalls.find_on_leader(leader, cluster, observed, settings, lost_time)
         findings += _leader_condition.find(leader, cluster, report, settings)
-        if not any(observation["halted"] for observation in connected.values()):
+        if not _work.is_cluster_halted(cluster, connected, leader):
             findings += _queue.unreadable_queue(leader, report, queue)
             if leader and report and leader == self.state["leader"]:
                 findings += _misjudged_cluster.find_on_leader(leader, report, self.state["quorum"]["ok"])

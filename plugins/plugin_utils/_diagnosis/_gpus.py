@@ -84,7 +84,7 @@ def count(observation: Observation, host: Host) -> GpuCount | None:
     if not assessment.total:
         return None
     jobs = observation["jobs"].values()
-    idle = sum(map(_is_unused, assessment.ready))
+    idle = sum(map(is_unused, assessment.ready))
     known_idle = bool(jobs) and all(number == 0 for number in jobs)
     counts: GpuCount = {"total": assessment.total, "ready": len(assessment.ready), "without_job": idle * known_idle}
     if assessment.unknown:
@@ -95,10 +95,11 @@ def count(observation: Observation, host: Host) -> GpuCount | None:
 def are_unused(observation: Observation, host: Host) -> bool:
     """Return whether the node has ready GPUs, and no process uses any of them."""
     ready = _assess("", observation, host).ready
-    return bool(ready) and all(map(_is_unused, ready))
+    return bool(ready) and all(map(is_unused, ready))
 
 
-def _is_unused(gpu: Gpu) -> bool:
+def is_unused(gpu: Gpu) -> bool:
+    """Return whether a GPU is known to hold no memory of a process."""
     return gpu["used_mib"] is not None and gpu["used_mib"] < IDLE_MIB
 
 

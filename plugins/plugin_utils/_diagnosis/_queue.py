@@ -6,10 +6,9 @@
 from __future__ import annotations
 
 import shlex
-import typing as t
 
 from ...module_utils._cluster.self_report import SelfReport
-from ...module_utils._cluster.work_queue import LONG_WAIT_SECONDS, WorkQueue, WorkType
+from ...module_utils._cluster.work_queue import ABANDONED_SECONDS, LONG_WAIT_SECONDS, WorkQueue, WorkType
 from .._base import _text
 from .._base._host import Host
 from .._findings import _catalogue, _findings
@@ -48,13 +47,13 @@ LOST_TRAINING = "The leader waits for a training on this node, but no job runs t
 LeadersQueue = tuple[str, WorkQueue]
 
 
-def find(queue: LeadersQueue, waiting: t.Mapping[str, Period], cluster: Cluster, nodes: Observations) -> list[Finding]:
-    """Return the findings about each type of work. `waiting` is the result of `waiting_periods`."""
+def find(queue: LeadersQueue, activity: Activity, cluster: Cluster, nodes: Observations) -> list[Finding]:
+    """Return the findings about each type of work. `activity` includes this check."""
     leader, items = queue
     show_failures = _failures_command(cluster["hosts"].get(leader))
     findings = []
     for work_type in items["types"]:
-        findings += _stuck(work_type, items, waiting.get(work_type), show_failures)
+        findings += _stuck(work_type, items, activity, show_failures)
     return findings + _lost_trainings(items, nodes)
 
 
@@ -86,20 +85,46 @@ def has_just_taken_over(leader: LeadersList | None, now: float) -> bool:
     return took_over_at is not None and now - took_over_at < LONG_WAIT_SECONDS
 
 
+def nodes_with_internal_work(queue: LeadersQueue) -> set[str]:
+    """Return the nodes that hold an item which runs inside the orchestrator's own process, such as a gauntlet."""
+    holders = (items["running_on"] for work_type, items in queue[1]["types"].items() if work_type not in RUN_AS_PROCESS)
+    return {name for ages in holders for name, age in ages.items() if age < ABANDONED_SECONDS}
+
+
+def last_runs(earlier: Activity, nodes: Observations, now: float) -> dict[str, float]:
+    """Return when each type of work last had a process. After an hour, the leader lists a running item as waiting."""
+    running = [kind for kind in RUN_AS_PROCESS if any(node["jobs"].get(kind) for node in nodes.values())]
+    return {**earlier["ran_at"], **dict.fromkeys(running, now)}
+
+
 def waiting_periods(
     queue: WorkQueue, earlier: Activity, nodes: Observations, now: float, leader: LeadersList | None
 ) -> dict[str, Period]:
-    """Return the types of work that wait while none of it runs, since the last time that any was known to progress."""
-    is_new = has_just_taken_over(leader, now)
-    periods = {}
+    """Return since when items of each type have been waiting, while none has run or completed."""
+    ran_at, periods = last_runs(earlier, nodes, now), {}
     for work_type, items in queue["types"].items():
-        if items["waiting"] and (not items["running"] or _only_runs_in_queue(work_type, items, nodes)):
-            since = _activity.extended(earlier["waiting"].get(work_type), now)["since"]
-            oldest_age = max(items["oldest_waiting_age"] or 0.0, items["abandoned_age"] or 0.0)
-            completed_age = items["last_completed_age"]
-            by_queue = min(since, now - oldest_age) if completed_age is None else now - completed_age
-            periods[work_type] = Period(since=max(since, by_queue) if is_new else by_queue, seen=now)
+        is_running = items["running"] and not _only_runs_in_queue(work_type, items, nodes)
+        if items["waiting"] and not is_running and ran_at.get(work_type) != now:
+            since = _activity.extended(earlier["waiting"].get(work_type), now, DELAYED_SECONDS)["since"]
+            if not has_just_taken_over(leader, now):
+                since = min(since, now - max(items["oldest_waiting_age"] or 0.0, items["abandoned_age"] or 0.0))
+            progress = _last_progress(items, ran_at.get(work_type), now)
+            periods[work_type] = Period(since=max(since, progress or since), seen=now)
     return periods
+
+
+def _last_progress(items: WorkType, ran_at: float | None, now: float) -> float | None:
+    completed_at = None if items["last_completed_age"] is None else now - items["last_completed_age"]
+    return max(filter(None, (completed_at, ran_at)), default=None)
+
+
+def _seconds_without_progress(work_type: str, items: WorkType, activity: Activity) -> float:
+    """Return how long ago work of a waiting type last ran or completed. Without a known completion, it is the wait."""
+    period = activity["waiting"][work_type]
+    now, progress = period["seen"], None
+    if items["last_completed_age"] is not None and not has_just_taken_over(activity["leaders_list"], now):
+        progress = _last_progress(items, activity["ran_at"].get(work_type), now)
+    return now - (progress or period["since"])
 
 
 def _only_runs_in_queue(work_type: str, items: WorkType, nodes: Observations) -> bool:
@@ -146,17 +171,19 @@ def _main_refusal(queue: WorkQueue) -> list[str]:
     return [f"the leader has refused an item to a node {count} times, because {REFUSALS[reason]}"] if count else []
 
 
-def _stuck(work_type: str, queue: WorkQueue, period: Period | None, command: str | None) -> list[Finding]:
-    items = queue["types"][work_type]
+def _stuck(work_type: str, queue: WorkQueue, activity: Activity, command: str | None) -> list[Finding]:
+    items, period = queue["types"][work_type], activity["waiting"].get(work_type)
     error = [f"last error of {work_type}: {items['last_error']}"] if items["last_error"] else []
-    seconds = period["seen"] - period["since"] if period else 0.0
+    seconds = _seconds_without_progress(work_type, items, activity) if period else 0.0
     # RingRift also reports a tournament that it skips for lack of models in this way.
     may_be_skipped = (work_type, items["last_error"]) == ("tournament", "execution_failed")
     is_recent = (items["last_failed_age"] or 0.0) <= STUCK_SECONDS
     has_failures = items["failed"] > 0 and is_recent and not may_be_skipped
     keeps_failing = has_failures and items["failed"] >= MIN_FAILURES
     oldest = items["oldest_waiting_age"]
-    is_stuck = seconds >= STUCK_SECONDS and (oldest or LONG_WAIT_SECONDS) >= LONG_WAIT_SECONDS
+    # The leader replaces an item that has waited for 90 minutes, so earlier checks may know of a longer wait.
+    waited = max(oldest or LONG_WAIT_SECONDS, period["seen"] - period["since"] if period else 0.0)
+    is_stuck = seconds >= STUCK_SECONDS and waited >= LONG_WAIT_SECONDS
     if is_stuck or (min(seconds, oldest or 0.0) >= DELAYED_SECONDS and not keeps_failing):
         waiting = _text.pluralize(items["waiting"], f"{work_type} item")
         evidence = f"{waiting} waiting; none is running, and none has completed for {_text.format_duration(seconds)}"

@@ -40,7 +40,7 @@ SAME_STALL_SECONDS = 6.0
 CHECK_SECONDS, REPORTED_SECONDS = 30.0, 3600.0
 # The background loops of a healthy orchestrator start within this many seconds, and then lose about 3 % of their time.
 LOOPS_START_SECONDS = 20.0
-MIN_LOST_SECONDS, MIN_LOST_SHARE = 30.0, 0.1
+MIN_LOST_SECONDS, MIN_LOST_SHARE, SEVERE_LOST_SHARE = 30.0, 0.1, 0.25
 # An event loop that has used this share of a core since its start, at least this many seconds ago, is saturated.
 BUSY_SHARE, BUSY_SECONDS = 0.6, 120.0
 BUSY_LOOP = "The orchestrator's event loop is computing most of the time, so it will respond late"
@@ -52,6 +52,13 @@ PY_SPY_FOLDER = "/var/lib/ringrift-p2p/py-spy"
 # This keeps the two innermost frames of the main thread, and lists the most frequent first.
 _SUMMARIZE = "grep MainThread | grep -o '[^;]*;[^;]*$' | sed -E 's/(.*) ([0-9]+)$/\\2 \\1/' | sort -rn | head"
 _FRAME = re.compile(r'File "(?P<path>.*)", line (?P<line>\d+) in (?P<function>\S+)')
+
+
+class LostTime(t.NamedTuple):
+    """The time for which a leader's background loops have stood still."""
+
+    evidence: str
+    is_severe: bool
 
 
 def find(node: str, observation: Observation, settings: Settings, check_times: t.Collection[float]) -> list[Finding]:
@@ -117,10 +124,10 @@ def leaders_delay(leader: str | None, report: SelfReport | None, observations: O
     return {"leader": leader, "started_at": started_at, "uptime": uptime, "lost_seconds": uptime - accounted}
 
 
-def between_checks(delay: LeadersDelay | None, earlier: LeadersDelay | None) -> list[str]:
-    """Return evidence if the leader has lost much time since the last check, or else since it started."""
+def between_checks(delay: LeadersDelay | None, earlier: LeadersDelay | None) -> LostTime | None:
+    """Return the time that the leader has lost since the last check, or else since it started, if that is much."""
     if delay is None:
-        return []
+        return None
     lost, period, since = delay["lost_seconds"] - LOOPS_START_SECONDS, delay["uptime"], "it started"
     if earlier and earlier["leader"] == delay["leader"] and earlier["uptime"] < delay["uptime"]:
         is_same_process = abs(earlier["started_at"] - delay["started_at"]) <= earlier["uptime"] / 2
@@ -128,32 +135,33 @@ def between_checks(delay: LeadersDelay | None, earlier: LeadersDelay | None) -> 
             lost, period = delay["lost_seconds"] - earlier["lost_seconds"], delay["uptime"] - earlier["uptime"]
             since = "the last check"
     if lost < max(MIN_LOST_SECONDS, MIN_LOST_SHARE * period):
-        return []
+        return None
     lost_text, period_text = _text.format_duration(lost), _text.format_duration(period)
-    return [f"its background loops stood still for at least {lost_text} of the {period_text} since {since}"]
+    evidence = f"its background loops stood still for at least {lost_text} of the {period_text} since {since}"
+    return LostTime(evidence, lost >= max(SEVERE_SECONDS, SEVERE_LOST_SHARE * period))
 
 
 def find_on_leader(
-    leader: str | None, cluster: Cluster, observations: Observations, settings: Settings, earlier: t.Sequence[str]
+    leader: str | None, cluster: Cluster, observations: Observations, settings: Settings, lost: LostTime | None
 ) -> list[Finding]:
-    """Return a finding about an unmanaged leader, whose log and load can't be read.
-
-    `earlier` is the result of `between_checks`.
-    """
+    """Return a finding about an unmanaged leader, whose log and load can't be read."""
     if not leader or _providers.is_managed(cluster["hosts"].get(leader)):
         return []
-    evidence = [*_during_check(leader, observations.values(), settings), *earlier]
+    evidence = [*_during_check(leader, observations.values(), settings), *([lost.evidence] if lost else [])]
+    lengths = [seconds for stalls in _measured_stalls(leader, observations.values()) for seconds in stalls]
     stalled_for = _presence.stalled_for(leader, observations)
     # Without heartbeats, LEADER_DOWN reports the stall.
     if stalled_for and _presence.presence_of(leader, _presence.responding_views(observations)) in _presence.MAY_LEAD:
         evidence.append(f"it sends heartbeats and accepts connections, but did not respond for {stalled_for:.0f} s")
+        lengths.append(stalled_for)
     remedy = (
         f"On {leader}, check the load, and search the orchestrator's log for `Event loop blocked`. To see the code "
         "that blocks, install py-spy there, and run the command during a stall."
     )
     command = 'sudo py-spy dump --pid "$(pgrep -of p2p_orchestrator.py)"'
     is_isolated = len(evidence) == 1 and _is_one_short_stall(leader, observations.values())
-    severity: Severity = "low" if is_isolated else "medium"
+    is_severe = max(lengths, default=0.0) >= SEVERE_SECONDS or (lost is not None and lost.is_severe)
+    severity: Severity = "high" if is_severe else "low" if is_isolated else "medium"
     finding = _findings.make("LOOP_BLOCKED", leader, evidence, severity=severity, remedy=remedy, first=command)
     return [finding] if evidence else []
 

@@ -30,7 +30,8 @@ def _state_of(job: JobTime) -> str:
 def job_periods(observation: Observation, earlier: t.Mapping[str, Period], now: float) -> dict[str, Period]:
     """Return since when each job has used no CPU time. A job without any runs on a kernel that does not count it."""
     states = [_state_of(job) for job in observation["job_times"] if job["cpu_ticks"]]
-    return {state: _activity.extended(earlier.get(state), now) for state in states}
+    # The same CPU time also proves that the job stood still between the checks, however far apart they are.
+    return {state: _activity.extended(earlier.get(state), now, reported_from=0.0) for state in states}
 
 
 def hung_jobs(name: str, observation: Observation, periods: t.Mapping[str, Period], limit: float) -> Finding | None:

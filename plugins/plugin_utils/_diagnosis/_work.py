@@ -5,15 +5,18 @@
 
 from __future__ import annotations
 
+import math
+import statistics
 import typing as t
 
+from ...module_utils._cluster.work_queue import ABANDONED_SECONDS, WorkQueue
 from ...module_utils._observation.schema import Observation, ProbeName
 from .._base import _text
 from .._base._host import Host
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
-from .._observation import _failure_detector
+from .._observation import _failure_detector, _status
 from .._observation._facts import Observations, has_no_job, is_upstream, process_age
 from .._plan._types import NatStatus
 from . import (
@@ -52,7 +55,7 @@ CLEANUP_SECONDS = 60.0
 # An empty queue and CPU jobs are no faults, unless GPUs stay idle for this multiple of `p2p_idle_limit`.
 LONG_IDLE_FACTOR = 6
 # Without these probes, it is unknown whether a node has ready GPUs that are idle.
-GPU_PROBES: frozenset[ProbeName] = frozenset(("gpus", "orchestrator", "torch"))
+GPU_PROBES: frozenset[ProbeName] = frozenset(("jobs", "gpus", "orchestrator", "torch"))
 
 
 def find(
@@ -67,38 +70,40 @@ def find(
     nodes = {name: observation for name, observation in connected.items() if is_upstream(observation)}
     if not nodes:
         return [], earlier
-    now = max(observation["time"] for observation in nodes.values())
-    # A halted cluster is idle on purpose.
-    is_halted = any(observation["halted"] for observation in nodes.values())
-    unused = [name for name, observation in nodes.items() if _has_unused_gpus(observation, cluster["hosts"][name])]
+    # The median ignores a node with a wrong clock.
+    now = statistics.median_low(observation["time"] for observation in nodes.values())
+    is_halted = is_cluster_halted(cluster, nodes, queue[0] if queue else None)
+    # A halted node is idle on purpose.
+    active = {name: observation for name, observation in nodes.items() if not (is_halted or observation["halted"])}
+    unused = [name for name, observation in active.items() if _has_unused_gpus(observation, cluster["hosts"][name])]
     idle = [name for name in unused if has_no_job(nodes[name])]
-    # These keep their periods, which end once the gap between two checks is too long.
-    with_jobs = {name: observation for name, observation in nodes.items() if "jobs" not in observation["errors"]}
-    with_gpus = {name for name, observation in with_jobs.items() if GPU_PROBES.isdisjoint(observation["errors"])}
-    unchecked = cluster["hosts"].keys() - with_gpus
+    # These keep their periods.
+    unchecked = cluster["hosts"].keys() - {name for name, seen in nodes.items() if _knows_gpu_use(seen, queue)}
     job_states = {name: states for name, states in earlier["job_states"].items() if name in cluster["hosts"]}
-    for name, observation in with_jobs.items():
-        job_states[name] = _stuck_jobs.job_periods(observation, job_states.get(name, {}), now)
+    for name, observation in nodes.items():
+        if "jobs" not in observation["errors"]:
+            periods = _stuck_jobs.job_periods(observation, job_states.get(name, {}), now)
+            job_states[name] = periods if name in active else {}
     leaders_list = _leaders_list(cluster, queue, earlier, now)
     waiting = _queue.waiting_periods(queue[1], earlier, nodes, now, leaders_list) if queue else earlier["waiting"]
     activity: Activity = {
-        "idle": _periods(idle, unchecked, earlier["idle"], now),
-        "unused": _periods(unused, unchecked, earlier["unused"], now),
+        **earlier,
+        "idle": _periods(idle, unchecked, earlier["idle"], now, idle_limit),
+        "unused": _periods(unused, unchecked, earlier["unused"], now, idle_limit),
         "job_states": {name: states for name, states in job_states.items() if states},
         "waiting": waiting,
+        "ran_at": _queue.last_runs(earlier, nodes, now),
         "leaders_list": leaders_list,
-        "leaders_delay": earlier["leaders_delay"],
         "leaderless": _leaderless_checks(cluster, nodes, earlier) if queue else earlier["leaderless"],
-        "check_times": earlier["check_times"],
     }
     if is_halted:
         return [], {**activity, "idle": {}, "unused": {}, "job_states": {}, "waiting": {}}
-    findings = []
+    findings, working = [], _queue.nodes_with_internal_work(queue) if queue else set()
     leaders_report = _leader_condition.report_of(queue[0], nodes) if queue else None
-    for name, observation in nodes.items():
+    for name, observation in active.items():
         period = activity["idle"].get(name) if name in idle else None
         idle_for = now - period["since"] if period else 0.0
-        finding = _unhealthy(name, observation, cluster["hosts"][name])
+        finding = _unhealthy(name, observation, cluster["hosts"][name], name in working)
         finding = finding or _dead_training(name, observation, cluster["hosts"][name])
         finding = finding or (_refused(name, cluster, activity["leaders_list"], nodes) if queue else None)
         finding = finding or (_not_dialled(name, observation, cluster, nat.get(name)) if queue else None)
@@ -116,7 +121,20 @@ def find(
         busy = _busy_without_work(name, observation, name in unused, activity, idle_limit)
         finding = finding or _most_severe(busy, obstacle)
         findings += [finding] if finding else []
-    return findings + (_queue.find(queue, activity["waiting"], cluster, nodes) if queue else []), activity
+    return findings + (_queue.find(queue, activity, cluster, nodes) if queue else []), activity
+
+
+def is_cluster_halted(cluster: Cluster, nodes: Observations, leader: str | None) -> bool:
+    """Return whether the leader or every worker is halted. RingRift's emergency halt only stops one machine."""
+    halted = {name for name, observation in nodes.items() if observation["halted"]}
+    workers = {name for name, observation in nodes.items() if _takes_work(observation, cluster["hosts"][name])}
+    return leader in halted or bool(halted and workers <= halted)
+
+
+def _knows_gpu_use(observation: Observation, queue: LeadersQueue | None) -> bool:
+    """Return whether the check can tell if the node's GPUs are idle. Only the queue shows a gauntlet."""
+    needs_queue = observation["gpus"] is not None and observation["gpus"]["only_orchestrator"]
+    return GPU_PROBES.isdisjoint(_status.failed_probes(observation)) and bool(queue or not needs_queue)
 
 
 def _takes_work(observation: Observation, host: Host) -> bool:
@@ -209,10 +227,10 @@ def _has_unused_gpus(observation: Observation, host: Host) -> bool:
 
 
 def _periods(
-    names: t.Iterable[str], unchecked: t.Container[str], earlier: t.Mapping[str, Period], now: float
+    names: t.Iterable[str], unchecked: t.Container[str], earlier: t.Mapping[str, Period], now: float, limit: float
 ) -> dict[str, Period]:
     kept = {name: period for name, period in earlier.items() if name in unchecked}
-    return {**kept, **{name: _activity.extended(earlier.get(name), now) for name in names}}
+    return {**kept, **{name: _activity.extended(earlier.get(name), now, limit or math.inf) for name in names}}
 
 
 def _busy_without_work(
@@ -246,7 +264,7 @@ def _leaders_list(cluster: Cluster, queue: LeadersQueue | None, activity: Activi
         and earlier["leader"] == queue[0]
         and abs(earlier["started_at"] - (now - uptime)) <= min(SAME_START, uptime / 2)
     ):
-        return earlier
+        return {**earlier, "disabled": _with_served_nodes(earlier["disabled"], cluster, queue[1], uptime)}
     disabled = {name: _disabled_work(host) for name, host in cluster["hosts"].items()}
     # A restart soon after the takeover has left the old items no time either.
     is_successor = earlier is not None and (earlier["leader"] != queue[0] or _queue.has_just_taken_over(earlier, now))
@@ -255,7 +273,20 @@ def _leaders_list(cluster: Cluster, queue: LeadersQueue | None, activity: Activi
     return {"leader": queue[0], "started_at": now - uptime, "took_over_at": took_over_at, "disabled": disabled}
 
 
-def _unhealthy(name: str, observation: Observation, host: Host) -> Finding | None:
+def _with_served_nodes(
+    disabled: t.Mapping[str, list[str]], cluster: Cluster, queue: WorkQueue, uptime: float
+) -> dict[str, list[str]]:
+    """Correct the list for nodes that the leader has given work. Its own hosts file may have had the change first."""
+    corrected = dict(disabled)
+    for work_type, items in queue["types"].items():
+        for name, age in items["running_on"].items():
+            if name in cluster["hosts"] and age < min(uptime, ABANDONED_SECONDS):
+                before = corrected.get(name, _disabled_work(cluster["hosts"][name]))
+                corrected[name] = [kind for kind in before if kind != work_type]
+    return corrected
+
+
+def _unhealthy(name: str, observation: Observation, host: Host, has_internal_work: bool) -> Finding | None:
     """Return a finding unless the node's own jobs explain its state. High load and memory use are normal then."""
     health = observation["health"]
     if not health or health["healthy"] is not False or not _takes_work(observation, host):
@@ -273,7 +304,7 @@ def _unhealthy(name: str, observation: Observation, host: Host) -> Finding | Non
             f"Free disk space until less than {DISK_PERCENT:.0f} % is used.",
         )
         command = ["du", "-xh", "-t", "1G", observation["orchestrator"]["path"] or "/"]
-    elif memory >= MEMORY_PERCENT and has_no_job(observation):
+    elif memory >= MEMORY_PERCENT and has_no_job(observation) and not has_internal_work:
         evidence = f"{memory:.0f} % of its memory is in use, although it runs no job"
         remedy = f"Stop what holds the memory, until less than {MEMORY_PERCENT:.0f} % is used."
         command = ["sh", "-c", "ps -eo rss,pid,comm --sort=-rss | head"]

@@ -463,7 +463,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "the printed command yourself during a stall.",
         first=node_command("uptime"),
         other_severity="RingRift's orchestrator gets low if overload explains the stalls or the only known one lasted "
-        "less than 5 s, and otherwise high if a recorded stall has lasted 60 s",
+        "less than 5 s, and otherwise high if a stall has lasted 60 s, or an unmanaged leader has lost that much and a "
+        "quarter of its time",
     ),
     "CONFIG_DRIFT": CatalogueEntry(
         "medium",
@@ -780,7 +781,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         other_severity="medium if the hosts file lists a GPU that the node does not have",
     ),
     "GPU_UNKNOWN": CatalogueEntry(
-        "medium",
+        "high",
         "Cannot determine whether the GPUs work",
         "Run nvidia-smi on the node.",
         "The GPUs are not counted as ready, and open alerts about them stay open.",
@@ -962,7 +963,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "recorded on a node with a keeper or watcher.",
         probes=("journal",),
         first=SHOW_LOG,
-        other_severity="medium after a second crash of the same kind within an hour, until the orchestrator stays up",
+        other_severity="medium after a second crash of the same kind within an hour, and high from the fifth crash in "
+        "a day, until the orchestrator stays up",
     ),
     "HANG_RECOVERED": CatalogueEntry(
         "low",

@@ -59,4 +59,6 @@ def failed_probes(observation: Observation) -> list[ProbeName]:
     failed = set(observation["errors"])
     if not responds(observation) or observation["status_error"]:
         failed.add("view")
+    if observation["gpus"] and observation["gpus"]["timed_out"]:
+        failed.add("gpus")
     return sorted(failed)

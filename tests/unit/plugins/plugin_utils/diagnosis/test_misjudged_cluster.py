@@ -61,7 +61,8 @@ def test_a_healthy_or_unreadable_status_has_no_finding(status):
 
 def test_a_halted_cluster_has_no_finding():
     cluster = WorkingCluster()
-    cluster[WORKER]["halted"] = True
+    for seen in cluster.all():
+        seen["halted"] = True
     assert not found(cluster, **{MAC: report({**DENIES_LEAD, "all_peers": {}})})
 
 

@@ -77,10 +77,15 @@ def test_only_a_job_that_stands_still_hangs(cluster, jobs_at, severities):
     assert last_check(cluster, jobs_at) == severities
 
 
-@pytest.mark.parametrize("arguments", [{"interval": 3 * HOUR}, {"settings": {"p2p_idle_limit": 0}}])
-def test_nothing_is_reported_after_long_gaps_or_without_a_limit(cluster, arguments):
+def test_nothing_is_reported_without_a_limit(cluster):
     cluster.run_jobs(1, gpu_mib=3)
-    assert not last_check(cluster, lambda _number: [job()], **arguments)
+    assert not last_check(cluster, lambda _number: [job()], settings={"p2p_idle_limit": 0})
+
+
+def test_after_long_gaps_only_unchanged_cpu_time_proves_anything(cluster):
+    cluster.run_jobs(1, gpu_mib=3)
+    assert not last_check(cluster, lambda number: [job(cpu_ticks=1 + number)], interval=3 * HOUR)
+    assert last_check(cluster, lambda _number: [job()], interval=3 * HOUR) == ["high"]
 
 
 def test_a_failed_probe_does_not_resolve_a_hung_job(cluster):

@@ -96,9 +96,18 @@ def test_an_empty_queue_only_alerts_after_hours(cluster):
 
 def test_a_cluster_that_is_idle_on_purpose_has_no_finding(cluster):
     assert not any(idle_checks(cluster, 4, settings={"p2p_idle_limit": 0}))
-    cluster[WORKER]["halted"] = True
+    for seen in cluster.all():
+        seen["halted"] = True
     cluster.add("training", "pending", 5 * HOUR)
     assert not any(idle_checks(cluster, 4))
+
+
+@pytest.mark.parametrize(("halted", "codes"), [(WORKER, ["WORK_STUCK"]), (VOTERS[0], ["NO_WORK", "WORK_STUCK"])])
+def test_a_halt_only_excuses_its_own_node(cluster, halted, codes):
+    cluster[halted]["halted"] = True
+    cluster.add("training", "pending", 5 * HOUR)
+    idle_checks(cluster, 3)
+    assert sorted(item["code"] for item in cluster.check()) == codes
 
 
 def test_checks_that_are_days_apart_say_nothing_about_the_time_between(cluster):
@@ -117,6 +126,7 @@ def test_an_unhealthy_node_is_reported_unless_its_own_jobs_are_the_reason(cluste
 
 
 def test_only_the_type_of_work_that_stands_still_is_reported_with_its_last_error(cluster):
+    cluster[WORKER]["jobs"] = {"export": 1}
     for work_type, age in (("training", 19 * HOUR), ("gauntlet", HOUR / 2)):
         cluster.add(work_type, "pending", HOUR)
         cluster.add(work_type, "completed", age)
@@ -129,12 +139,52 @@ def test_only_the_type_of_work_that_stands_still_is_reported_with_its_last_error
 
 
 def test_waiting_is_remembered_although_the_leader_replaces_its_items(cluster):
-    found = []
+    cluster[WORKER]["jobs"], found = {"export": 1}, []
     for _number in range(4):
         cluster.items = []
         cluster.add("training", "pending", 0)
         found.append([item["severity"] for item in cluster.check(HOUR)])
     assert found == [["medium"], ["medium"], ["high"], ["high"]]
+    cluster.items = []
+    cluster.add("training", "pending", 0)
+    assert [item["severity"] for item in cluster.check(60)] == ["high"]
+
+
+def test_a_long_training_is_progress_although_the_leader_lists_its_item_as_waiting(cluster):
+    cluster.add("training", "completed", 4 * HOUR)
+    cluster.add("training", "pending", HOUR)
+    assert not cluster.check()
+    cluster[WORKER]["jobs"] = {"export": 1}
+    found = [[item["severity"] for item in cluster.check(HOUR * 0.8)] for _number in range(4)]
+    assert found == [[], ["medium"], ["medium"], ["high"]]
+
+
+@pytest.mark.parametrize(("claimed", "is_refused"), [("training", False), ("selfplay", True)])
+def test_a_node_that_gets_the_work_is_not_refused(cluster, claimed, is_refused):
+    cluster.check()
+    cluster.report["history"]["activity"]["leaders_list"]["disabled"][WORKER] = ["training"]
+    cluster.items = [{"work_type": claimed, "status": "claimed", "claimed_at": cluster.now, "claimed_by": WORKER}]
+    assert len(cluster.check(60)) == is_refused
+    cluster.items = []
+    assert len(cluster.check(60)) == is_refused
+
+
+@pytest.mark.parametrize(("lost", "severity"), [(200, "medium"), (900, "high")])
+def test_an_unmanaged_leader_that_is_mostly_blocked_is_not_healthy(cluster, lost, severity):
+    for uptime, accounted in ((36000, 35500), (37200, 36700 - lost)):
+        loops = {"failing": [], "accounted_seconds": accounted}
+        cluster[WORKER]["self_reports"] = {MAC: self_report.summarize({"uptime_seconds": uptime}, {}, loops)}
+        cluster.check(1200)
+    findings = cluster.report["after"]["findings"]
+    assert [item["severity"] for item in findings if item["code"] == "LOOP_BLOCKED"] == [severity]
+
+
+@pytest.mark.parametrize(("seconds", "severity"), [(20.0, "medium"), (60.0, "high")])
+def test_an_unmanaged_leader_that_does_not_respond_for_a_minute_is_not_healthy(cluster, seconds, severity):
+    cluster.mac.update(answers=False, error="/status of 192.0.2.90:8770: timed out", window=seconds)
+    cluster.check(has_queue=False)
+    findings = cluster.report["after"]["findings"]
+    assert [item["severity"] for item in findings if item["code"] == "LOOP_BLOCKED"] == [severity]
 
 
 @pytest.mark.parametrize(
@@ -217,7 +267,7 @@ def test_tournaments_without_models_are_no_failure(cluster):
     ],
 )
 def test_a_gpu_on_which_pytorch_cannot_compute_is_not_ready(cluster, error, visible, code):
-    cluster[WORKER]["torch"] = {"import_error": error, "visible_devices": visible}
+    cluster[WORKER]["torch"] = {"import_error": error, "skipped": False, "visible_devices": visible}
     cluster.check()
     node = cluster.report["after"]["nodes"][WORKER]
     assert node["gpus"]["ready"] == (not code) and (not code or code in node["findings"])
