@@ -122,7 +122,10 @@ def _loop(observation: Observation, crashes: t.Sequence[Exit]) -> str | None:
         return f"crashed {len(in_window)} times in {_text.format_duration(observation['time'] - in_window[0]['time'])}"
     if service["state"] in ("BACKOFF", "FATAL"):
         return f"its state in supervisord is {service['state']}"
-    return f"restarted {service['restarts']} times" if (service["restarts"] or 0) >= LOOP_RESTARTS else None
+    restarts = service["restarts"] or 0
+    # The journal shows when the crashes were, whereas systemd counts them for months.
+    is_loop = restarts >= LOOP_RESTARTS and not _failure_detector.has_current_journal(observation)
+    return f"restarted {restarts} times" if is_loop else None
 
 
 def _crashes_frequently(observation: Observation, crashes: t.Sequence[Exit]) -> bool:

@@ -16,7 +16,7 @@ import typing as t
 from ...module_utils._cluster.probe import OVERLOADED_LOAD_PER_CORE
 from ...module_utils._cluster.view import ClusterState
 from ...module_utils._observation.schema import CandidateResult, Observation
-from ._facts import Observations, Views, orchestrator_processes, responds
+from ._facts import Observations, Views, orchestrator_processes, process_age, responds
 
 # How many nodes must report the same about another node or an address. A single node may itself be the faulty one.
 MIN_WITNESSES = 2
@@ -28,6 +28,8 @@ MIN_FAILED_PROBES = 2
 MIN_PROBE_SECONDS = 50.0
 # A disk with fewer free bytes is full. Low disk space alone does not keep a node from joining.
 MIN_FREE_BYTES = 1024 * 1024
+# The keeper records a start at most this many seconds before the orchestrator's own process begins.
+RECORDING_SECONDS = 30.0
 
 
 def is_down(observation: Observation) -> bool:
@@ -39,9 +41,20 @@ def is_down(observation: Observation) -> bool:
 def is_recovering_from_crash(observation: Observation) -> bool:
     """Return whether a process that has just started replaces one that crashed, and does not respond yet.
 
-    systemd resets its restart counter at each requested start, so a new process with a count follows a crash.
+    systemd resets its restart counter at each requested start, so a new process with a count follows a crash. It does
+    not reset it at a reload or when the keeper ends a hang, which only the keeper's journal shows.
     """
-    return bool(observation["service"]["restarts"]) and not responds(observation)
+    journal, has_crashed = observation["journal"], bool(observation["service"]["restarts"])
+    if has_crashed and has_current_journal(observation):
+        ended_at = max(filter(None, [journal["requested_at"], *journal["hangs"]]), default=None)
+        has_crashed = ended_at is None or any(crash["time"] > ended_at for crash in journal["exits"])
+    return has_crashed and not responds(observation)
+
+
+def has_current_journal(observation: Observation) -> bool:
+    """Return whether the keeper has recorded the start of the running orchestrator. On a full disk, it can't."""
+    age, starts = process_age(observation), observation["journal"]["starts"]
+    return age is not None and any(start >= observation["time"] - age - RECORDING_SECONDS for start in starts)
 
 
 def disconnected_nodes(state: ClusterState) -> set[str]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import history
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _crashes
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _failure_detector
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step, _screen
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_failover
 
@@ -190,3 +191,24 @@ def test_many_crashes_are_severe_even_if_they_are_too_slow_for_a_loop(cluster, a
     seen = crashing(cluster, test_failover.WORKER, ages, uptime=ages[-1] - 10.0)
     (finding,) = _crashes.find(test_failover.WORKER, seen)
     assert (finding["code"], finding["severity"]) == ("CRASH_RECOVERED", severity)
+
+
+@pytest.mark.parametrize(
+    ("journal", "codes"),
+    [
+        ({}, ["RESTART_LOOP"]),
+        ({"requested_at": -62, "starts": [-60]}, []),
+        ({"hangs": [-62], "starts": [-60]}, []),
+        ({"exits": [-70], "starts": [-60]}, ["CRASH_RECOVERED"]),
+        ({"requested_at": -9000, "starts": [-9900]}, ["RESTART_LOOP"]),
+    ],
+    ids=["no keeper", "reload", "hang", "one more crash", "no longer the keeper"],
+)
+def test_the_crashes_that_systemd_has_counted_over_months_are_no_loop(cluster, journal, codes):
+    seen = crashing(cluster, test_failover.WORKER, [-age for age in journal.get("exits", [DAY * -9])], uptime=60.0)
+    seen["service"]["restarts"], now = 5, seen["time"]
+    seen["journal"].update({key: [now + age for age in journal.get(key, ())] for key in ("starts", "hangs")})
+    seen["journal"]["requested_at"] = now + journal["requested_at"] if "requested_at" in journal else None
+    assert [finding["code"] for finding in _crashes.find(test_failover.WORKER, seen)] == codes
+    seen.update(view=None, health=None)
+    assert _failure_detector.is_recovering_from_crash(seen) is bool(codes)
