@@ -494,8 +494,10 @@ def last_error(lines: t.Sequence[str]) -> str | None:
     for line in reversed(lines[:-1] if lines and EXITED in lines[-1] else lines):
         if EXITED in line:
             break
-        if re.match(r"[\w.]*(Error|Exception)\b|Fatal Python error", line):
-            return line[:1000]
+        # The orchestrator's own watchdog exits without an exception.
+        error = re.search(r"^([\w.]*(Error|Exception)\b|Fatal Python error).*|\[Watchdog\] Event loop appears.*", line)
+        if error:
+            return error[0][:1000]
     return None
 
 

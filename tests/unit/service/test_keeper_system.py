@@ -850,3 +850,8 @@ def test_a_traceback_is_never_that_of_another_thread(tmp_path, threads, function
             assert [line.split()[-1] for line in keeper.abort(process.pid)[:1]] == functions
         finally:
             process.kill()
+
+
+def test_an_exit_by_the_orchestrators_own_watchdog_is_not_blamed_on_an_earlier_exception():
+    reason = "[Watchdog] Event loop appears blocked, triggering restart"
+    assert keeper.last_error(["ConnectionResetError: x", f"2026-01-25 03:00:00,1 - p2p - ERROR - {reason}"]) == reason
