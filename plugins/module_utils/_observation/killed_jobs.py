@@ -21,6 +21,8 @@ MAX_AGE = 86400
 MAX_REPORTED_LINES = 5
 # The cleaner that runs at each start logs the beginning of the command line. The other one only logs the PID.
 _KILL = re.compile(r"Killed orphan (?:PID|pid) (?P<pid>\d+)(?:: .*?(?P<command>\S*python.*))?")
+# Self-play is in this package too, and the logged command line may end before the module's name.
+_PACKAGE = re.compile(r"app[./]train(?:ing[./]|i?n?g?$)")
 
 
 def recent(node: ObservedNode) -> list[str]:
@@ -40,7 +42,7 @@ def _training_pids(node: ObservedNode) -> set[int]:
     """Return the processes that the orchestrator's log or the keeper's journal knows as trainings."""
     starts = "\n".join(orchestrator_log.search(node, START_MESSAGE.partition(" (")[0], 2 * MAX_AGE))
     logged = re.findall(rf"{re.escape(START_MESSAGE)}(\d+)", starts)
-    lost = [job for job in journal.lost_jobs(node) if job_processes.kind_of(["python", job["script"]]) != "selfplay"]
+    lost = [job for job in journal.lost_jobs(node) if job_processes.kind_of(["python", job["script"]]) == "training"]
     return {*map(int, logged), *(job["pid"] for job in lost)}
 
 
@@ -48,4 +50,5 @@ def _is_training(line: str, trainings: t.Container[int]) -> bool:
     kill = _KILL.search(line)
     if kill is None:
         return False
-    return int(kill["pid"]) in trainings or job_processes.kind_of((kill["command"] or "").split()) == "training"
+    command = _PACKAGE.sub("", kill["command"] or "")
+    return int(kill["pid"]) in trainings or job_processes.kind_of(command.split()) == "training"

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import re
 import time
 import typing as t
@@ -57,6 +58,15 @@ def _file_logs(node: ObservedNode) -> list[list[str]]:
     others = [mechanism.log_file for mechanism in node.startup.mechanisms]
     paths = _existing(node, [*open_files(node), *others, *(f"{node.path}/{name}" for name in USUAL_LOGS)])
     return [node.files.tail(path, LOG_BYTES, LOG_BYTES) for path in paths]
+
+
+def adopt_time_zone(node: ObservedNode) -> None:
+    """Make `time_of` use the orchestrator's time zone. It logs local times, and may have a `TZ` that SSH lacks."""
+    zone = node.environment.get("TZ")
+    if node.environment and zone != os.environ.get("TZ"):
+        os.environ.pop("TZ", None)
+        os.environ.update({} if zone is None else {"TZ": zone})
+        time.tzset()
 
 
 def time_of(line: str) -> float | None:

@@ -15,7 +15,19 @@ from .._node import firewall, maintenance, procfs, secrets
 from .._node.files import Files
 from .._release.installed import INTERPRETER_TIMEOUT, REMOTE_TIMEOUT
 from .._service.service_status import unknown_service
-from . import gpus, host, journal, network, process, protection, software, startup_probes, storage, torch_test
+from . import (
+    gpus,
+    host,
+    journal,
+    network,
+    orchestrator_log,
+    process,
+    protection,
+    software,
+    startup_probes,
+    storage,
+    torch_test,
+)
 from .observed_node import PROBE_TIMEOUT, ObservedNode, Probe
 from .schema import Observation, ProbeName
 
@@ -94,6 +106,7 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
     node.observation = _initial_observation(node)
     node.run_with_timeout("daemons", lambda: process.read_daemons(node), None)
     node.run_with_timeout("processes", lambda: process.read_processes(node), None)
+    orchestrator_log.adopt_time_zone(node)
     gpus.start_probe(node)
     # The address of the orchestrator depends on its command line.
     network.start_probes(node)

@@ -289,10 +289,23 @@ def _ignored_start(node: ObservedNode, paths: t.Sequence[str]) -> str | None:
     if len(own_paths) == len(paths) or start is None or not saved or "/etc/ringrift/" in start.value:
         return None
     edited_at, saved_at = (node.files.describe(path)["modified"] or 0.0 for path in (start.location, COMMAND_FILE))
-    literal_words = [word for word in start.value.lstrip("-@+!:").split() if re.fullmatch(r"[\w./:,=-]+", word)]
-    # The collection's own options are not part of the saved command.
-    known = saved + (node.files.text("/etc/ringrift/start") or "")
-    return start.location if edited_at > saved_at and any(word not in known for word in literal_words) else None
+    added = node.files.text("/etc/ringrift/start") or ""
+    return start.location if edited_at > saved_at and _differs(start.value, saved, added) else None
+
+
+def _differs(exec_start: str, saved: str, added: str) -> bool:
+    """Return whether a word was added or changed, or an option removed. `added` has the collection's own options."""
+
+    def has_word(text: str, word: str) -> bool:
+        return re.search(rf"{re.escape(word)}(?![\w.-])", text) is not None
+
+    words = (word.rstrip("'\"") for word in exec_start.lstrip("-@+!:").split())
+    if any(re.fullmatch(r"[\w./:,=-]+", word) and not has_word(saved + added, word) for word in words):
+        return True
+    # A variable or a wrapper may supply options that the unit does not show.
+    shows_all = "p2p_orchestrator" in exec_start and "$" not in exec_start
+    options = re.findall(r"(?<= )--[\w-]+", saved.rpartition("p2p_orchestrator")[2])
+    return shows_all and not all(has_word(exec_start, option) for option in options)
 
 
 def _supervisord_process(node: ObservedNode, program: ConfiguredProgram | None) -> services.ProcessInfo | None:

@@ -24,7 +24,7 @@ HALT_FILES = ("data/coordination/EMERGENCY_HALT", "/tmp/ringrift_coordination/EM
 def disk(node: ObservedNode) -> Disk:
     """Return the usage of the fullest file system. A folder that can't be read is recorded as the probe's error."""
     path = node.path or node.files.expand(str(node.parameters.get("path") or "/"))
-    while path not in ("", "/") and not node.files.exists(path):
+    while path not in ("", "/") and _is_absent(node.files.real(path)):
         path = path.rpartition("/")[0]
     usages, failures = [], []
     for folder in (path or "/", *(f"{path}/{name}" for name in DATA_FOLDERS)):
@@ -40,13 +40,26 @@ def disk(node: ObservedNode) -> Disk:
     return {**fullest, "read_only": read_only}
 
 
+def _is_absent(real_path: str) -> bool:
+    """Return whether a folder does not exist or is hidden. One on a failed mount, or a link to nothing, does exist."""
+    try:
+        os.lstat(real_path)
+    except OSError as error:
+        return isinstance(error, (FileNotFoundError, NotADirectoryError, PermissionError))
+    return False
+
+
 def _usage(node: ObservedNode, path: str) -> Disk | None:
     """Return the usage of a folder's file system. As in `df`, `used_percent` excludes the space reserved for root."""
     real_path = node.files.real(path)
     try:
         os.stat(real_path)
-    except (FileNotFoundError, NotADirectoryError, PermissionError):
+    except PermissionError:
         return None
+    except (FileNotFoundError, NotADirectoryError):
+        if _is_absent(real_path):
+            return None
+        raise OSError(f"it links to {os.readlink(real_path)}, which does not exist") from None
     total, used, free = shutil.disk_usage(real_path)
     statistics = os.statvfs(real_path)
     return {

@@ -176,8 +176,8 @@ def _broken_venv(node: str, folder: str, is_running: bool) -> Finding:
         node,
         evidence,
         summary="The orchestrator's virtual environment must be rebuilt",
-        remedy="Move the folder aside, create it again with `python3 -m venv`, and install the packages that the "
-        "command lists.",
+        remedy="List its packages with the command. Then move the folder aside, create it again with "
+        "`python3 -m venv`, and install them.",
         first=_findings.command_on_node(["find", f"{folder}/lib", "-maxdepth", "3", "-name", "*.dist-info"]),
     )
 

@@ -17,6 +17,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Fi
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import (
     journal,
     killed_jobs,
+    orchestrator_log,
     startup_probes,
     storage,
 )
@@ -55,6 +56,42 @@ def test_a_folder_that_cannot_be_read_is_named_and_the_others_are_measured(node,
     assert node.errors["disk"].startswith("/r/data: no result" if hangs else "/r/data: OSError")
 
 
+@pytest.mark.parametrize("link", ["/r/data", "/r/installation"])
+def test_a_link_to_storage_that_is_not_mounted_is_a_failed_probe(node, link):
+    os.symlink("share/data", node.files.real(link))
+    node.path = "/r" if link == "/r/data" else link
+    storage.disk(node)
+    assert node.errors["disk"].startswith(f"{link}: OSError: it links to share/data")
+
+
+def test_a_failed_mount_of_the_installation_is_not_taken_for_a_missing_folder(node, monkeypatch):
+    def failing(real):
+        def stat(path, **options):
+            if str(path).startswith(node.files.real("/r")):
+                raise OSError(116, "Stale file handle")
+            return real(path, **options)
+
+        return stat
+
+    for name in ("stat", "lstat"):
+        monkeypatch.setattr(os, name, failing(getattr(os, name)))
+    storage.disk(node)
+    assert node.errors["disk"].startswith("/r: OSError")
+
+
+@pytest.mark.parametrize(("own", "zone", "hours"), [(None, "PST8", 8), ("PST8", "UTC", 0)])
+def test_the_log_is_read_in_the_time_zone_of_the_orchestrator(node, own, zone, hours):
+    try:
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("TZ", own or "UTC")
+            time.tzset()
+            node.environment = {"TZ": zone}
+            orchestrator_log.adopt_time_zone(node)
+            assert orchestrator_log.time_of("1970-01-02 00:00:00,123 - p2p") == (24 + hours) * 3600
+    finally:
+        time.tzset()
+
+
 def test_a_read_only_data_folder_is_reported(node):
     data = node.files.real("/r/data")
     os.mkdir(data)
@@ -77,12 +114,17 @@ def test_a_read_only_data_folder_is_reported(node):
         ("Killed orphan pid 4 (selfplay, running 15.2m)", False),
         ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python scripts/train_nnue.py --db data/selfplay", True),
         ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python scripts/run_gpu_selfplay.py --for training", False),
+        ("Killed orphan pid 5 (selfplay, running 15.2m)", False),
+        ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python -m app.trainin", False),
+        ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python -m app.training.self", False),
+        ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python -m app.training.train --b", True),
     ],
 )
 def test_only_a_killed_training_counts(node, line, is_reported):
     write(node, "/r/logs/p2p.log", f"Started NNUE training subprocess (PID 2) for job x\n{line}\n")
     lost = [
-        {"time": time.time(), "pid": pid, "script": script} for pid, script in ((3, "train.py"), (4, "selfplay.py"))
+        {"time": time.time(), "pid": pid, "script": script}
+        for pid, script in ((3, "train.py"), (4, "selfplay.py"), (5, "run_gauntlet.py"))
     ]
     write(node, f"/r/{journal.FILE}", json.dumps({"format": 1, "lost_jobs": lost}))
     assert killed_jobs.recent(node) == [line] * is_reported
@@ -154,3 +196,19 @@ def test_the_reasons_for_refused_claims_are_read_after_a_long_wait_and_never_res
     with answering(leader) as address:
         assert work_queue.read(address, {"timestamp": 1.7e9 + 4000}, 5.0).queue["refusals"] == {"policy": 7}
     assert [path for path in paths if not path.startswith("/work/history")] == ["/dispatch/stats"]
+
+
+@pytest.mark.parametrize(
+    ("exec_start", "differs"),
+    [
+        ("python p2p_orchestrator.py --advertise-host 100.64.0.12 --kill-duplicates", False),
+        ("python p2p_orchestrator.py --advertise-host 100.64.0.1 --kill-duplicates", True),
+        ("python p2p_orchestrator.py --advertise-host 100.64.0.12", True),
+        ("python p2p_orchestrator.py --advertise-host 100.64.0.12 $OPTIONS", False),
+        ("sh -c 'exec python p2p_orchestrator.py --advertise-host 100.64.0.12 --kill-duplicates'", False),
+        ("sh -c 'exec python p2p_orchestrator.py --advertise-host 100.64.0.12 --kill-duplicates --debug'", True),
+    ],
+)
+def test_changed_added_and_removed_words_of_exec_start_count(exec_start, differs):
+    saved = "sh -c 'exec python p2p_orchestrator.py --advertise-host 100.64.0.12 --kill-duplicates \"$@\"'"
+    assert startup_probes._differs(exec_start, saved, "--peers a") is differs
