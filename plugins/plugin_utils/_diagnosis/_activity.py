@@ -7,10 +7,14 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._cluster.self_report import FailingLoop
+from ...module_utils._observation.schema import LoggedError
 from .._observation import _validation
 
 # If two checks are further apart than this many seconds, the first one says nothing about the time between them.
 MAX_GAP = 2 * 3600.0
+# Two measurements of a process's start may differ by this many seconds, because of clocks and the check's length.
+SAME_START = 300.0
 
 
 class Period(t.TypedDict):
@@ -38,6 +42,14 @@ class LeadersDelay(t.TypedDict):
     lost_seconds: float
 
 
+class ProcessErrors(t.TypedDict):
+    """The errors that last for as long as an orchestrator's process, or until its loops work again."""
+
+    started_at: float
+    given_up: t.Annotated[list[LoggedError], "the log entries about parts that it no longer runs"]
+    loops: t.Annotated[list[FailingLoop], "the loops that were failing when it last reported them"]
+
+
 class Activity(t.TypedDict):
     """What stands still, and since when."""
 
@@ -47,6 +59,7 @@ class Activity(t.TypedDict):
     waiting: t.Annotated[dict[str, Period], "the types of work that wait while none of it runs"]
     ran_at: t.Annotated[dict[str, float], "when a check last saw a process of each type of work on any node"]
     import_errors: t.Annotated[dict[str, str], "for each node, why PyTorch could not be imported when last tried"]
+    process_errors: dict[str, ProcessErrors]
     leaders_list: LeadersList | None
     leaders_delay: LeadersDelay | None
     leaderless: t.Annotated[dict[str, list[bool]], "for the latest checks of a node, whether it named no leader"]
@@ -62,6 +75,7 @@ def empty() -> Activity:
         "waiting": {},
         "ran_at": {},
         "import_errors": {},
+        "process_errors": {},
         "leaders_list": None,
         "leaders_delay": None,
         "leaderless": {},
@@ -80,6 +94,11 @@ def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:
     if not first_check:
         return earlier
     return {**earlier, "leaders_list": first_check["leaders_list"], "check_times": first_check["check_times"]}
+
+
+def is_same_process(started_at: float, now: float, uptime: float) -> bool:
+    """Return whether a process with this uptime is the one whose start an earlier check has measured."""
+    return abs(started_at - (now - uptime)) <= min(SAME_START, uptime / 2)
 
 
 def extended(period: Period | None, now: float, reported_from: float) -> Period:

@@ -31,6 +31,7 @@ from . import (
     _gone_machines,
     _gpu_use,
     _gpus,
+    _lasting_errors,
     _leader,
     _leader_condition,
     _leader_revision,
@@ -123,11 +124,8 @@ class _Diagnosis:
     def result(self) -> Diagnosis:
         scope = None if self.context.scope is None else set(self.context.scope)
         queue = _queue.leaders_queue(self.state["leader"], self.observed)
-        import_errors = (self.context.activity or _activity.empty())["import_errors"]
-        self.observed = _gpu_use.completed(self.observed, queue, import_errors)
-        self.active = {name: self.observed[name] for name in self.active}
-        standstill, activity = self._standstill(queue)
-        activity["import_errors"] = _gpu_use.import_errors(self.observed, import_errors, self.cluster["hosts"])
+        earlier = self._complete_observations(queue)
+        standstill, activity = self._standstill(queue, earlier)
         findings = _failed_probes.without_blind_repairs(self._all_findings(), self.observed, self.voters)
         findings = _repairs.without_futile_repairs(findings + standstill)
         deferred = _repairs.deferred_nodes(findings, self.state, self.observed, self.targets)
@@ -176,11 +174,22 @@ class _Diagnosis:
             "has_queue": queue is not None,
         }
 
-    def _standstill(self, queue: _queue.LeadersQueue | None) -> tuple[list[Finding], _activity.Activity]:
+    def _complete_observations(self, queue: _queue.LeadersQueue | None) -> _activity.Activity:
+        """Add what only the queue or earlier checks know. Return the earlier activity, with this check's errors."""
+        earlier, hosts = self.context.activity or _activity.empty(), self.cluster["hosts"]
+        observed = _gpu_use.completed(self.observed, queue, earlier["import_errors"])
+        leader = self.state["leader"] or self.cluster["preferred_leader"]
+        self.observed, process_errors = _lasting_errors.updated(observed, leader, earlier["process_errors"], hosts)
+        self.active = {name: self.observed[name] for name in self.active}
+        import_errors = _gpu_use.import_errors(self.observed, earlier["import_errors"], hosts)
+        return {**earlier, "import_errors": import_errors, "process_errors": process_errors}
+
+    def _standstill(
+        self, queue: _queue.LeadersQueue | None, earlier: _activity.Activity
+    ) -> tuple[list[Finding], _activity.Activity]:
         """Return the findings about work and the leader's condition, and the activity for the next check."""
         cluster, observed, settings = self.cluster, self.observed, self.settings
         connected = {name: item for name, item in self.active.items() if self.state["nodes"][name]["connected"]}
-        earlier = self.context.activity or _activity.empty()
         findings, activity = _work.find(
             cluster, connected, queue, earlier, settings["p2p_idle_limit"], self.plan["nat"]
         )

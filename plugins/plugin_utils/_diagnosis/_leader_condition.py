@@ -22,7 +22,11 @@ LOW_MEMORY = "The leader is running out of memory"
 def report_of(leader: str | None, observations: Observations) -> SelfReport | None:
     """Return what the leader has reported about itself. Of several reports, one with its loops is preferred."""
     reports = [report for item in observations.values() if (report := item["self_reports"].get(leader or ""))]
-    return max(reports, key=lambda report: report["loops"] is not None, default=None)
+    return max(reports, key=_completeness, default=None)
+
+
+def _completeness(report: SelfReport) -> tuple[bool, bool]:
+    return report["loops"] is not None, bool(report["loops"] and report["loops"]["accounted_seconds"])
 
 
 def find(leader: str | None, cluster: Cluster, report: SelfReport | None, settings: Settings) -> list[Finding]:

@@ -144,6 +144,11 @@ def related_entry(observation: Observation, topic: str) -> list[str]:
     return [f"logged {most_frequent['count']} times: {most_frequent['message']}"] if most_frequent else []
 
 
+def is_final(logged: LoggedError) -> bool:
+    """Return whether an entry says that the orchestrator runs without one of its parts until it restarts."""
+    return bool(_GIVEN_UP.search(logged["message"]))
+
+
 def _is_current(logged: LoggedError, now: float) -> bool:
     seconds = logged["last"] - logged["first"]
     if seconds < MIN_SECONDS:
@@ -163,7 +168,7 @@ def _logged_errors(observation: Observation) -> list[_Error]:
         what = logged["message"] if is_quoted or not exception else f"{logged['message']} ({exception})"
         text = f"{logged['logger']} {logged['message']} {exception} {logged['place'] or ''}"
         where = f", in {logged['place']}" if logged["place"] else ""
-        if _GIVEN_UP.search(logged["message"]):
+        if is_final(logged):
             ago = _text.format_duration(max(0.0, observation["time"] - logged["last"]))
             errors.append(_Error(text, f"{ago} ago{where}: {what}"))
         elif _recurs(logged, text, observation["time"]):

@@ -34,6 +34,8 @@ MIN_COUNT, LONG_SECONDS = 3, 15.0
 SHORT_SECONDS = 5.0
 # After this many seconds without a heartbeat, RingRift's peers suspect a node.
 SEVERE_SECONDS = 60.0
+# Stalls that add up to this many seconds in an hour are severe too, even if overload explains them.
+SEVERE_TOTAL_SECONDS = 600.0
 # The keeper notes a stall up to this many seconds after the orchestrator has logged it.
 SAME_STALL_SECONDS = 6.0
 # A check keeps a node busy for at most this many seconds. A node reports its stalls for an hour.
@@ -76,16 +78,20 @@ def find(node: str, observation: Observation, settings: Settings, check_times: t
     current = _during_check(node, [observation] * has_settled, settings)
     is_overloaded = (observation["resources"]["load_per_core"] or 0.0) > OVERLOADED_LOAD_PER_CORE
     blocked = [stall for stall in stalls if not (is_overloaded if stall["overloaded"] is None else stall["overloaded"])]
+    is_mostly_stalled = sum(stall["seconds"] for stall in stalls) >= SEVERE_TOTAL_SECONDS
     if _are_notable(blocked) or (current and not is_overloaded):
-        is_severe = any(stall["seconds"] >= SEVERE_SECONDS for stall in blocked)
+        is_severe = is_mostly_stalled or any(stall["seconds"] >= SEVERE_SECONDS for stall in blocked)
         evidence = [*current * (not is_overloaded), *_describe(blocked, observation["time"])]
         is_isolated = not blocked and _is_one_short_stall(node, [observation])
         severity: Severity = "high" if is_severe else "low" if is_isolated else "medium"
         return [_findings.make("LOOP_BLOCKED", node, evidence, severity=severity, first=profile_command(observation))]
     if _are_notable(stalls):
         evidence = _describe(stalls, observation["time"])
+        severity = "high" if is_mostly_stalled else "low"
         return [
-            _findings.make("LOOP_BLOCKED", node, evidence, severity="low", summary=OVERLOADED, remedy=OVERLOADED_REMEDY)
+            _findings.make(
+                "LOOP_BLOCKED", node, evidence, severity=severity, summary=OVERLOADED, remedy=OVERLOADED_REMEDY
+            )
         ]
     return _busy_loop(node, observation)
 

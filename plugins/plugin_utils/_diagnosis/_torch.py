@@ -73,7 +73,9 @@ def _failed_test(node: str, observation: Observation) -> Finding | None:
         )
     visible = test["visible_devices"] if test else None
     # CUDA ignores the list from its first invalid entry on.
-    if visible is None or re.match(r"\s*(\d|GPU-|MIG-)", visible):
+    first = re.match(r"\s*(?:(\d{1,4})|GPU-|MIG-)", visible or "")
+    count = len(observation["gpus"]["found"]) if observation["gpus"] else 0
+    if visible is None or (first and int(first[1] or 0) < count):
         return None
     return _findings.make(
         "GPU_UNUSABLE",

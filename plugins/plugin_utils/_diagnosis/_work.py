@@ -37,8 +37,6 @@ from ._queue import LeadersQueue
 DISK_PERCENT, MEMORY_PERCENT = 70.0, 75.0
 # It reads the same figures as the check, so its memory use is wrong if it is this many percentage points higher.
 WRONG_MEMORY_POINTS = 30.0
-# Two measurements of the leader's start may differ by this many seconds, because of clocks and the check's length.
-SAME_START = 300.0
 UNHEALTHY = "The node tells the leader that it is unhealthy, so the leader sends it no jobs"
 REFUSED = "The leader refuses the node's requests for work until the leader restarts"
 NOTHING_WAITS = "A ready GPU has no job, and no work is waiting"
@@ -259,11 +257,7 @@ def _leaders_list(cluster: Cluster, queue: LeadersQueue | None, activity: Activi
     uptime = queue[1]["leader_uptime"] if queue else None
     if queue is None or uptime is None:
         return earlier
-    if (
-        earlier
-        and earlier["leader"] == queue[0]
-        and abs(earlier["started_at"] - (now - uptime)) <= min(SAME_START, uptime / 2)
-    ):
+    if earlier and earlier["leader"] == queue[0] and _activity.is_same_process(earlier["started_at"], now, uptime):
         return {**earlier, "disabled": _with_served_nodes(earlier["disabled"], cluster, queue[1], uptime)}
     disabled = {name: _disabled_work(host) for name, host in cluster["hosts"].items()}
     # A restart soon after the takeover has left the old items no time either.

@@ -464,7 +464,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         first=node_command("uptime"),
         other_severity="RingRift's orchestrator gets low if overload explains the stalls or the only known one lasted "
         "less than 5 s, and otherwise high if a stall has lasted 60 s, or an unmanaged leader has lost that much and a "
-        "quarter of its time",
+        "quarter of its time; stalls that add up to ten minutes in an hour are always high",
     ),
     "CONFIG_DRIFT": CatalogueEntry(
         "medium",

@@ -39,8 +39,21 @@ def found(cluster, code="LOOP_BLOCKED"):
         ([(age, 1.1, None) for age in range(30, 900, 30)], None, ""),
         ([(1950, 30, None), (3000, 30, False)], None, ""),
         ([(-3, 30, None)], None, ""),
+        ([(age, 55, False) for age in range(60, 1800, 150)], "high", "12 stalls"),
+        ([(age, 170, True) for age in range(60, 1800, 400)], "high", "5 stalls"),
     ],
-    ids=["often", "long", "overloaded", "seen twice", "rare", "normal", "at and before its start", "during the check"],
+    ids=[
+        "often",
+        "long",
+        "overloaded",
+        "seen twice",
+        "rare",
+        "normal",
+        "at and before its start",
+        "during the check",
+        "ten minutes",
+        "ten minutes of overload",
+    ],
 )
 def test_stalls_of_the_last_hour(cluster, stalls, severity, evidence):
     now = cluster[WORKER]["time"]
@@ -50,7 +63,8 @@ def test_stalls_of_the_last_hour(cluster, stalls, severity, evidence):
     findings = found(cluster)
     assert [finding["severity"] for finding in findings] == [severity] * bool(severity)
     assert all(evidence in finding["evidence"][0] for finding in findings)
-    assert all(("py-spy record" in str(finding.get("first"))) is (severity != "low") for finding in findings)
+    is_overloaded = all(overloaded for _age, _seconds, overloaded in stalls)
+    assert all(("py-spy record" in str(finding.get("first"))) is not is_overloaded for finding in findings)
 
 
 @pytest.mark.parametrize(("name", "load", "reported"), [(WORKER, 0.5, True), (WORKER, 9.0, False), (MAC, 0.5, True)])

@@ -264,6 +264,8 @@ def test_tournaments_without_models_are_no_failure(cluster):
         (None, "", "GPU_UNUSABLE"),
         (None, "-1", "GPU_UNUSABLE"),
         (None, "0", None),
+        (None, "1", "GPU_UNUSABLE"),
+        (None, "GPU-5ebe", None),
     ],
 )
 def test_a_gpu_on_which_pytorch_cannot_compute_is_not_ready(cluster, error, visible, code):
