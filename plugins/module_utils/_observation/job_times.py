@@ -42,6 +42,7 @@ def of_jobs(node: ObservedNode, jobs: t.Iterable[job_processes.Job]) -> list[Job
             {
                 "pid": job.pid,
                 "start_ticks": job.start_ticks,
+                "started_at": procfs.ticks_to_epoch_seconds(job.start_ticks),
                 "kind": job.kind,
                 "cpu_ticks": ticks,
                 "command_digest": _command_digest(node, job.pid),

@@ -454,6 +454,7 @@ class JobTime(t.TypedDict):
 
     pid: int
     start_ticks: int
+    started_at: float
     kind: str
     cpu_ticks: int
     # Within one check, this is equal for jobs with the same command line, folder, rank and GPUs, or None if unknown.

@@ -297,7 +297,7 @@ def _differs(exec_start: str, saved: str, added: str) -> bool:
     """Return whether a word was added or changed, or an option removed. `added` has the collection's own options."""
 
     def has_word(text: str, word: str) -> bool:
-        return re.search(rf"{re.escape(word)}(?![\w.-])", text) is not None
+        return re.search(rf"(?<![\w,]){re.escape(word)}(?![\w.,-])", text) is not None
 
     words = (word.rstrip("'\"") for word in exec_start.lstrip("-@+!:").split())
     if any(re.fullmatch(r"[\w./:,=-]+", word) and not has_word(saved + added, word) for word in words):

@@ -57,7 +57,7 @@ class Activity(t.TypedDict):
     unused: t.Annotated[dict[str, Period], "the nodes whose GPUs no process uses, whether or not jobs run"]
     job_states: t.Annotated[dict[str, dict[str, Period]], "for each node, its jobs by PID, start and CPU time"]
     waiting: t.Annotated[dict[str, Period], "the types of work that wait while none of it runs"]
-    ran_at: t.Annotated[dict[str, float], "when a check last saw a process of each type of work on any node"]
+    trained_at: t.Annotated[float | None, "when a check last saw a training that may have come from the queue"]
     import_errors: t.Annotated[dict[str, str], "for each node, why PyTorch could not be imported when last tried"]
     process_errors: dict[str, ProcessErrors]
     leaders_list: LeadersList | None
@@ -73,7 +73,7 @@ def empty() -> Activity:
         "unused": {},
         "job_states": {},
         "waiting": {},
-        "ran_at": {},
+        "trained_at": None,
         "import_errors": {},
         "process_errors": {},
         "leaders_list": None,
@@ -90,10 +90,20 @@ def parse(stored: object) -> Activity:
 
 
 def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:
-    """Return the activity for a run's final check. Its first check has seen the hosts file before any correction."""
+    """Return the activity for a run's final check. It keeps what only the first check may have seen.
+
+    That includes the hosts file before any correction.
+    """
     if not first_check:
         return earlier
-    return {**earlier, "leaders_list": first_check["leaders_list"], "check_times": first_check["check_times"]}
+    return {
+        **earlier,
+        "trained_at": first_check["trained_at"],
+        "import_errors": first_check["import_errors"],
+        "process_errors": first_check["process_errors"],
+        "leaders_list": first_check["leaders_list"],
+        "check_times": first_check["check_times"],
+    }
 
 
 def is_same_process(started_at: float, now: float, uptime: float) -> bool:
@@ -104,10 +114,10 @@ def is_same_process(started_at: float, now: float, uptime: float) -> bool:
 def extended(period: Period | None, now: float, reported_from: float) -> Period:
     """Return a period that ends now.
 
-    It continues an earlier one if the checks are close enough, or if that one had lasted `reported_from` seconds. A gap
-    between two checks does not resolve a problem.
+    It continues an earlier one if the checks are close enough. After a longer gap, one that had lasted `reported_from`
+    seconds keeps its length, because a gap neither resolves a problem nor makes it worse.
     """
-    if period is None or now - period["seen"] < -MAX_GAP:
-        return {"since": now, "seen": now}
-    continues = now - period["seen"] <= MAX_GAP or period["seen"] - period["since"] >= reported_from
-    return {"since": period["since"] if continues else now, "seen": now}
+    if period and abs(now - period["seen"]) <= MAX_GAP:
+        return {"since": period["since"], "seen": now}
+    length = period["seen"] - period["since"] if period else 0.0
+    return {"since": now - length if length >= reported_from else now, "seen": now}

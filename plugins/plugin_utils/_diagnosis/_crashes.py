@@ -129,11 +129,12 @@ def _loop(observation: Observation, crashes: t.Sequence[Exit]) -> str | None:
 
 
 def _crashes_frequently(observation: Observation, crashes: t.Sequence[Exit]) -> bool:
-    """Return whether there were many crashes, and the process has not outlived their usual interval yet."""
+    """Return whether there were many crashes, and the next one is not long overdue."""
     times = [crash["time"] for crash in crashes[-FREQUENT_CRASHES:]]
     if len(times) < FREQUENT_CRASHES:
         return False
-    return not _is_over(observation, statistics.median(later - earlier for earlier, later in zip(times, times[1:])))
+    interval = statistics.median(later - earlier for earlier, later in zip(times, times[1:]))
+    return observation["time"] - times[-1] < max(LOOP_SECONDS, 2 * interval)
 
 
 def _has_same_crash_again(observation: Observation, crashes: t.Sequence[Exit]) -> bool:

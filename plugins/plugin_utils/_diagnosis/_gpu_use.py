@@ -17,7 +17,7 @@ def completed(
     observations: Observations, queue: LeadersQueue | None, import_errors: t.Mapping[str, str]
 ) -> dict[str, Observation]:
     """Return the observations for the diagnosis. `import_errors` is the result of `import_errors` at the last check."""
-    working = _queue.nodes_with_internal_work(queue) if queue else observations
+    working = _queue.nodes_with_internal_work(queue, observations) if queue else observations
     return {
         name: _with_import_error(seen if name in working else _without_leftover_memory(seen), import_errors.get(name))
         for name, seen in observations.items()
@@ -35,7 +35,8 @@ def _without_leftover_memory(observation: Observation) -> Observation:
 def _with_import_error(observation: Observation, error: str | None) -> Observation:
     """Keep the result of the last import of PyTorch, if this one was skipped and no GPU in use disproves it."""
     test, gpus = observation["torch"], observation["gpus"]
-    if not (error and test and test["skipped"] and gpus and all(map(_gpus.is_unused, gpus["found"]))):
+    has_no_gpu_job = gpus is not None and (gpus["only_orchestrator"] or all(map(_gpus.is_unused, gpus["found"])))
+    if not (error and test and test["skipped"] and has_no_gpu_job):
         return observation
     return {**observation, "torch": {**test, "import_error": error}}
 

@@ -43,9 +43,9 @@ def _of_process(name: str, observations: Observations, earlier: ProcessErrors | 
     if not (earlier and is_same_process(earlier["started_at"], witness["time"], report["uptime_seconds"])):
         earlier = ProcessErrors(started_at=started_at, given_up=[], loops=[])
     logged = observations[name]["journal"]["errors"] if name in observations else []
-    given_up = {
-        error["message"]: error for error in (*earlier["given_up"], *logged) if _recurring_errors.is_final(error)
-    }
+    # After a quick restart, only the time of an entry shows that it belongs to the previous process.
+    remembered = [error for error in earlier["given_up"] if error["last"] >= started_at]
+    given_up = {error["message"]: error for error in filter(_recurring_errors.is_final, [*remembered, *logged])}
     loops = report["loops"]["failing"] if report["loops"] else earlier["loops"]
     # Loops that have not started yet are no fault at first.
     has_started = report["uptime_seconds"] >= _recurring_errors.STARTUP_SECONDS

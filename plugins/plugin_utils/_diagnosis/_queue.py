@@ -14,7 +14,7 @@ from .._base._host import Host
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
-from .._observation._facts import Observations, has_no_job
+from .._observation._facts import Observations, has_no_job, process_age
 from .._plan import _reachability
 from . import _activity, _machine
 from ._activity import Activity, LeadersList, Period
@@ -85,37 +85,49 @@ def has_just_taken_over(leader: LeadersList | None, now: float) -> bool:
     return took_over_at is not None and now - took_over_at < LONG_WAIT_SECONDS
 
 
-def nodes_with_internal_work(queue: LeadersQueue) -> set[str]:
-    """Return the nodes that hold an item which runs inside the orchestrator's own process, such as a gauntlet."""
+def nodes_with_internal_work(queue: LeadersQueue, nodes: Observations) -> set[str]:
+    """Return the nodes whose running orchestrator holds an item that runs in its own process, such as a gauntlet."""
     holders = (items["running_on"] for work_type, items in queue[1]["types"].items() if work_type not in RUN_AS_PROCESS)
-    return {name for ages in holders for name, age in ages.items() if age < ABANDONED_SECONDS}
+    return {
+        name
+        for ages in holders
+        for name, age in ages.items()
+        if name in nodes and age < min(ABANDONED_SECONDS, process_age(nodes[name]) or 0.0)
+    }
 
 
-def last_runs(earlier: Activity, nodes: Observations, now: float) -> dict[str, float]:
-    """Return when each type of work last had a process. After an hour, the leader lists a running item as waiting."""
-    running = [kind for kind in RUN_AS_PROCESS if any(node["jobs"].get(kind) for node in nodes.values())]
-    return {**earlier["ran_at"], **dict.fromkeys(running, now)}
+def last_training(earlier: Activity, nodes: Observations, now: float) -> float | None:
+    """Return when a check last saw a training. After an hour, the leader lists the item of a running one as waiting.
+
+    An older process than ABANDONED_SECONDS is not from the queue, and may only have `train` in its command line.
+    """
+    for node in nodes.values():
+        ages = (node["time"] - job["started_at"] for job in node["job_times"] if job["kind"] == "training")
+        if any(age < ABANDONED_SECONDS for age in ages):
+            return now
+    # A time in the future was measured with a wrong clock.
+    return earlier["trained_at"] if (earlier["trained_at"] or 0.0) < now else None
 
 
 def waiting_periods(
     queue: WorkQueue, earlier: Activity, nodes: Observations, now: float, leader: LeadersList | None
 ) -> dict[str, Period]:
     """Return since when items of each type have been waiting, while none has run or completed."""
-    ran_at, periods = last_runs(earlier, nodes, now), {}
+    trained_at, periods = last_training(earlier, nodes, now), {}
     for work_type, items in queue["types"].items():
         is_running = items["running"] and not _only_runs_in_queue(work_type, items, nodes)
-        if items["waiting"] and not is_running and ran_at.get(work_type) != now:
+        progress = _last_progress(work_type, items, trained_at, now)
+        if items["waiting"] and not is_running and progress != now:
             since = _activity.extended(earlier["waiting"].get(work_type), now, DELAYED_SECONDS)["since"]
             if not has_just_taken_over(leader, now):
                 since = min(since, now - max(items["oldest_waiting_age"] or 0.0, items["abandoned_age"] or 0.0))
-            progress = _last_progress(items, ran_at.get(work_type), now)
             periods[work_type] = Period(since=max(since, progress or since), seen=now)
     return periods
 
 
-def _last_progress(items: WorkType, ran_at: float | None, now: float) -> float | None:
+def _last_progress(work_type: str, items: WorkType, trained_at: float | None, now: float) -> float | None:
     completed_at = None if items["last_completed_age"] is None else now - items["last_completed_age"]
-    return max(filter(None, (completed_at, ran_at)), default=None)
+    return max(filter(None, (completed_at, trained_at if work_type == "training" else None)), default=None)
 
 
 def _seconds_without_progress(work_type: str, items: WorkType, activity: Activity) -> float:
@@ -123,7 +135,7 @@ def _seconds_without_progress(work_type: str, items: WorkType, activity: Activit
     period = activity["waiting"][work_type]
     now, progress = period["seen"], None
     if items["last_completed_age"] is not None and not has_just_taken_over(activity["leaders_list"], now):
-        progress = _last_progress(items, activity["ran_at"].get(work_type), now)
+        progress = _last_progress(work_type, items, activity["trained_at"], now)
     return now - (progress or period["since"])
 
 

@@ -42,6 +42,8 @@ SAME_STALL_SECONDS = 6.0
 CHECK_SECONDS, REPORTED_SECONDS = 30.0, 3600.0
 # The background loops of a healthy orchestrator start within this many seconds, and then lose about 3 % of their time.
 LOOPS_START_SECONDS = 20.0
+# Unreachable peers can delay that start by this many seconds, which is not severe.
+SLOW_START_SECONDS = 300.0
 MIN_LOST_SECONDS, MIN_LOST_SHARE, SEVERE_LOST_SHARE = 30.0, 0.1, 0.25
 # An event loop that has used this share of a core since its start, at least this many seconds ago, is saturated.
 BUSY_SHARE, BUSY_SECONDS = 0.6, 120.0
@@ -135,16 +137,17 @@ def between_checks(delay: LeadersDelay | None, earlier: LeadersDelay | None) -> 
     if delay is None:
         return None
     lost, period, since = delay["lost_seconds"] - LOOPS_START_SECONDS, delay["uptime"], "it started"
+    excused = SLOW_START_SECONDS
     if earlier and earlier["leader"] == delay["leader"] and earlier["uptime"] < delay["uptime"]:
         is_same_process = abs(earlier["started_at"] - delay["started_at"]) <= earlier["uptime"] / 2
         if is_same_process:
             lost, period = delay["lost_seconds"] - earlier["lost_seconds"], delay["uptime"] - earlier["uptime"]
-            since = "the last check"
+            since, excused = "the last check", 0.0
     if lost < max(MIN_LOST_SECONDS, MIN_LOST_SHARE * period):
         return None
     lost_text, period_text = _text.format_duration(lost), _text.format_duration(period)
     evidence = f"its background loops stood still for at least {lost_text} of the {period_text} since {since}"
-    return LostTime(evidence, lost >= max(SEVERE_SECONDS, SEVERE_LOST_SHARE * period))
+    return LostTime(evidence, lost - excused >= max(SEVERE_SECONDS, SEVERE_LOST_SHARE * period))
 
 
 def find_on_leader(

@@ -13,7 +13,7 @@ from .._base import _text
 from .._findings import _findings
 from .._findings._catalogue import Severity
 from .._findings._findings import Finding
-from . import _activity, _machine, _recurring_errors, _stalls
+from . import _machine, _recurring_errors, _stalls
 from ._activity import Period
 
 HUNG = "A job hangs"
@@ -31,7 +31,10 @@ def job_periods(observation: Observation, earlier: t.Mapping[str, Period], now: 
     """Return since when each job has used no CPU time. A job without any runs on a kernel that does not count it."""
     states = [_state_of(job) for job in observation["job_times"] if job["cpu_ticks"]]
     # The same CPU time also proves that the job stood still between the checks, however far apart they are.
-    return {state: _activity.extended(earlier.get(state), now, reported_from=0.0) for state in states}
+    return {
+        state: Period(since=min(now, earlier[state]["since"]) if state in earlier else now, seen=now)
+        for state in states
+    }
 
 
 def hung_jobs(name: str, observation: Observation, periods: t.Mapping[str, Period], limit: float) -> Finding | None:

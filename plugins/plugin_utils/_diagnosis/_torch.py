@@ -74,7 +74,7 @@ def _failed_test(node: str, observation: Observation) -> Finding | None:
     visible = test["visible_devices"] if test else None
     # CUDA ignores the list from its first invalid entry on.
     first = re.match(r"\s*(?:(\d{1,4})|GPU-|MIG-)", visible or "")
-    count = len(observation["gpus"]["found"]) if observation["gpus"] else 0
+    count = len(observation["gpus"]["found"]) + observation["gpus"]["lost"] if observation["gpus"] else 0
     if visible is None or (first and int(first[1] or 0) < count):
         return None
     return _findings.make(

@@ -90,13 +90,13 @@ def find(
         "unused": _periods(unused, unchecked, earlier["unused"], now, idle_limit),
         "job_states": {name: states for name, states in job_states.items() if states},
         "waiting": waiting,
-        "ran_at": _queue.last_runs(earlier, nodes, now),
+        "trained_at": _queue.last_training(earlier, nodes, now),
         "leaders_list": leaders_list,
         "leaderless": _leaderless_checks(cluster, nodes, earlier) if queue else earlier["leaderless"],
     }
     if is_halted:
         return [], {**activity, "idle": {}, "unused": {}, "job_states": {}, "waiting": {}}
-    findings, working = [], _queue.nodes_with_internal_work(queue) if queue else set()
+    findings, working = [], _queue.nodes_with_internal_work(queue, nodes) if queue else set()
     leaders_report = _leader_condition.report_of(queue[0], nodes) if queue else None
     for name, observation in active.items():
         period = activity["idle"].get(name) if name in idle else None

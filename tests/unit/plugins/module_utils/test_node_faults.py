@@ -204,6 +204,7 @@ def test_the_reasons_for_refused_claims_are_read_after_a_long_wait_and_never_res
         ("python p2p_orchestrator.py --advertise-host 100.64.0.12 --kill-duplicates", False),
         ("python p2p_orchestrator.py --advertise-host 100.64.0.1 --kill-duplicates", True),
         ("python p2p_orchestrator.py --advertise-host 100.64.0.12", True),
+        ("python p2p_orchestrator.py --advertise-host 0.64.0.12 --kill-duplicates", True),
         ("python p2p_orchestrator.py --advertise-host 100.64.0.12 $OPTIONS", False),
         ("sh -c 'exec python p2p_orchestrator.py --advertise-host 100.64.0.12 --kill-duplicates'", False),
         ("sh -c 'exec python p2p_orchestrator.py --advertise-host 100.64.0.12 --kill-duplicates --debug'", True),

@@ -212,3 +212,8 @@ def test_the_crashes_that_systemd_has_counted_over_months_are_no_loop(cluster, j
     assert [finding["code"] for finding in _crashes.find(test_failover.WORKER, seen)] == codes
     seen.update(view=None, health=None)
     assert _failure_detector.is_recovering_from_crash(seen) is bool(codes)
+
+
+def test_an_old_series_of_crashes_is_not_severe_again_after_a_reboot(cluster):
+    seen = crashing(cluster, test_failover.WORKER, [72400, 72300, 72200, 72100, 72000], uptime=60.0)
+    assert [finding["severity"] for finding in _crashes.find(test_failover.WORKER, seen)] == ["low"]

@@ -65,7 +65,9 @@ def test_a_gauntlet_explains_high_memory_use(cluster):
     cluster[WORKER]["health"].update(healthy=False, disk_percent=20, memory_percent=80)
     assert cluster.check()
     claim_gauntlet(cluster)
-    assert not cluster.check()
+    assert not cluster.check(900)
+    cluster[WORKER]["running"]["started_at"] = cluster[WORKER]["processes"][0]["started_at"] = cluster.now - 600
+    assert cluster.check()
 
 
 @pytest.mark.parametrize(
@@ -99,6 +101,15 @@ def test_a_failed_import_stays_until_a_test_or_a_used_gpu_disproves_it(cluster, 
     for _number in range(2):
         cluster.check(60)
         assert ("TORCH_INCOMPATIBLE" in cluster.report["after"]["nodes"][WORKER]["findings"]) is stays
+
+
+def test_memory_of_the_orchestrator_disproves_no_failed_import(cluster):
+    cluster.run_jobs(1, gpu_mib=550)
+    cluster[WORKER]["gpus"]["only_orchestrator"] = True
+    for error in ("ImportError: x", None):
+        cluster[WORKER]["torch"] = {"import_error": error, "skipped": not error, "visible_devices": None}
+        cluster.check(60, has_queue=False)
+        assert "TORCH_INCOMPATIBLE" in cluster.report["after"]["nodes"][WORKER]["findings"]
 
 
 def test_a_driver_that_hangs_is_not_healthy_and_resolves_nothing(cluster):

@@ -52,3 +52,13 @@ def test_a_task_that_was_given_up_stays_reported_until_the_orchestrator_restarts
         (remembered,) = evidence(cluster, WORKER, uptime)
         assert "job_management" in remembered
     assert not evidence(cluster, WORKER, 200)
+
+
+def test_a_quick_restart_also_ends_it():
+    cluster = WorkingCluster()
+    stamp = time.strftime("%F %T", time.localtime(cluster.now + 200))
+    line = f"{stamp},123 - p2p - ERROR - Task 'job_management' exceeded max restarts (5), giving up"
+    cluster[WORKER]["journal"]["errors"] = logged_errors.summarize([[line]], 0.0)
+    assert evidence(cluster, WORKER, 200)
+    cluster[WORKER].update(time=cluster.now + 900, journal={**cluster[WORKER]["journal"], "errors": []})
+    assert not evidence(cluster, WORKER, 1160)

@@ -32,7 +32,8 @@ def cluster():
 
 
 def job(pid=7, cpu_ticks=500, start_ticks=1, kind="training", digest=None):
-    return {"pid": pid, "start_ticks": start_ticks, "kind": kind, "cpu_ticks": cpu_ticks, "command_digest": digest}
+    started = {"start_ticks": start_ticks, "started_at": 0.0}
+    return {"pid": pid, **started, "kind": kind, "cpu_ticks": cpu_ticks, "command_digest": digest}
 
 
 def last_check(cluster, jobs_at, interval=HOUR / 2, **arguments):

@@ -14,6 +14,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema i
     CandidateResult,
     Gpu,
     Gpus,
+    JobTime,
     LoggedError,
 )
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity, _queue, _work
@@ -54,6 +55,9 @@ class WorkingCluster(Cluster):
     def run_jobs(self, count, gpu_mib):
         self[WORKER]["jobs"] = {"training": count}
         self[WORKER]["gpus"]["found"][0]["used_mib"] = gpu_mib
+
+    def start_job(self, kind, age):
+        self[WORKER]["job_times"] = [{**empty_record(JobTime), "kind": kind, "started_at": self.now - age}]
 
     def add(self, work_type, status, age, error=""):
         key = "created_at" if status in ("pending", "running") else "completed_at"
@@ -126,7 +130,6 @@ def test_an_unhealthy_node_is_reported_unless_its_own_jobs_are_the_reason(cluste
 
 
 def test_only_the_type_of_work_that_stands_still_is_reported_with_its_last_error(cluster):
-    cluster[WORKER]["jobs"] = {"export": 1}
     for work_type, age in (("training", 19 * HOUR), ("gauntlet", HOUR / 2)):
         cluster.add(work_type, "pending", HOUR)
         cluster.add(work_type, "completed", age)
@@ -139,7 +142,7 @@ def test_only_the_type_of_work_that_stands_still_is_reported_with_its_last_error
 
 
 def test_waiting_is_remembered_although_the_leader_replaces_its_items(cluster):
-    cluster[WORKER]["jobs"], found = {"export": 1}, []
+    found = []
     for _number in range(4):
         cluster.items = []
         cluster.add("training", "pending", 0)
@@ -153,10 +156,48 @@ def test_waiting_is_remembered_although_the_leader_replaces_its_items(cluster):
 def test_a_long_training_is_progress_although_the_leader_lists_its_item_as_waiting(cluster):
     cluster.add("training", "completed", 4 * HOUR)
     cluster.add("training", "pending", HOUR)
+    cluster.start_job("training", 3 * HOUR)
     assert not cluster.check()
-    cluster[WORKER]["jobs"] = {"export": 1}
+    cluster[WORKER]["job_times"] = []
     found = [[item["severity"] for item in cluster.check(HOUR * 0.8)] for _number in range(4)]
     assert found == [[], ["medium"], ["medium"], ["high"]]
+
+
+@pytest.mark.parametrize(("kind", "age"), [("training", 13 * HOUR), ("selfplay", HOUR)])
+def test_a_job_that_cannot_be_from_the_queue_does_not_excuse_its_type(cluster, kind, age):
+    cluster.add(kind, "pending", 5 * HOUR)
+    cluster.start_job(kind, age)
+    assert [item["severity"] for item in cluster.check()] == ["high"]
+
+
+def test_a_training_that_was_seen_with_a_wrong_clock_is_forgotten(cluster):
+    cluster.add("training", "pending", 5 * HOUR)
+    cluster.check()
+    cluster.report["history"]["activity"]["trained_at"] = cluster.now + 700 * HOUR
+    assert [item["severity"] for item in cluster.check(60)] == ["high"]
+
+
+def test_a_gap_between_checks_makes_no_finding_worse(cluster):
+    cluster.add("training", "pending", 1.1 * HOUR)
+    assert [item["severity"] for item in cluster.check()] == ["medium"]
+    cluster.items = [{"work_type": "training", "status": "pending", "created_at": cluster.now + 168 * HOUR - 10}]
+    assert not cluster.check(168 * HOUR)
+    cluster.items = []
+    assert idle_checks(cluster, 3)[-1] == [item["severity"] for item in cluster.check(72 * HOUR)] == ["low"]
+
+
+def test_the_final_check_of_a_run_keeps_what_only_the_first_one_has_seen():
+    first = {**_activity.empty(), "trained_at": 5.0, "import_errors": {WORKER: "x"}, "process_errors": {WORKER: {}}}
+    assert _activity.for_same_run(_activity.empty(), first) == first
+
+
+@pytest.mark.parametrize(("uptime", "accounted", "severity"), [(400, 250, "medium"), (4000, 1000, "high")])
+def test_a_slow_start_of_an_unmanaged_leader_is_not_severe(cluster, uptime, accounted, severity):
+    loops = {"failing": [], "accounted_seconds": accounted}
+    cluster[WORKER]["self_reports"] = {MAC: self_report.summarize({"uptime_seconds": uptime}, {}, loops)}
+    cluster.check()
+    findings = cluster.report["after"]["findings"]
+    assert [item["severity"] for item in findings if item["code"] == "LOOP_BLOCKED"] == [severity]
 
 
 @pytest.mark.parametrize(("claimed", "is_refused"), [("training", False), ("selfplay", True)])
