@@ -546,6 +546,8 @@ releases:
   1.5.0:
     changes:
       bugfixes:
+      - A GPU counts as idle if only the orchestrator holds memory on it, and the
+        leader lists no gauntlet for the node.
       - A Mac among the voters no longer blocks ``recover``, or a change of voters
         for which the other voters form a quorum.
       - A Mac that the nodes can't query is reported as ``LEADER_UNMANAGED`` if it
@@ -559,6 +561,8 @@ releases:
         Mac, and is not managed. Set its ``provider`` if it is not a Mac.
       - A hung voter is reported and repaired even if an unmanaged leader has already
         marked it as silent when the check begins.
+      - A plan no longer shows a restart for a node on which it only clears the forced-leader
+        flag. The plan of a recovery lists the leader last, as the run restarts it.
       - A recovery fails and names the machine if a lost voter comes back during the
         run. Its plan no longer says that it cannot restore quorum.
       - A rotation that a pause or an outdated plan stops leaves the secrets file
@@ -576,6 +580,8 @@ releases:
         place.
       - A support bundle masks the domain name in an ``ssh_host`` that also has a
         user or a port.
+      - After an update or a setting has failed and was rolled back, the result no
+        longer says that ``stabilize`` fixes the remaining ``CONFIG_DRIFT``.
       - Alerts - a message to Discord only counts as delivered once Discord has saved
         it.
       - Alerts and the filters work on a controller with Python 3.10.
@@ -645,6 +651,8 @@ releases:
         and a skipped node is not counted as rolled back. A rollback whose limit covers
         only a part of a run keeps the hosts file, and one that may not restart a
         node reports that.
+      - Rolling back a second ``protect`` no longer restarts an orchestrator that
+        has run since before the first.
       - Seed probes that only time out on a connected node no longer cause a high
         ``SEEDS_UNREACHABLE``.
       - Settings - your own variables are no longer rejected because they resemble
@@ -666,8 +674,14 @@ releases:
         and in the orchestrator's ``PYTHONPATH`` count as installed.
       - With ``orchestrator_firewall``, healthy nodes that run RingRift's orchestrator
         allow a new member at once.
+      - With ``p2p_protect``, the plan and ``UNPROTECTED`` say why a node with other
+        work can't be protected.
+      - '``GPU_UNKNOWN`` has the severity high if ``nvidia-smi`` hangs, because a
+        cluster with a failed probe is not healthy.'
       - '``QUORUM_AT_RISK`` names the voters to bring back if they were removed from
         the hosts file while the nodes still count them.'
+      - '``RESTART_LOOP`` is no longer reported after a reload because of crashes
+        that systemd has counted long before.'
       - '``VOTERS_DIFFER`` prints the command that restarts a node whose files are
         already correct, instead of a ``stabilize`` that does nothing.'
       - '``cluster_health`` limits the time and the memory for a node''s response.'

@@ -77,6 +77,13 @@ bugfixes:
   - A Mac among the voters no longer blocks ``recover``, or a change of voters for which the other voters form a quorum.
   - "``recover`` accepts a cluster of two voters, and lost voters of RingRift's orchestrator whose entries were deleted from the hosts file."
   - "``QUORUM_AT_RISK`` names the voters to bring back if they were removed from the hosts file while the nodes still count them."
+  - "``RESTART_LOOP`` is no longer reported after a reload because of crashes that systemd has counted long before."
+  - "``GPU_UNKNOWN`` has the severity high if ``nvidia-smi`` hangs, because a cluster with a failed probe is not healthy."
+  - A GPU counts as idle if only the orchestrator holds memory on it, and the leader lists no gauntlet for the node.
+  - Rolling back a second ``protect`` no longer restarts an orchestrator that has run since before the first.
+  - A plan no longer shows a restart for a node on which it only clears the forced-leader flag. The plan of a recovery lists the leader last, as the run restarts it.
+  - After an update or a setting has failed and was rolled back, the result no longer says that ``stabilize`` fixes the remaining ``CONFIG_DRIFT``.
+  - With ``p2p_protect``, the plan and ``UNPROTECTED`` say why a node with other work can't be protected.
   - "``VOTERS_DIFFER`` prints the command that restarts a node whose files are already correct, instead of a ``stabilize`` that does nothing."
   - A run refuses ``p2p_gone`` before it edits the hosts file if too few of RingRift's voters would remain for their restarts.
   - Edited seed lists don't count as local changes for a deployment from ``git`` or ``local``.

@@ -9,6 +9,7 @@ import shlex
 
 from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._cluster.work_queue import ABANDONED_SECONDS, LONG_WAIT_SECONDS, WorkQueue, WorkType
+from ...module_utils._observation.schema import Observation
 from .._base import _text
 from .._base._host import Host
 from .._findings import _catalogue, _findings
@@ -16,7 +17,7 @@ from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation._facts import Observations, has_no_job, process_age
 from .._plan import _reachability
-from . import _activity, _machine
+from . import _activity, _machine, _stuck_jobs
 from ._activity import Activity, LeadersList, Period
 
 # Work is stuck if none has run or completed for this many seconds, and an item has waited for long. It is a minor
@@ -47,13 +48,13 @@ LOST_TRAINING = "The leader waits for a training on this node, but no job runs t
 LeadersQueue = tuple[str, WorkQueue]
 
 
-def find(queue: LeadersQueue, activity: Activity, cluster: Cluster, nodes: Observations) -> list[Finding]:
+def find(queue: LeadersQueue, activity: Activity, now: float, cluster: Cluster, nodes: Observations) -> list[Finding]:
     """Return the findings about each type of work. `activity` includes this check."""
     leader, items = queue
     show_failures = _failures_command(cluster["hosts"].get(leader))
     findings = []
     for work_type in items["types"]:
-        findings += _stuck(work_type, items, activity, show_failures)
+        findings += _stuck(work_type, items, activity, now, show_failures)
     return findings + _lost_trainings(items, nodes)
 
 
@@ -99,12 +100,15 @@ def nodes_with_internal_work(queue: LeadersQueue, nodes: Observations) -> set[st
 def last_training(earlier: Activity, nodes: Observations, now: float) -> float | None:
     """Return when a check last saw a training. After an hour, the leader lists the item of a running one as waiting.
 
-    An older process than ABANDONED_SECONDS is not from the queue, and may only have `train` in its command line.
+    Other programs have `train` in their command line too, such as a short match or a monitor that runs for days. A job
+    that has used no CPU time since the last check makes no progress.
     """
-    for node in nodes.values():
-        ages = (node["time"] - job["started_at"] for job in node["job_times"] if job["kind"] == "training")
-        if any(age < ABANDONED_SECONDS for age in ages):
-            return now
+    for name, node in nodes.items():
+        for job in node["job_times"]:
+            has_usual_age = LONG_WAIT_SECONDS <= node["time"] - job["started_at"] < ABANDONED_SECONDS
+            stands_still = _stuck_jobs.state_of(job) in earlier["job_states"].get(name, {})
+            if job["kind"] == "training" and has_usual_age and not stands_still:
+                return now
     # A time in the future was measured with a wrong clock.
     return earlier["trained_at"] if (earlier["trained_at"] or 0.0) < now else None
 
@@ -140,13 +144,19 @@ def _seconds_without_progress(work_type: str, items: WorkType, activity: Activit
 
 
 def _only_runs_in_queue(work_type: str, items: WorkType, nodes: Observations) -> bool:
-    """Return whether nothing has completed for long, and no node that holds an item of this type runs a job."""
-    holders, completed_age = items["running_on"], items["last_completed_age"] or 0.0
-    if work_type not in RUN_AS_PROCESS or not holders or completed_age < DELAYED_SECONDS:
+    """Return whether nothing has completed for long, and no node that holds an item of this type runs such a job."""
+    holders, completed_age = items["running_on"], items["last_completed_age"]
+    has_completed = completed_age is not None and completed_age < DELAYED_SECONDS
+    if work_type not in RUN_AS_PROCESS or not holders or has_completed:
         return False
     # The process of a single item may not have started yet.
     have_had_time = items["running"] > len(holders) or min(holders.values()) >= LOST_TRAINING_SECONDS
-    return have_had_time and all(name in nodes and has_no_job(nodes[name]) for name in holders)
+    return have_had_time and all(name in nodes and _runs_none(work_type, nodes[name]) for name in holders)
+
+
+def _runs_none(work_type: str, node: Observation) -> bool:
+    """Return whether a node is known to run no job of a type, nor one that may be preparing it."""
+    return has_no_job({**node, "jobs": {**node["jobs"], "selfplay": 0}} if work_type == "training" else node)
 
 
 def _failures_command(leader: Host | None) -> str | None:
@@ -183,7 +193,7 @@ def _main_refusal(queue: WorkQueue) -> list[str]:
     return [f"the leader has refused an item to a node {count} times, because {REFUSALS[reason]}"] if count else []
 
 
-def _stuck(work_type: str, queue: WorkQueue, activity: Activity, command: str | None) -> list[Finding]:
+def _stuck(work_type: str, queue: WorkQueue, activity: Activity, now: float, command: str | None) -> list[Finding]:
     items, period = queue["types"][work_type], activity["waiting"].get(work_type)
     error = [f"last error of {work_type}: {items['last_error']}"] if items["last_error"] else []
     seconds = _seconds_without_progress(work_type, items, activity) if period else 0.0
@@ -204,12 +214,16 @@ def _stuck(work_type: str, queue: WorkQueue, activity: Activity, command: str | 
             error.insert(0, f"{items['abandoned']} more started at least {age} ago, and never ended")
         if items["running"]:
             holders = _text.join_names(sorted(items["running_on"]), 3)
-            error.insert(0, f"{items['running']} more are assigned to {holders}, where no job runs")
+            error.insert(0, f"{items['running']} more are assigned to {holders}, where no such job runs")
         lines = [evidence, *error, *_main_refusal(queue)]
         return [_findings.make("WORK_STUCK", None, lines, severity=None if is_stuck else "medium", first=command)]
     if keeps_failing:
         evidence = f"the last {items['failed']} {work_type} items have failed"
-        return [_findings.make("WORK_STUCK", None, [evidence, *error], summary=KEEPS_FAILING, first=command)]
+        # A node only reports the end of a short training, so the successes may be missing from the queue.
+        others_run = work_type == "training" and now - (activity["trained_at"] or 0.0) < DELAYED_SECONDS
+        severity: _catalogue.Severity = "medium" if others_run else "high"
+        lines = [evidence, *error]
+        return [_findings.make("WORK_STUCK", None, lines, severity=severity, summary=KEEPS_FAILING, first=command)]
     if has_failures and items["failed_attempts"] >= MIN_FAILED_ATTEMPTS:
         lines = [f"{items['failed_attempts']} attempts at {work_type} items have failed", *error]
         return [_findings.make("WORK_STUCK", None, lines, severity="medium", summary=KEEPS_FAILING, first=command)]

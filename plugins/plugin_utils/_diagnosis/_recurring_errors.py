@@ -77,7 +77,7 @@ _EXPECTED = re.compile(
     r"|Cannot connect to host|Connect call failed|Server disconnected|Connection reset|Cannot write to closing"
 )
 # A job that has exited with an error is only logged as a warning. Negative codes are kills, which are routine.
-_FAILED_JOB = re.compile(r"job \S+ failed \(exit code [1-9]")
+_FAILED_JOB = re.compile(r"job \S+ failed( \(exit code [1-9]|: .*(Traceback|Error))")
 # The orchestrator logs these once, and then runs without that part until it restarts.
 _GIVEN_UP = re.compile(
     r"LoopManager: loop registration failed|task 'loop_\w+' failed|Task '.*' exceeded max restarts"

@@ -22,14 +22,14 @@ REPEATED = "The node runs the same training several times at once"
 SHOWN_JOBS = 3
 
 
-def _state_of(job: JobTime) -> str:
+def state_of(job: JobTime) -> str:
     """Return a key that stays the same for as long as the job uses no CPU time."""
     return f"{job['pid']}:{job['start_ticks']}:{job['cpu_ticks']}"
 
 
 def job_periods(observation: Observation, earlier: t.Mapping[str, Period], now: float) -> dict[str, Period]:
     """Return since when each job has used no CPU time. A job without any runs on a kernel that does not count it."""
-    states = [_state_of(job) for job in observation["job_times"] if job["cpu_ticks"]]
+    states = [state_of(job) for job in observation["job_times"] if job["cpu_ticks"]]
     # The same CPU time also proves that the job stood still between the checks, however far apart they are.
     return {
         state: Period(since=min(now, earlier[state]["since"]) if state in earlier else now, seen=now)
@@ -40,12 +40,12 @@ def job_periods(observation: Observation, earlier: t.Mapping[str, Period], now: 
 def hung_jobs(name: str, observation: Observation, periods: t.Mapping[str, Period], limit: float) -> Finding | None:
     """Return a finding if jobs have stood still for `limit` seconds. It is minor while another job makes progress."""
     lengths = {state: period["seen"] - period["since"] for state, period in periods.items()}
-    hung = [job for job in observation["job_times"] if 0 < limit <= lengths.get(_state_of(job), 0.0)]
+    hung = [job for job in observation["job_times"] if 0 < limit <= lengths.get(state_of(job), 0.0)]
     if not hung:
         return None
     evidence = [
         f"its {job['kind']} job with PID {job['pid']} has used no CPU time for "
-        f"{_text.format_duration(lengths[_state_of(job)])}"
+        f"{_text.format_duration(lengths[state_of(job)])}"
         for job in hung[:SHOWN_JOBS]
     ]
     evidence += [f"and {len(hung) - SHOWN_JOBS} more"] * (len(hung) > SHOWN_JOBS)

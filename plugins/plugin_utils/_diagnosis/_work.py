@@ -119,7 +119,7 @@ def find(
         busy = _busy_without_work(name, observation, name in unused, activity, idle_limit)
         finding = finding or _most_severe(busy, obstacle)
         findings += [finding] if finding else []
-    return findings + (_queue.find(queue, activity, cluster, nodes) if queue else []), activity
+    return findings + (_queue.find(queue, activity, now, cluster, nodes) if queue else []), activity
 
 
 def is_cluster_halted(cluster: Cluster, nodes: Observations, leader: str | None) -> bool:

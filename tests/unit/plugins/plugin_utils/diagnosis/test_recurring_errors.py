@@ -221,3 +221,10 @@ def test_events_that_an_orchestrator_could_not_subscribe_to(cluster, name, has_s
     cluster[WORKER]["self_reports"] = {name: self_report.summarize({"uptime_seconds": 500}, status, None)}
     named = [(finding["node"], "to manager_events when" in finding["evidence"][0]) for finding in found(cluster)]
     assert named == [(name, True)] * (has_subscribed is False)
+
+
+@pytest.mark.parametrize(
+    ("output", "count"), [("Traceback (most recent call last):", 1), ("", 0)], ids=["crash", "kill"]
+)
+def test_self_play_from_the_queue_that_keeps_crashing(cluster, output, count):
+    assert len(with_log(cluster, lines(cluster, "WARNING", f"Selfplay job j{{}} failed: {output}", OFTEN))) == count

@@ -163,11 +163,37 @@ def test_a_long_training_is_progress_although_the_leader_lists_its_item_as_waiti
     assert found == [[], ["medium"], ["medium"], ["high"]]
 
 
-@pytest.mark.parametrize(("kind", "age"), [("training", 13 * HOUR), ("selfplay", HOUR)])
+@pytest.mark.parametrize(("kind", "age"), [("training", 13 * HOUR), ("training", 60), ("selfplay", HOUR)])
 def test_a_job_that_cannot_be_from_the_queue_does_not_excuse_its_type(cluster, kind, age):
     cluster.add(kind, "pending", 5 * HOUR)
     cluster.start_job(kind, age)
     assert [item["severity"] for item in cluster.check()] == ["high"]
+
+
+def test_a_hung_training_is_no_progress(cluster):
+    cluster.add("training", "pending", HOUR)
+    cluster.start_job("training", HOUR)
+    cluster[WORKER]["job_times"][0]["cpu_ticks"] = 500
+    found = [cluster.check(HOUR) for _number in range(4)][-1]
+    assert [item["severity"] for item in found if item["code"] == "WORK_STUCK"] == ["high"]
+
+
+@pytest.mark.parametrize(("jobs", "count"), [({"selfplay": 2}, 1), ({"training": 1}, 0), ({"export": 1}, 0)])
+def test_self_play_does_not_explain_a_training_that_the_node_has_claimed(cluster, jobs, count):
+    cluster.add("training", "pending", 4 * HOUR)
+    cluster.items.append(
+        {"work_type": "training", "status": "claimed", "claimed_at": cluster.now - 2000, "claimed_by": WORKER}
+    )
+    cluster[WORKER]["jobs"] = {"training": 0, **jobs}
+    assert [item["code"] for item in cluster.check()] == ["WORK_STUCK"] * count
+
+
+@pytest.mark.parametrize(("kind", "severity"), [("training", "medium"), ("selfplay", "high")])
+def test_failed_trainings_are_minor_while_another_one_runs(cluster, kind, severity):
+    for age in (100, 200, 300):
+        cluster.add("training", "failed", age, "no_training_data")
+    cluster.start_job(kind, HOUR)
+    assert [item["severity"] for item in cluster.check()] == [severity]
 
 
 def test_a_training_that_was_seen_with_a_wrong_clock_is_forgotten(cluster):
@@ -573,7 +599,7 @@ def test_items_on_a_node_without_jobs_are_not_running(cluster, work_type, ages, 
     claimed = {"work_type": work_type, "status": "claimed", "claimed_by": WORKER}
     cluster.items += [{**claimed, "claimed_at": cluster.now - age} for age in ages]
     cluster[WORKER]["jobs"] = {"selfplay": jobs}
-    assert [f"{WORKER}, where no job runs" in item["evidence"][1] for item in cluster.check()] == [True] * is_stuck
+    assert [f"{WORKER}, where no such job runs" in item["evidence"][1] for item in cluster.check()] == [True] * is_stuck
 
 
 @pytest.mark.parametrize(
