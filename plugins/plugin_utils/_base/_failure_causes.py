@@ -211,10 +211,12 @@ KNOWN_CAUSES = (
         r"read from master failed|server \S+ not responding",
         "the node has stopped responding",
         "Check the provider's console. The node may be frozen, rebooting or disconnected.",
+        transient=True,
         node_responded=False,
-    ),
+    )._replace(may_be_blocked=True),
     _ssh_cause(
-        r"client_loop: send disconnect|packet_write_wait|connection to \S+ closed by remote host",
+        r"client_loop: send disconnect|packet_write_wait|connection to \S+ closed by remote host|"
+        r"port \d+: broken pipe",
         "the SSH connection keeps breaking",
         "Check this machine's network and VPN, and in the provider's console whether the node is rebooting.",
         transient=True,

@@ -177,3 +177,16 @@ Host key verification failed."""
 def test_decorative_lines_are_not_taken_for_the_error():
     assert _failure_causes.error_line(f"what went wrong\n{BANNER}\n\n") == "what went wrong"
     assert _failure_causes.find_cause("anything else") is None
+
+
+@pytest.mark.parametrize(
+    "error",
+    [
+        "mux_client_request_session: read from master failed: Broken pipe",
+        "Timeout, server 192.0.2.1 not responding.",
+        "ssh_dispatch_run_fatal: Connection to 192.0.2.1 port 22: Broken pipe",
+    ],
+)
+def test_a_dropped_connection_is_tried_again_and_not_blamed_on_python(error):
+    cause = _failure_causes.find_cause(f"Failed to connect to the host via ssh: {error}")
+    assert cause.transient and "Python" not in cause.remedy
