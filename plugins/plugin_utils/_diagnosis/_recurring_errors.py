@@ -70,12 +70,15 @@ CAUSES = (
 )
 # A healthy leader logs the first two: it lacks Prometheus, and gets no lease unless it is a voter. The others belong to
 # elections or to the cleanup of jobs that have already ended, or have findings of their own, on this node or on the one
-# that it cannot reach.
+# that it cannot reach or that refuses its jobs.
 _EXPECTED = re.compile(
     r"Failed to start monitoring services|Failed to acquire voter lease quorum|Event loop blocked|SplitBrain|[Qq]uorum"
     r"|No leader for|coverage below threshold|/coordinator failed with status 400|No such process"
     r"|Cannot connect to host|Connect call failed|Server disconnected|Connection reset|Cannot write to closing"
+    r"|\[RemoteP2PRecovery\]|Failed to start remote job on \S+: http_500"
 )
+# A node that is busy or halted responds like this. It logs an exception during the start separately.
+_REFUSED_JOB = "/start_job failed with status 500"
 # A job that has exited with an error is only logged as a warning. Negative codes are kills, which are routine.
 _FAILED_JOB = re.compile(r"job \S+ failed( \(exit code [1-9]|: .*(Traceback|Error))")
 # The orchestrator logs these once, and then runs without that part until it restarts.
@@ -100,6 +103,8 @@ class _Error(t.NamedTuple):
 def find(node: str, observation: Observation | None, report: SelfReport | None) -> list[Finding]:
     """Return a finding about a running orchestrator. Only `report` is known of a node that is not managed."""
     logged = _logged_errors(observation) if observation else []
+    if observation and observation["halted"]:
+        logged = [error for error in logged if _REFUSED_JOB not in error.text]
     has_started = (report["uptime_seconds"] or 0.0) >= STARTUP_SECONDS if report else False
     loops = report["loops"]["failing"] if report and report["loops"] and has_started else []
     stopped = [loop["name"] for loop in loops if loop["stopped"]]
@@ -121,11 +126,12 @@ def find(node: str, observation: Observation | None, report: SelfReport | None) 
     cause = errors[0].cause
     shown = [error.evidence for error in errors[:SHOWN_ERRORS]]
     shown += [f"and {len(errors) - SHOWN_ERRORS} more"] * (len(errors) > SHOWN_ERRORS)
+    stops_work = any(WORK.search(error.text) and _REFUSED_JOB not in error.text for error in errors)
     finding = _findings.make(
         "RECURRING_ERROR",
         node,
         shown,
-        severity="high" if any(WORK.search(error.text) for error in errors) else None,
+        severity="high" if stops_work else None,
         summary=cause.summary if cause else None,
         remedy=cause.remedy if cause else None,
         first=_machine.log_command(observation, only_errors=True),

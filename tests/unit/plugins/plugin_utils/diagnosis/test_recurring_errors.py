@@ -81,6 +81,9 @@ def found(cluster, code="RECURRING_ERROR"):
         ("ERROR", "Failed to start monitoring services", OFTEN, None),
         ("ERROR", "Failed to acquire voter lease quorum after 3 attempts", OFTEN, None),
         ("ERROR", "job not sent: Cannot connect to host 192.0.2.1:8770", OFTEN, None),
+        ("ERROR", "Failed to start remote job on gpu-1: http_500", OFTEN, None),
+        ("ERROR", "Failed to start job: 'Spawner' object has no attribute 'x'", OFTEN, ("high", BUG)),
+        ("ERROR", "[RemoteP2PRecovery] Failed to recover gpu-worker-1: timed out", OFTEN, None),
     ],
 )
 def test_what_counts_in_the_log(cluster, level, message, ages, expected):
@@ -228,3 +231,11 @@ def test_events_that_an_orchestrator_could_not_subscribe_to(cluster, name, has_s
 )
 def test_self_play_from_the_queue_that_keeps_crashing(cluster, output, count):
     assert len(with_log(cluster, lines(cluster, "WARNING", f"Selfplay job j{{}} failed: {output}", OFTEN))) == count
+
+
+@pytest.mark.parametrize(("halted", "severities"), [(False, ["medium"]), (True, [])])
+def test_a_node_that_refuses_jobs_sends_no_alert(cluster, halted, severities):
+    cluster[WORKER]["halted"] = halted
+    request = '192.0.2.90 [x] "POST /start_job HTTP/1.1" 500 {} "-"'
+    findings = with_log(cluster, lines(cluster, "INFO", request, OFTEN, logger="aiohttp.access"))
+    assert [finding["severity"] for finding in findings] == severities
