@@ -585,6 +585,8 @@ releases:
       - Alerts - a message to Discord only counts as delivered once Discord has saved
         it.
       - Alerts and the filters work on a controller with Python 3.10.
+      - An interpreter that fails to list its packages is a failed probe, and no longer
+        counts as one without PyTorch or PySyncObj.
       - An update or a rollback keeps unpushed commits in a branch ``ringrift-saved-<commit>``,
         if it moves the only branch that leads to them.
       - Clearing the forced-leader flag of a node without managed files no longer

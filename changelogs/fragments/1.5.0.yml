@@ -84,6 +84,7 @@ bugfixes:
   - A plan no longer shows a restart for a node on which it only clears the forced-leader flag. The plan of a recovery lists the leader last, as the run restarts it.
   - After an update or a setting has failed and was rolled back, the result no longer says that ``stabilize`` fixes the remaining ``CONFIG_DRIFT``.
   - With ``p2p_protect``, the plan and ``UNPROTECTED`` say why a node with other work can't be protected.
+  - An interpreter that fails to list its packages is a failed probe, and no longer counts as one without PyTorch or PySyncObj.
   - "``VOTERS_DIFFER`` prints the command that restarts a node whose files are already correct, instead of a ``stabilize`` that does nothing."
   - A run refuses ``p2p_gone`` before it edits the hosts file if too few of RingRift's voters would remain for their restarts.
   - Edited seed lists don't count as local changes for a deployment from ``git`` or ``local``.

@@ -52,6 +52,8 @@ _MODE_FILES = ("app/p2p/constants.py", "scripts/p2p/constants.py", releases.SCRI
 MAX_IMPORT_SECONDS = 60.0
 # This matches the last line of a traceback.
 _EXCEPTION = re.compile(r"(\w+(?:Error|Exception|Exit|Interrupt)): (.*)")
+# This finds the module that is missing, or the one that lacks a name, as in a circular import.
+_FAILED_IMPORT = re.compile(r"No module named '([^']+)'|cannot import name .* from (?:[a-z ]+ module )?'([^']+)'")
 # These settings of the managed unit depend on options of the role.
 UNIT_SETTINGS = ("NoNewPrivileges", "RestartSec", "TimeoutStopSec", "WatchdogSec")
 
@@ -151,7 +153,11 @@ def remote_revision(node: ObservedNode) -> RemoteRevision | None:
 def modes(node: ObservedNode, folder: str) -> Modes:
     """Return the active consensus and membership settings, from the environment or the defaults in the source."""
     environment = process.environment(node)
-    sources = [node.files.text(f"{folder}/{name}") or "" for name in _MODE_FILES]
+    texts = {path: node.files.text(path) for path in (f"{folder}/{name}" for name in _MODE_FILES)}
+    sources = list(filter(None, texts.values()))
+    for path, text in texts.items():
+        if text is None and node.files.is_file(path):
+            node.errors["orchestrator"] = f"{path} can't be read"
 
     def value(variable: str) -> str | None:
         matches = (re.search(_VARIABLE_DEFAULT % variable, source) for source in sources)
@@ -254,7 +260,7 @@ def imports(node: ObservedNode) -> Imports:
             return {**result, "ok": True}
     if not failed or errors[-1] is not failed[-1]:
         return result
-    module_match = re.match(r"No module named '([^']+)'|cannot import name .* from '([^']+)'", errors[-1][2])
+    module_match = _FAILED_IMPORT.match(errors[-1][2])
     missing = module_match and (module_match[1] or module_match[2])
     return {
         **result,

@@ -320,8 +320,10 @@ def engine_versions(
     The engines are the consensus and membership libraries. Raises OSError or TimeoutError.
     """
     arguments = [_VERSIONS_PROGRAM, json.dumps(_with_pythonpath(paths, pythonpath)), "pysyncobj", "swim-p2p"]
-    result = _run_interpreter(files, path, executable, arguments)
-    reported = _parse_object(result.output)
+    try:
+        reported = dict(program_result(_run_interpreter(files, path, executable, arguments)))
+    except (ValueError, TypeError) as exc:
+        raise OSError(f"{executable} did not list its packages: {exc}") from exc
     user_site = reported.pop("user_site", None)
     versions = {name: str(version) for name, version in reported.items() if version is not None}
     # The user's packages are also listed directly, because the interpreter may have run as the owner of the code, who

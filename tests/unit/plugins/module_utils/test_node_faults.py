@@ -18,6 +18,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation import (
     journal,
     killed_jobs,
     orchestrator_log,
+    software,
     startup_probes,
     storage,
 )
@@ -213,3 +214,34 @@ def test_the_reasons_for_refused_claims_are_read_after_a_long_wait_and_never_res
 def test_changed_added_and_removed_words_of_exec_start_count(exec_start, differs):
     saved = "sh -c 'exec python p2p_orchestrator.py --advertise-host 100.64.0.12 --kill-duplicates \"$@\"'"
     assert startup_probes._differs(exec_start, saved, "--peers a") is differs
+
+
+@pytest.mark.parametrize(
+    ("script", "expected"),
+    [("echo 'no libpython' >&2; exit 127", None), ("echo 5", None), ("""echo hi; echo '{"a": "1"}'""", {"a": "1"})],
+    ids=["fails", "no object", "prints a banner"],
+)
+def test_an_interpreter_that_fails_is_not_one_without_packages(tmp_path, script, expected):
+    python = tmp_path / "python"
+    python.write_text(f"#!/bin/sh\n{script}\n")
+    python.chmod(0o755)
+    if expected:
+        assert installed.engine_versions(Files(), str(tmp_path), str(python), None) == expected
+    else:
+        with pytest.raises(OSError, match="did not list its packages"):
+            installed.engine_versions(Files(), str(tmp_path), str(python), None)
+
+
+def test_defaults_that_cannot_be_read_are_a_failed_probe(node, monkeypatch):
+    software.modes(node, "/r")
+    assert not node.errors
+    monkeypatch.setattr(node.files, "text", lambda _path: None)
+    software.modes(node, "/r")
+    assert node.errors == {"orchestrator": "/r/scripts/p2p_orchestrator.py can't be read"}
+
+
+def test_a_circular_import_is_a_fault_of_the_orchestrators_own_code(node):
+    write(node, "/r/app/settings.py", "")
+    error = "ImportError: cannot import name 'X' from partially initialized module 'app.settings' (most likely ...)"
+    node.observation["service"]["log"] = [error]
+    assert software.imports(node)["own"] == "there"
