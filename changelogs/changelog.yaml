@@ -546,8 +546,8 @@ releases:
   1.5.0:
     changes:
       bugfixes:
-      - A GPU counts as idle if only the orchestrator holds memory on it, and the
-        leader lists no gauntlet for the node.
+      - A GPU counts as idle if only the orchestrator holds memory on it, it is not
+        computing, and the leader lists no gauntlet for the node.
       - A Mac among the voters no longer blocks ``recover``, or a change of voters
         for which the other voters form a quorum.
       - A Mac that the nodes can't query is reported as ``LEADER_UNMANAGED`` if it

@@ -79,7 +79,7 @@ bugfixes:
   - "``QUORUM_AT_RISK`` names the voters to bring back if they were removed from the hosts file while the nodes still count them."
   - "``RESTART_LOOP`` is no longer reported after a reload because of crashes that systemd has counted long before."
   - "``GPU_UNKNOWN`` has the severity high if ``nvidia-smi`` hangs, because a cluster with a failed probe is not healthy."
-  - A GPU counts as idle if only the orchestrator holds memory on it, and the leader lists no gauntlet for the node.
+  - A GPU counts as idle if only the orchestrator holds memory on it, it is not computing, and the leader lists no gauntlet for the node.
   - Rolling back a second ``protect`` no longer restarts an orchestrator that has run since before the first.
   - A plan no longer shows a restart for a node on which it only clears the forced-leader flag. The plan of a recovery lists the leader last, as the run restarts it.
   - After an update or a setting has failed and was rolled back, the result no longer says that ``stabilize`` fixes the remaining ``CONFIG_DRIFT``.

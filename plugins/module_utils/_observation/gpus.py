@@ -21,8 +21,8 @@ from .schema import Gpu, Gpus
 
 # The temperature is queried because a hung GPU reports its error in that field.
 FIELDS = ("index", "name", "memory.used", "temperature.gpu", "gpu_recovery_action")
-# These fields decide whether CUDA can start. They are a separate query, so that its failure can't hide the first
-# result.
+# Most of these fields decide whether CUDA can start. They are a separate query, so that its failure can't hide the
+# first result.
 DETAIL_FIELDS = (
     "index",
     "driver_version",
@@ -31,6 +31,7 @@ DETAIL_FIELDS = (
     "fabric.state",
     "fabric.status",
     "mig.mode.current",
+    "utilization.gpu",
 )
 # A process that hangs in the driver may survive being killed, so the timeout of the whole probe is slightly longer.
 QUERY_TIMEOUT = PROBE_TIMEOUT - 1.0
@@ -173,6 +174,7 @@ def _add_details(run: t.Callable[..., command.CommandResult], gpus: t.Sequence[G
         gpu["driver"], gpu["compute_capability"] = _value(row, "driver_version"), _value(row, "compute_cap")
         gpu["fabric_state"], gpu["fabric_status"] = _value(row, "fabric.state"), _value(row, "fabric.status")
         gpu["compute_mode"] = _value(row, "compute_mode")
+        gpu["utilization"] = int(row["utilization.gpu"]) if row.get("utilization.gpu", "").isdecimal() else None
         gpu["mig_instances"] = instances.get(gpu["index"], 0) if gpu["index"] in uses_mig else None
 
 

@@ -133,6 +133,8 @@ class Gpu(t.TypedDict):
     compute_mode: ComputeMode | None
     fabric_state: FabricState | None
     fabric_status: FabricStatus | None
+    # This is the percentage of the last moment in which it was computing.
+    utilization: int | None
     # This is None if MIG is disabled.
     mig_instances: int | None
 

@@ -7,38 +7,48 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._observation.schema import Observation
+from ...module_utils._observation.schema import Gpu, Observation, TorchTest
 from .._observation._facts import Observations
 from . import _gpus, _queue
 from ._queue import LeadersQueue
+
+# The query itself can raise the utilization of an idle GPU to this percentage.
+IDLE_UTILIZATION = 8
 
 
 def completed(
     observations: Observations, queue: LeadersQueue | None, import_errors: t.Mapping[str, str]
 ) -> dict[str, Observation]:
     """Return the observations for the diagnosis. `import_errors` is the result of `import_errors` at the last check."""
-    working = _queue.nodes_with_internal_work(queue, observations) if queue else observations
-    return {
-        name: _with_import_error(seen if name in working else _without_leftover_memory(seen), import_errors.get(name))
-        for name, seen in observations.items()
-    }
+    working = _queue.nodes_with_internal_work(queue, observations) if queue else set()
+    result: dict[str, Observation] = {}
+    for name, observation in observations.items():
+        resting = observation if name in working else _without_leftover_memory(observation)
+        # Without the queue, a gauntlet is neither proven nor ruled out.
+        result[name] = {**(resting if queue else observation), "torch": _torch_test(resting, import_errors.get(name))}
+    return result
 
 
 def _without_leftover_memory(observation: Observation) -> Observation:
-    """Ignore the GPU memory of an orchestrator. After its first gauntlet, it keeps some for as long as it runs."""
+    """Ignore the GPU memory of an orchestrator. After its first gauntlet, it keeps some for as long as it runs.
+
+    The queue forgets who runs a gauntlet after an hour, so a GPU that is computing keeps its memory.
+    """
     gpus = observation["gpus"]
     if not (gpus and gpus["only_orchestrator"]):
         return observation
-    return {**observation, "gpus": {**gpus, "found": [{**gpu, "used_mib": 0} for gpu in gpus["found"]]}}
+    found: list[Gpu] = [
+        gpu if (gpu["utilization"] or 0) > IDLE_UTILIZATION else {**gpu, "used_mib": 0} for gpu in gpus["found"]
+    ]
+    return {**observation, "gpus": {**gpus, "found": found}}
 
 
-def _with_import_error(observation: Observation, error: str | None) -> Observation:
-    """Keep the result of the last import of PyTorch, if this one was skipped and no GPU in use disproves it."""
+def _torch_test(observation: Observation, error: str | None) -> TorchTest | None:
+    """Keep the error of the last import of PyTorch, if this one was skipped and no GPU in use disproves it."""
     test, gpus = observation["torch"], observation["gpus"]
-    has_no_gpu_job = gpus is not None and (gpus["only_orchestrator"] or all(map(_gpus.is_unused, gpus["found"])))
-    if not (error and test and test["skipped"] and has_no_gpu_job):
-        return observation
-    return {**observation, "torch": {**test, "import_error": error}}
+    if error and test and test["skipped"] and gpus and all(map(_gpus.is_unused, gpus["found"])):
+        return {**test, "import_error": error}
+    return test
 
 
 def import_errors(observations: Observations, earlier: t.Mapping[str, str], hosts: t.Container[str]) -> dict[str, str]:

@@ -22,7 +22,7 @@ from ._torch import Assessment
 from ._types import GpuCount
 
 # Any CUDA process holds more GPU memory than this, even while it waits for data. Idle GPUs hold up to 60 MiB.
-# Utilization is less reliable, because the query itself can raise it to 8%.
+# Utilization is less reliable, because the query itself can raise it.
 IDLE_MIB = 100
 REMEDY_REBOOT = "Reboot the machine (voters one at a time). If that does not help, replace it."
 REMEDY_PROVIDER = "Only the provider can fix this, on the container's host. Contact them, or rent another machine."

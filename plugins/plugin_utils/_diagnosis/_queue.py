@@ -219,8 +219,9 @@ def _stuck(work_type: str, queue: WorkQueue, activity: Activity, now: float, com
         return [_findings.make("WORK_STUCK", None, lines, severity=None if is_stuck else "medium", first=command)]
     if keeps_failing:
         evidence = f"the last {items['failed']} {work_type} items have failed"
-        # A node only reports the end of a short training, so the successes may be missing from the queue.
-        others_run = work_type == "training" and now - (activity["trained_at"] or 0.0) < DELAYED_SECONDS
+        # Missing data is reported at once, but the success of a long training with other data never is.
+        lacks_data = (items["last_error"] or "").startswith("no_training_data")
+        others_run = lacks_data and now - (activity["trained_at"] or 0.0) < DELAYED_SECONDS
         severity: _catalogue.Severity = "medium" if others_run else "high"
         lines = [evidence, *error]
         return [_findings.make("WORK_STUCK", None, lines, severity=severity, summary=KEEPS_FAILING, first=command)]

@@ -80,7 +80,7 @@ _EXPECTED = re.compile(
 # A node that is busy or halted responds like this. It logs an exception during the start separately.
 _REFUSED_JOB = "/start_job failed with status 500"
 # A job that has exited with an error is only logged as a warning. Negative codes are kills, which are routine.
-_FAILED_JOB = re.compile(r"job \S+ failed( \(exit code [1-9]|: .*(Traceback|Error))")
+_FAILED_JOB = re.compile(r"job \S+ failed \(exit code [1-9]|Selfplay job \S+ failed: .*(Traceback|Error)")
 # The orchestrator logs these once, and then runs without that part until it restarts.
 _GIVEN_UP = re.compile(
     r"LoopManager: loop registration failed|task 'loop_\w+' failed|Task '.*' exceeded max restarts"

@@ -54,6 +54,14 @@ def test_memory_that_the_orchestrator_keeps_after_a_gauntlet_is_no_work(
     assert (len(found), without_job(cluster)) == (is_idle, is_idle)
 
 
+@pytest.mark.parametrize(("utilization", "count"), [(8, 1), (35, 0)])
+def test_a_gauntlet_that_the_queue_has_forgotten_shows_in_the_utilization(cluster, utilization, count):
+    cluster.run_jobs(0, gpu_mib=9000)
+    cluster[WORKER]["gpus"]["only_orchestrator"] = True
+    cluster[WORKER]["gpus"]["found"][0]["utilization"] = utilization
+    assert [len(cluster.check(HOUR / 2)) for _number in range(3)] == [0, 0, count]
+
+
 def test_that_idle_time_survives_a_check_without_the_queue(cluster):
     cluster.run_jobs(0, gpu_mib=550)
     cluster[WORKER]["gpus"]["only_orchestrator"] = True
@@ -110,6 +118,9 @@ def test_memory_of_the_orchestrator_disproves_no_failed_import(cluster):
         cluster[WORKER]["torch"] = {"import_error": error, "skipped": not error, "visible_devices": None}
         cluster.check(60, has_queue=False)
         assert "TORCH_INCOMPATIBLE" in cluster.report["after"]["nodes"][WORKER]["findings"]
+    claim_gauntlet(cluster)
+    cluster.check(60)
+    assert "TORCH_INCOMPATIBLE" not in cluster.report["after"]["nodes"][WORKER]["findings"]
 
 
 def test_a_driver_that_hangs_is_not_healthy_and_resolves_nothing(cluster):

@@ -188,10 +188,17 @@ def test_self_play_does_not_explain_a_training_that_the_node_has_claimed(cluster
     assert [item["code"] for item in cluster.check()] == ["WORK_STUCK"] * count
 
 
-@pytest.mark.parametrize(("kind", "severity"), [("training", "medium"), ("selfplay", "high")])
-def test_failed_trainings_are_minor_while_another_one_runs(cluster, kind, severity):
+@pytest.mark.parametrize(
+    ("error", "kind", "severity"),
+    [
+        ("no_training_data:hex8_2p", "training", "medium"),
+        ("no_training_data:hex8_2p", "selfplay", "high"),
+        ("cuda_oom:rc=1", "training", "high"),
+    ],
+)
+def test_missing_data_is_minor_while_another_training_runs(cluster, error, kind, severity):
     for age in (100, 200, 300):
-        cluster.add("training", "failed", age, "no_training_data")
+        cluster.add("training", "failed", age, error)
     cluster.start_job(kind, HOUR)
     assert [item["severity"] for item in cluster.check()] == [severity]
 
