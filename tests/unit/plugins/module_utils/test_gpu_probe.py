@@ -41,7 +41,7 @@ def observed(root: pathlib.Path, files: dict[str, str], case: str = "") -> t.Any
 
 IDLE = {
     **empty_record(Gpu),
-    **{"index": 0, "name": "NVIDIA GH200 480GB", "used_mib": 1},
+    **{"index": 0, "name": "NVIDIA GH200 480GB", "used_mib": 1, "utilization": 0},
     **{"driver": "570.133.20", "compute_capability": "9.0", "compute_mode": "Default"},
 }
 
@@ -51,13 +51,13 @@ IDLE = {
     [
         ("", [IDLE], None),
         ("old", [IDLE], None),
-        ("busy", [{**IDLE, "used_mib": 61234}], None),
-        ("old\nbusy", [{**IDLE, "used_mib": 61234}], None),
+        ("busy", [{**IDLE, "used_mib": 61234, "utilization": 87}], None),
+        ("old\nbusy", [{**IDLE, "used_mib": 61234, "utilization": 87}], None),
         ("comma", [{**IDLE, "name": "Tesla T4, 16 GB"}], None),
         ("old\ncomma", [{**IDLE, "name": "Tesla T4, 16 GB"}], None),
-        ("virtual", [{**IDLE, "name": "GRID A100D-20C"}], None),
-        ("reset", [{**IDLE, "name": "NVIDIA GeForce RTX 5090", "needs": "Reset"}], None),
-        ("old\nreset", [{**IDLE, "name": "NVIDIA GeForce RTX 5090", "needs": "Reset"}], None),
+        ("virtual", [{**IDLE, "name": "GRID A100D-20C", "utilization": None}], None),
+        ("reset", [{**IDLE, "name": "NVIDIA GeForce RTX 5090", "needs": "Reset", "utilization": None}], None),
+        ("old\nreset", [{**IDLE, "name": "NVIDIA GeForce RTX 5090", "needs": "Reset", "utilization": None}], None),
         ("reboot", [{**IDLE, "needs": "Reboot"}], None),
         ("lost", [{**IDLE, "index": index} for index in (0, 1, 3)], "Unable to determine the device handle"),
         ("all lost", [], "Unable to determine the device handle"),
