@@ -214,8 +214,8 @@ class Restart:
         self.check_startup()
         self.check_run()
         if guarded and stop and self.voters.leads():
-            self.voters.hand_over(self.token())
-            self.voters.check_guard()
+            leader_may_have_changed = self.voters.hand_over(self.token())
+            self.voters.check_guard(new_watch=leader_may_have_changed)
         if not self.still_idle(guarded, began + parameters["busy_wait"]) or (stop and self.has_recovered()):
             return
         result["waited"] = round(parameters["busy_waited"] + self.clock.now() - began, 3)

@@ -211,10 +211,11 @@ class Voters:
 
     # --- leadership ---
 
-    def hand_over(self, token: str | None) -> None:
+    def hand_over(self, token: str | None) -> bool:
         """Transfer the leadership to another voter if the orchestrator supports that, and wait until the voters agree.
 
         If it fails or takes too long, the node is stopped while it leads. That costs an election, but not the quorum.
+        Return whether the leader may have changed.
         """
         parameters, deadline = self.parameters, self.clock.now() + self.parameters["handover_timeout"]
         handover = self.result["handover"] = {"supported": True, "leader": None, "detail": None}
@@ -227,14 +228,15 @@ class Voters:
                 handover["detail"] = (body or {}).get("reason") or error
                 if status in (404, 405, 501):
                     handover["supported"] = False
-                    return
+                    return watch.samples > 0
             self._query(watch, self.endpoints)
             state = evaluate_cluster(watch.views(), parameters["voters"], parameters["voters"])
             if state["leader_agreed"] and state["leader"] != self.node:
                 handover["leader"] = self.result["leader"] = state["leader"]
                 self.result["done"].append(f"transferred the leadership to {state['leader']}")
-                return
+                break
             self.clock.sleep(parameters["interval"])
+        return True
 
     def is_forced(self) -> bool:
         """Return whether this node has the forced-leader flag, which persists across restarts."""

@@ -42,8 +42,8 @@ class Cluster:
 
     def __init__(self, node, monkeypatch, leads=False, forced=False):
         def replace(name, result=None):
-            def method(_voters, *arguments):
-                node.calls.append(recorded_node.Call(node.elapsed, name, arguments))
+            def method(_voters, *arguments, **options):
+                node.calls.append(recorded_node.Call(node.elapsed, name, (*arguments, *options.values())))
                 return result
 
             monkeypatch.setattr(voters.Voters, name, method)
@@ -175,6 +175,15 @@ def test_a_voter_is_guarded_and_a_leader_hands_over_first(monkeypatch, leads):
     handover = ["hand_over", "check_guard"] * leads
     assert node.order(*GUARD) == ["check_guard", *handover, "refresh_guard", "Manager.stop", "Manager.start"]
     assert node.arguments("hand_over") == [(("/nonexistent", "a"),)] * leads
+
+
+@pytest.mark.parametrize("may_have_changed", [False, True])
+def test_the_guard_only_starts_over_if_the_leader_may_have_changed(monkeypatch, may_have_changed):
+    node = RecordedNode()
+    Cluster(node, monkeypatch, leads=True)
+    monkeypatch.setattr(voters.Voters, "hand_over", lambda *_arguments: may_have_changed)
+    node.turn(voters=VOTERS)
+    assert node.arguments("check_guard") == [(), (may_have_changed,)]
 
 
 def test_a_worker_and_a_voter_that_is_down_are_only_guarded_on_request(monkeypatch):

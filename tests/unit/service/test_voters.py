@@ -241,7 +241,7 @@ def test_the_leadership_is_transferred_once_and_the_voters_must_agree():
     cluster.on_post = lambda: (setattr(cluster, "leader", None), (202, {"reason": "stepping down"}, None))[1]
     cluster.events[1] = lambda: setattr(cluster, "leader", "c")
     voters = cluster.voters(handover_timeout=2.0)
-    voters.hand_over("token")
+    assert voters.hand_over("token") is True
     assert cluster.requests == [TRANSFER] and cluster.elapsed == 1 and voters.result["leader"] == "c"
     assert voters.result["handover"] == {"supported": True, "leader": "c", "detail": "stepping down"}
     assert voters.result["done"] == ["transferred the leadership to c"]
@@ -252,9 +252,20 @@ def test_a_transfer_is_repeated_until_its_timeout_unless_it_is_unsupported(statu
     cluster = Cluster(leader="a")
     cluster.on_post = lambda: (status, None, "HTTP error")
     voters = cluster.voters(handover_timeout=2.0)
-    voters.hand_over("token")
+    assert voters.hand_over("token") is (requests > 1)
     assert cluster.requests == [TRANSFER] * requests and voters.result["done"] == []
     assert voters.result["handover"] == {"supported": requests > 1, "leader": None, "detail": "HTTP error"}
+
+
+def test_after_an_unsupported_transfer_the_guard_queries_again_without_a_second_window():
+    cluster = Cluster(leader="a")
+    cluster.on_post = lambda: (404, None, "HTTP error")
+    voters = cluster.voters()
+    voters.check_guard()
+    voters.check_guard(voters.hand_over(None))
+    assert cluster.rounds[-2:] == [(2, "abc"), (2, "abc")]
+    cluster.refusing.add("b")
+    assert failure_of(voters.check_guard, voters.hand_over(None))[0] == "guard"
 
 
 @pytest.mark.parametrize(
