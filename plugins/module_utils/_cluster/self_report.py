@@ -57,6 +57,8 @@ class SelfReport(t.TypedDict):
     lacks_quorum: bool
     # It has the leader's role, but fails the check with which it guards a leader's work.
     denies_lead: bool
+    # Raft has elected it. Its role does not show that reliably, because it keeps yielding to the preferred leader.
+    leads_raft: bool
     # For each peer that a leader knows, `dead`, `retired` or an empty string. None for other nodes.
     peer_faults: dict[str, str] | None
     # Why its status and its work queue could not be read.
@@ -120,6 +122,7 @@ def summarize(
         "is_partitioned": as_mapping(status.get("partition")).get("partition_status") in ("minority", "isolated"),
         "lacks_quorum": status.get("voter_quorum_ok") is False,
         "denies_lead": leadership.get("role_is_leader") is True and leadership.get("is_leader_call") is False,
+        "leads_raft": as_mapping(as_mapping(status.get("swim_raft")).get("raft")).get("is_leader") is True,
         "peer_faults": _peer_faults(status) if leadership.get("role_is_leader") is True else None,
         "status_error": status_error,
         "queue_error": queue_error,

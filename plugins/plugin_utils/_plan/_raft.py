@@ -29,6 +29,12 @@ def runs_raft(observation: Observation) -> bool:
     return _facts.is_upstream(observation) and bool(installed) and enabled
 
 
+def leads_raft(name: str, observation: Observation) -> bool:
+    """Return whether a node reports that it is Raft's leader."""
+    report = observation["self_reports"].get(name)
+    return bool(report and report["leads_raft"])
+
+
 def has_quorum(voters: t.Sequence[str], observations: t.Mapping[str, Observation]) -> bool:
     """Return whether enough voters are known to run Raft for it to elect a leader."""
     return sum(name in observations for name in raft_voters(voters, observations)) >= view.quorum_size(voters)
@@ -64,7 +70,13 @@ def voters_to_disable(
     def cost(name: str) -> tuple[bool, ...]:
         restarts_anyway = name in restarting or _failure_detector.is_down(observations[name])
         has_jobs = any(observations[name]["jobs"].values())
-        return not restarts_anyway, name == leader, has_jobs, name not in elected
+        return (
+            not restarts_anyway,
+            name == leader,
+            has_jobs,
+            not leads_raft(name, observations[name]),
+            name not in elected,
+        )
 
     ranked = sorted((name for name in running if name in observations and name in restartable), key=cost)
     return ranked[: max(0, needed)] if leader and len(ranked) >= needed else []

@@ -30,6 +30,8 @@ class WaveOptions(t.NamedTuple):
     unresponsive: t.Collection[str] = ()
     # Code or settings change, so no voter should be the first to try them.
     workers_first: bool = False
+    # Stopping Raft's leader early would make it elect another one, which leads on for 30 s after Raft has lost quorum.
+    raft_leaders: t.Collection[str] = ()
 
 
 def _relay_partners(plan: ClusterPlan) -> dict[str, set[str]]:
@@ -53,7 +55,7 @@ def waves(
     2. Idle workers in batches, disconnected ones first. A batch never has both relays of a node, or all seeds of a
        class.
     3. Voters one by one, unresponsive ones first and busy ones last. While the voter list is changing, new voters go
-       first and former ones last.
+       first and former ones last. Among equals, Raft's leader goes last.
     4. Workers with jobs, in batches. The run waits for their jobs, and other nodes should not have to wait too. With
        `workers_first`, they go before the voters.
     5. The current leader.
@@ -84,6 +86,7 @@ def waves(
     idle = _batches([name for name in workers if name not in busy], size, partners, seeds)
     waiting = _batches([name for name in workers if name in busy], size, partners, seeds)
     voting = [[name] for name in remaining if name in voters and name != leader]
+    voting.sort(key=lambda wave: wave[0] in options.raft_leaders)
     voting.sort(
         key=lambda wave: (wave[0] in former, wave[0] not in listed, wave[0] in busy, wave[0] not in not_responding)
     )

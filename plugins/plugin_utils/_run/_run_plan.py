@@ -17,7 +17,7 @@ from .._diagnosis._types import Diagnosis, no_work, summarize
 from .._findings._catalogue import Trait
 from .._node_files import _cluster_secrets, _firewall
 from .._observation import _facts, _failure_detector, _status
-from .._plan import _wave_order
+from .._plan import _raft, _wave_order
 from .._report._run_types import HostsFilePart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
 from .._report._types import SavedPlan
 from . import _housekeeping, _inputs, _leader_change, _leader_rollback, _node_work, _work_limits
@@ -149,6 +149,7 @@ def _waves(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy: t.
         chosen.leadership["successor"],
         set(chosen.diagnosis["work"]["down"]),
     )
+    disables_raft = any(finding["code"] == "RAFT_ELECTS" for finding in chosen.diagnosis["findings"])
     order = _wave_order.WaveOptions(
         batch_percent=survey.settings["p2p_batch"],
         busy=busy,
@@ -156,6 +157,7 @@ def _waves(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy: t.
         unresponsive=[name for name in restart if not _failure_detector.is_down(survey.observations[name])],
         workers_first=not survey.is_rollback
         and any(_node_work.untested_changes(chosen.nodes[name]) for name in restart),
+        raft_leaders=[name for name in restart if disables_raft and _raft.leads_raft(name, survey.observations[name])],
     )
     waves = _wave_order.waves(restart, survey.cluster, desired.plan, chosen.diagnosis["state"], order)
     if successor is None or successor in down:

@@ -12,6 +12,7 @@ import pathlib
 import re
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _mac_commands
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import (
@@ -172,6 +173,19 @@ def test_raft_is_switched_off_on_the_voters_and_the_mac_is_not_blamed(cluster, e
     assert waits(judgement) and judgement["leader"] == MAC
 
 
+def with_raft_leader(cluster, elected):
+    for name in VOTERS:
+        status = {"swim_raft": {"raft": {"is_leader": name == elected}}}
+        cluster[name]["self_reports"] = {name: self_report.summarize({}, status, None)}
+    return cluster.with_raft()
+
+
+@pytest.mark.parametrize("elected", VOTERS)
+def test_rafts_leader_restarts_last_even_if_it_follows_the_mac_at_the_moment(cluster, elected):
+    waves = with_raft_leader(cluster, elected).judge()["waves"]
+    assert len(waves) == 3 and waves[-1] == [elected]
+
+
 @pytest.mark.parametrize("leader_at_the_check", [MAC, VOTERS[0]])
 def test_restarts_that_switch_raft_off_need_no_agreement_whatever_the_check_saw(cluster, leader_at_the_check):
     judgement = cluster.with_raft().follow(leader_at_the_check).judge()
@@ -196,9 +210,9 @@ def test_a_saved_plan_against_raft_holds_whoever_leads_at_the_moment(cluster, at
     def preconditions(judgement):
         return _preconditions.collect(judgement, cluster.observed, {"scope": cluster.observed, "settings": {}}, "c")
 
-    plan = cluster.with_raft().follow(at_the_plan).judge()
+    plan = with_raft_leader(cluster, at_the_plan).follow(at_the_plan).judge()
     saved = preconditions(plan)
-    run = cluster.follow(at_the_run).judge(planned=_finalize.nodes_to_restart(plan))
+    run = with_raft_leader(cluster, at_the_run).follow(at_the_run).judge(planned=_finalize.nodes_to_restart(plan))
     assert _preconditions.differences(saved, preconditions(run)) == []
     assert _preconditions.differences(saved, preconditions(cluster.judge()))
 
