@@ -64,7 +64,7 @@ options:
     default: []
   candidates:
     description: Addresses (C(host:port)) that the node tries to reach, all at once, first by TCP and then by
-      C(/health).
+      C(/health). A node with RingRift's orchestrator tries the cheaper C(/status/parallelism) first.
     type: list
     elements: str
     default: []

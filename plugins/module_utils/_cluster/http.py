@@ -38,6 +38,9 @@ _LEADER_QUERY_TIMEOUT = 0.5
 _JSON_HEADERS = {"Accept": "application/json"}
 # No orchestrator has this route, so a request to it can't change anything.
 _UNKNOWN_PATH = "/ringrift-p2p-token-check"
+# A request for RingRift's `/health` starts a scan of its machine, unless one has finished in the last 5 s. If all nodes
+# send one at once, as many scans run in parallel. This route reports the name and the time from memory.
+_UPSTREAM_IDENTITY_PATH = "/status/parallelism"
 _REFUSAL_ERRNOS = (errno.ECONNREFUSED, errno.EHOSTUNREACH, errno.ENETUNREACH)
 
 # A response is `(HTTP status, body, error)`.
@@ -291,16 +294,24 @@ def _open(address: str, timeout: float, keep: bool = False) -> tuple[ConnectResu
     return ConnectResult(True), sock
 
 
-def try_health(address: str, timeout: float) -> tuple[ConnectResult, float, Json | None, str | None]:
-    """Connect and request `/health`. Return the connection result, the connect time, the body and the error."""
+def identify(address: str, timeout: float, is_upstream: bool) -> tuple[ConnectResult, float, Json | None, str | None]:
+    """Query an orchestrator's name and time. Return the connection result, the connect time, the body and the error.
+
+    `is_upstream` says that it is probably RingRift's. Then `/health` is only requested if it lacks a cheaper route.
+    """
     started = time.monotonic()
     connection, sock = _open(address, timeout, keep=True)
     connect_seconds = time.monotonic() - started
     if sock is None:
         return connection, connect_seconds, None, connection.error
     remaining = max(0.1, timeout - connect_seconds)
-    _status, health, error, _clock = _request("GET", address, "/health", remaining, _JSON_HEADERS, sock=sock)
-    return connection, connect_seconds, health, error
+    path = _UPSTREAM_IDENTITY_PATH if is_upstream else "/health"
+    status, body, error, _clock = _request("GET", address, path, remaining, _JSON_HEADERS, sock=sock)
+    is_complete = error is None and {"node_id", "timestamp"} <= (body or {}).keys()
+    if is_upstream and status is not None and not is_complete:
+        # It gets the same time again, so that the first request can't make a slow node look dead.
+        _status, body, error, _clock = _request("GET", address, "/health", remaining, _JSON_HEADERS)
+    return connection, connect_seconds, body, error
 
 
 def sample_node(

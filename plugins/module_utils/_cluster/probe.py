@@ -396,13 +396,13 @@ def _peer_address(status: Json, name: str) -> str:
     return address.join_host_port(host, port) if isinstance(host, str) and isinstance(port, int) else ""
 
 
-def probe_candidate(candidate: str, timeout: float) -> tuple[CandidateResult, float | None]:
-    """Probe a candidate with a TCP connection and then `/health`, within `timeout` seconds.
+def probe_candidate(candidate: str, timeout: float, is_upstream: bool = False) -> tuple[CandidateResult, float | None]:
+    """Probe a candidate with a TCP connection and then a query of its name. See `http.identify` for the parameters.
 
     Returns the result, and how far this node's clock is ahead of the candidate's.
     """
     started = time.time()
-    connection, connect_seconds, health, error = http.try_health(candidate, timeout)
+    connection, connect_seconds, health, error = http.identify(candidate, timeout, is_upstream)
     before, after = started + connect_seconds, time.time()
     body = health or {}
     if error is None and not isinstance(body.get("node_id"), str):
@@ -421,7 +421,10 @@ def probe_candidate(candidate: str, timeout: float) -> tuple[CandidateResult, fl
 
 
 def probe_candidates(
-    candidates: t.Sequence[str], on_tailscale: bool = True, timeout: float = CANDIDATES_TIMEOUT
+    candidates: t.Sequence[str],
+    on_tailscale: bool = True,
+    timeout: float = CANDIDATES_TIMEOUT,
+    is_upstream: bool = False,
 ) -> tuple[dict[str, CandidateResult], dict[str, float | None]]:
     """Probe all candidates in parallel, and retry those that fail. Return the results and the clock offsets.
 
@@ -431,7 +434,7 @@ def probe_candidates(
     pending = list(dict.fromkeys(candidates))
     for attempt, delay in enumerate((0.0, *RETRY_DELAYS), 1):
         time.sleep(delay)
-        for candidate, (result, offset) in _try_all(pending, timeout).items():
+        for candidate, (result, offset) in _try_all(pending, timeout, is_upstream).items():
             refused = result["refused"] and (attempt == 1 or results[candidate][0]["refused"])
             results[candidate] = {**result, "tries": attempt, "refused": refused}, offset
         pending = [candidate for candidate in pending if not results[candidate][0]["health"]]
@@ -442,10 +445,14 @@ def probe_candidates(
     return {candidate: result for candidate, (result, _offset) in results.items()}, offsets
 
 
-def _try_all(candidates: t.Sequence[str], timeout: float) -> dict[str, tuple[CandidateResult, float | None]]:
+def _try_all(
+    candidates: t.Sequence[str], timeout: float, is_upstream: bool
+) -> dict[str, tuple[CandidateResult, float | None]]:
     deadline = time.monotonic() + timeout
     # A candidate whose turn comes after the deadline counts as timed out.
     results = parallel.map_in_threads(
-        lambda candidate: probe_candidate(candidate, deadline - time.monotonic()), candidates, MAXIMUM_THREADS
+        lambda candidate: probe_candidate(candidate, deadline - time.monotonic(), is_upstream),
+        candidates,
+        MAXIMUM_THREADS,
     )
     return dict(zip(candidates, results))

@@ -11,6 +11,7 @@ import typing as t
 
 from .._cluster import self_report
 from .._node import address
+from .._release import installed
 from .._service import job_processes
 from . import host, job_times, journal, port_owner, process
 from .observed_node import ObservedNode
@@ -20,17 +21,18 @@ if t.TYPE_CHECKING:
     from .._cluster.probe import NodeReport, ObserverWatch
 
 
+def _start_query(
+    node: ObservedNode, name: ProbeName, timeout: float, query: t.Callable[..., t.Any], *arguments: t.Any, of: str = ""
+) -> None:
+    def work() -> None:
+        node.background_results[name, of] = node.run_with_timeout(name, lambda: query(*arguments), None, timeout)
+
+    node.start_in_background(work)
+
+
 def start_probes(node: ObservedNode) -> None:
-    """Start querying the local orchestrator, other nodes and the candidates in the background."""
+    """Start querying the local orchestrator and other nodes in the background."""
     from .._cluster import probe
-
-    def start_query(
-        name: ProbeName, timeout: float, query: t.Callable[..., t.Any], *arguments: t.Any, of: str = ""
-    ) -> None:
-        def work() -> None:
-            node.background_results[name, of] = node.run_with_timeout(name, lambda: query(*arguments), None, timeout)
-
-        node.start_in_background(work)
 
     if "view" in node.requested_probes:
         window, max_seconds = float(node.parameters.get("window") or 0.0), node.parameters.get("patience")
@@ -51,14 +53,25 @@ def start_probes(node: ObservedNode) -> None:
             dropped_leader=lambda: journal.dropped_leader(node),
             process_folder=f"{node.procfs}/{node.main['pid']}" if node.main else None,
         )
-        start_query("view", timeout, sample_view, process.own_address(node), watch)
+        _start_query(node, "view", timeout, sample_view, process.own_address(node), watch)
         for name, addresses in (node.parameters.get("others") or {}).items():
-            start_query("others", timeout, _sample_other_node, addresses, new_watch(name, expected, window), of=name)
+            _start_query(
+                node, "others", timeout, _sample_other_node, addresses, new_watch(name, expected, window), of=name
+            )
+
+
+def start_candidate_probes(node: ObservedNode) -> None:
+    """Start probing the candidates in the background. They probably run the same software as this node."""
+    from .._cluster import probe
+
     candidates = node.parameters.get("candidates")
     if "candidates" in node.requested_probes and candidates:
         on_tailscale = any(address.is_tailscale(local_address) for local_address in host.addresses(node))
+        # If the folder hangs, the probe of the software reports that, and the candidates are still probed.
+        kind = node.run_with_timeout("orchestrator", lambda: installed.orchestrator_kind(node.files, node.folder), None)
+        query = functools.partial(probe.probe_candidates, is_upstream=kind == "field")
         # On a busy machine, the probes take longer than their own timeouts.
-        start_query("candidates", 3 * probe.CANDIDATES_TOTAL_TIMEOUT, probe.probe_candidates, candidates, on_tailscale)
+        _start_query(node, "candidates", 3 * probe.CANDIDATES_TOTAL_TIMEOUT, query, candidates, on_tailscale)
 
 
 def _sample_other_node(addresses: t.Sequence[str], watch: ObserverWatch) -> NodeReport | None:

@@ -113,6 +113,7 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
     node.run_with_timeout(
         "starts", lambda: startup_probes.read_startup(node), None, startup_probes.SYSTEMD_TIMEOUT + PROBE_TIMEOUT
     )
+    network.start_candidate_probes(node)
     _run_probes(PROBES, node)
     torch_test.start_probe(node)
     node.run_with_timeout("answers", lambda: network.collect_results(node), None, 3600.0 + PROBE_TIMEOUT)

@@ -451,6 +451,9 @@ def handler(node, side):
                 self.answer(200, {"healthy": True, "status": "ok"} if side else node.health())
             elif path == "/status" and not side:
                 self.answer(200, node.status())
+            elif path == "/status/parallelism" and not side:
+                health = node.health()
+                self.answer(200, {key: health[key] for key in ("node_id", "timestamp")})
             elif path in ("/relay/peers", "/relay/status", "/relay/health") and not side:
                 with node.lock:
                     clients = [name for name, peer in node.mesh.peers.items() if peer["relay_via"] == node.node_id]

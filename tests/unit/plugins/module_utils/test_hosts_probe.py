@@ -110,10 +110,33 @@ def test_a_candidate_that_misses_once_is_not_dead() -> None:
     assert entries[address]["health"] and entries[address]["error"] is None and entries[address]["tries"] == 2
 
 
+@pytest.mark.parametrize(
+    ("is_upstream", "response", "requested"),
+    [
+        (True, {"node_id": "a", "timestamp": 1000.0}, ["/status/parallelism"]),
+        (True, {"node_id": "a"}, ["/status/parallelism", "/health"]),
+        (True, 404, ["/status/parallelism", "/health"]),
+        (True, 500, ["/status/parallelism", "/health"]),
+        (False, 404, ["/health"]),
+    ],
+)
+def test_a_candidate_only_gets_the_costly_request_if_it_has_no_other_route(is_upstream, response, requested):
+    paths = []
+
+    def orchestrator(path, _headers):
+        paths.append(path)
+        return {"node_id": "a", "timestamp": 1000.0} if path == "/health" else response
+
+    with answering(orchestrator) as address:
+        entries, offsets = probe.probe_candidates([address], timeout=30, is_upstream=is_upstream)
+    assert paths == requested and entries[address]["health"] and entries[address]["node_id"] == "a"
+    assert offsets[address] == pytest.approx(time.time() - 1000.0, abs=30)
+
+
 def test_an_overlay_address_is_not_tried_again_from_outside_the_overlay(monkeypatch: pytest.MonkeyPatch) -> None:
     tried: list[str] = []
 
-    def dead(place: str, timeout: float) -> tuple[dict[str, t.Any], float | None]:
+    def dead(place: str, timeout: float, is_upstream: bool) -> tuple[dict[str, t.Any], float | None]:
         tried.append(place)
         return {
             "tcp": False,
