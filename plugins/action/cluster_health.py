@@ -45,6 +45,13 @@ def progress_line(host: str, state: StabilityResult, stable_for: float) -> str:
     )
 
 
+def validate(arguments: Arguments) -> tuple[Arguments, list[str]]:
+    """Return the module's options with their defaults, and the validation errors."""
+    validated = ArgumentSpecValidator(cluster_health.ARGUMENTS).validate(dict(arguments))
+    parameters = validated.validated_parameters
+    return parameters, validated.error_messages or cluster_health.parameter_faults(parameters)
+
+
 class ActionModule(DirectAction):
     """Calls the module repeatedly, judges all samples together, and shows the progress in between."""
 
@@ -52,11 +59,10 @@ class ActionModule(DirectAction):
     OPTIONS = cluster_health.ARGUMENTS
 
     def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
-        validated = ArgumentSpecValidator(cluster_health.ARGUMENTS).validate(dict(arguments))
-        faults = validated.error_messages or cluster_health.parameter_faults(validated.validated_parameters)
+        parameters, faults = validate(arguments)
         if faults:
             return {"failed": True, "msg": f"Parameters can't be used: {'; '.join(faults)}."}
-        parameters = validated.validated_parameters
+        earlier_rounds, arguments = parameters["earlier_rounds"], {**arguments, "earlier_rounds": []}
         watch = health_wait.watch_of(parameters)
         host = (task_vars or {}).get("inventory_hostname", self._play_context.remote_addr)
         end = time.monotonic() + parameters["timeout"]
@@ -66,6 +72,9 @@ class ActionModule(DirectAction):
         while True:
             # Long enough for two samples: a single one can't show a heartbeat moving.
             seconds = max(interval, min(end - time.monotonic(), max(wanted, 2.5 * interval)))
+            if earlier_rounds:
+                # One sample shows whether they still hold.
+                seconds = interval / 2
             try:
                 with limit_resources(seconds + TIME_MARGIN, MAX_MEMORY_GROWTH):
                     answer = super().run_module({**arguments, "timeout": seconds}, task_vars)
@@ -74,6 +83,9 @@ class ActionModule(DirectAction):
             if answer.get("failed") or not answer.get("rounds"):
                 return {"failed": True, **_module_output.filter_result(answer, ())}
             try:
+                if earlier_rounds:
+                    watch = health_wait.continued_watch(parameters, earlier_rounds, answer["rounds"][0]["time"])
+                    earlier_rounds = []
                 for sampled in answer["rounds"]:
                     state = check_stability(watch.add(sampled), stable_for)
                     if state["reached"]:

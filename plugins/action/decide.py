@@ -151,6 +151,7 @@ class ActionModule(_task_context.RunAction):
         expected = [name for name in state.plan["reachable"] if name not in not_restarted]
         waits, awaited = _finalize.waits_for_cluster(state), _finalize.nodes_to_await(state, expected)
         moves_leader = waits and state.plan["moves_leader"]
+        followers = [name for name in expected if moves_leader and name != state.plan["leader"]]
         return {
             # A run that was refused before it changed anything needs no second observation.
             "look": not state.stopped or any(step["changed"] for step in state.steps()),
@@ -159,7 +160,8 @@ class ActionModule(_task_context.RunAction):
             "awaited": awaited,
             "min_connected": min(1, len(awaited)) if state.rolls_back else len(awaited),
             "wait": waits and _finalize.may_have_unsettled_cluster(state),
-            "followers": [name for name in expected if moves_leader and name != state.plan["leader"]],
+            "followers": followers,
+            "sampler": [state.plan["asked"]] if followers else [],
             "hosts_file": _finalize.nodes_to_get_hosts_file(state),
             "roll_back": _finalize.files_to_roll_back(state),
         }

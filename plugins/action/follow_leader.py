@@ -5,7 +5,9 @@
 from __future__ import annotations
 
 from ..modules import follow_leader
+from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._node_files._direct_call import DirectAction
+from . import cluster_health
 
 
 class ActionModule(DirectAction):
@@ -13,3 +15,12 @@ class ActionModule(DirectAction):
 
     ENTRY_POINT = "_service.follow_request"
     OPTIONS = follow_leader.ARGUMENTS
+
+    def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
+        if arguments.get("health"):
+            health, errors = cluster_health.validate(arguments["health"])
+            # The follower needs its reset in any case. The wait for a healthy cluster reports these errors.
+            arguments = {**arguments, "health": None if errors else health}
+        elif not arguments.get("leader"):
+            return {"failed": True, "msg": "one of the following is required: leader, health"}
+        return super().run_module(arguments, task_vars)

@@ -76,6 +76,15 @@ options:
     description: Seconds after which the task ends in any case. It doesn't fail then; check RV(reached).
     type: float
     default: 120
+  earlier_rounds:
+    description:
+      - Samples that M(ringrift.p2p.follow_leader) has just taken on the same node. Their format is internal.
+      - If they show a whole stable period, one new sample that is still healthy ends the wait. Otherwise, or if they
+        are older than 20 seconds, they are ignored.
+    type: list
+    elements: dict
+    default: []
+    version_added: 1.5.0
   request_timeout:
     description: Seconds to wait for an answer of a node.
     type: float
@@ -207,6 +216,7 @@ ARGUMENTS = {
     "interval": {"type": "float", "default": 1},
     "window": {"type": "float", "default": 30},
     "timeout": {"type": "float", "default": 120},
+    "earlier_rounds": {"type": "list", "elements": "dict", "default": []},
     "request_timeout": {"type": "float", "default": 4},
     "port": {"type": "int", "default": 8770},
     "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},

@@ -154,6 +154,12 @@ followers:
   type: list
   elements: str
   returned: with O(what=end)
+sampler:
+  description: The node that samples the cluster while the followers adopt their leader, if there are any.
+  type: list
+  elements: str
+  returned: with O(what=end)
+  version_added: 1.5.0
 wait:
   description: Whether to wait until the cluster is healthy.
   type: bool

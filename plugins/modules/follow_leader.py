@@ -27,9 +27,8 @@ notes:
   - What it may destroy. Nothing. The node has no leader for a few seconds, until its next heartbeat.
 options:
   leader:
-    description: The node that should be the leader.
+    description: The node that should be the leader. It is required unless the node only samples for O(health).
     type: str
-    required: true
   port:
     description: The orchestrator's port.
     type: int
@@ -42,6 +41,12 @@ options:
     description: The number of seconds after which the module stops trying. The task does not fail in that case.
     type: float
     default: 60
+  health:
+    description:
+      - Options of M(ringrift.p2p.cluster_health). With them, the node also samples the cluster for up to a minute,
+        so that the stable period can pass while the followers adopt the leader.
+    type: dict
+    version_added: 1.5.0
 seealso:
   - module: ringrift.p2p.cluster_health
 """
@@ -63,22 +68,31 @@ reason:
   description: Why the node does not follow O(leader) yet. V(none) if it does.
   returned: success
   type: str
+rounds:
+  description:
+    - The samples for O(ringrift.p2p.cluster_health#module:earlier_rounds).
+    - The list is empty without O(health), or if the cluster did not become stable.
+  returned: success
+  type: list
+  elements: dict
+  version_added: 1.5.0
 """
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import follow_request
 
 ARGUMENTS = {
-    "leader": {"type": "str", "required": True},
+    "leader": {"type": "str"},
     "port": {"type": "int", "default": 8770},
     "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
     "timeout": {"type": "float", "default": 60},
+    "health": {"type": "dict"},
 }
 
 
 def main() -> None:
     """Run the module."""
-    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    module = AnsibleModule(argument_spec=ARGUMENTS, required_one_of=[("leader", "health")], supports_check_mode=True)
     module.exit_json(**follow_request.run(module.params, module.check_mode))
 
 

@@ -9,7 +9,10 @@ import time
 import typing as t
 
 from . import http
-from .view import ClusterMonitor, check_stability, reduce_sample
+from .view import ClusterMonitor, SampleRound, check_stability, reduce_sample
+
+# The last follower may adopt its leader a whole heartbeat interval after the voters have become stable.
+MAX_EARLIER_ROUND_AGE = 20.0
 
 
 def watch_of(parameters: t.Mapping[str, t.Any]) -> ClusterMonitor:
@@ -24,6 +27,18 @@ def watch_of(parameters: t.Mapping[str, t.Any]) -> ClusterMonitor:
         parameters["listed"],
         parameters["leader"],
     )
+
+
+def continued_watch(parameters: t.Mapping[str, t.Any], rounds: t.Sequence[SampleRound], now: float) -> ClusterMonitor:
+    """Return a monitor with the earlier `rounds` if they are recent and end in a whole stable period, or a new one.
+
+    The time since the last round was not observed, so it must not be what completes that period.
+    """
+    watch = watch_of(parameters)
+    states = [watch.add(sampled) for sampled in rounds]
+    is_recent = 0 <= now - rounds[-1]["time"] <= MAX_EARLIER_ROUND_AGE
+    is_stable = check_stability(states[-1], parameters["stable_for"])["reached"]
+    return watch if is_recent and is_stable else watch_of(parameters)
 
 
 def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, object]:

@@ -6,18 +6,39 @@
 from __future__ import annotations
 
 import functools
+import time
 import typing as t
+from concurrent.futures import ThreadPoolExecutor
 
-from .._cluster.follower import follow
+from .._cluster import health_wait
+from .._cluster.follower import FollowResult, follow
 from .._node.address import join_host_port
 from .._node.command import find_local_host
 from .._starts import tokens
+
+# Sampling begins this many seconds late, so that no voter caches a status from just before its reset.
+SAMPLING_DELAY = 1.0
+# The operator sees no progress during this call, so `cluster_health` takes over after this many seconds.
+MAX_SAMPLING_SECONDS = 60.0
 
 
 def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object]:
     """Return the result of the module `follow_leader`."""
     address = join_host_port(find_local_host(parameters["port"]), parameters["port"])
     find_token = functools.partial(tokens.for_request, parameters["port"], parameters["token_file"])
-    outcome = follow(address, parameters["leader"], find_token, parameters["timeout"], check_mode)
+    outcome = FollowResult([], None)
+    with ThreadPoolExecutor(1) as pool:
+        sampling = pool.submit(_stable_rounds, None if check_mode else parameters["health"])
+        if parameters["leader"]:
+            outcome = follow(address, parameters["leader"], find_token, parameters["timeout"], check_mode)
     done = [f"cleared the former leader {name}" for name in outcome.cleared]
-    return {"changed": bool(done), "done": done, "reason": outcome.reason}
+    return {"changed": bool(done), "done": done, "reason": outcome.reason, "rounds": sampling.result()}
+
+
+def _stable_rounds(options: t.Mapping[str, t.Any] | None) -> object:
+    """Sample the cluster with these options of `cluster_health`. Return the rounds if they prove it stable."""
+    if not options:
+        return []
+    time.sleep(SAMPLING_DELAY)
+    result = health_wait.run({**options, "timeout": min(options["timeout"], MAX_SAMPLING_SECONDS)}, False)
+    return result["rounds"] if result["reached"] else []

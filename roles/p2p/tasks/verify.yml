@@ -19,29 +19,35 @@
   register: __p2p_hosts_file_restored
   when: inventory_hostname in p2p_end.hosts_file
 
+# One node already samples the cluster, because adopting a leader takes as long as the stable period.
 - name: Make the followers forget former leaders
   ringrift.p2p.follow_leader:
-    leader: "{{ __p2p_judged.leader }}"
+    leader: "{{ __p2p_judged.leader if inventory_hostname in p2p_end.followers else omit }}"
     port: "{{ p2p_port | default(omit, true) }}"
+    health: "{{ __p2p_health if inventory_hostname in p2p_end.sampler else omit }}"
+  vars:
+    __p2p_health: &health
+      endpoints: "{{ __p2p_judged.endpoints }}"
+      voters: "{{ __p2p_judged.voters }}"
+      expected: "{{ p2p_end.awaited }}"
+      listed: "{{ __p2p_judged.listed_voters }}"
+      leader: "{{ __p2p_judged.leader | default(omit, true) }}"
+      window: "{{ p2p_begun.settings.p2p_window }}"
+      stable_for: "{{ p2p_begun.settings.p2p_stable_for }}"
+      min_connected: "{{ p2p_end.min_connected }}"
+      timeout: "{{ p2p_begun.settings.p2p_timeout }}"
   become: true
   ignore_unreachable: true
   ignore_errors: true  # the former leader's lease then expires by itself
   register: __p2p_followed
   when:
     - not ansible_check_mode
-    - inventory_hostname in p2p_end.followers
+    - inventory_hostname in p2p_end.followers + p2p_end.sampler
 
 - name: Wait until the cluster is healthy
   ringrift.p2p.cluster_health:
-    endpoints: "{{ __p2p_judged.endpoints }}"
-    voters: "{{ __p2p_judged.voters }}"
-    expected: "{{ p2p_end.awaited }}"
-    listed: "{{ __p2p_judged.listed_voters }}"
-    leader: "{{ __p2p_judged.leader | default(omit, true) }}"
-    window: "{{ p2p_begun.settings.p2p_window }}"
-    stable_for: "{{ p2p_begun.settings.p2p_stable_for }}"
-    min_connected: "{{ p2p_end.min_connected }}"
-    timeout: "{{ p2p_begun.settings.p2p_timeout }}"
+    <<: *health
+    earlier_rounds: "{{ hostvars[__p2p_judged.asked].__p2p_followed.rounds | default([]) }}"
   delegate_to: "{{ __p2p_judged.asked }}"
   become: true
   run_once: true

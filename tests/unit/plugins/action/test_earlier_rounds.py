@@ -1,0 +1,65 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The stable period may pass while the followers adopt their leader, but it must have been observed, and still hold."""
+
+from __future__ import annotations
+
+import threading
+import types
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.action import cluster_health
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.follower import FollowResult
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import follow_request
+
+OPTIONS = {"endpoints": {"a": ["127.0.0.1:1"], "b": ["127.0.0.1:2"]}, "voters": ["a", "b"], "stable_for": 10}
+
+
+def round_at(second, leader="a"):
+    peers = {name: {"last_heartbeat": 1000.0 + second} for name in "ab"}
+    nodes = {}
+    for name in "ab":
+        status = {"role": "leader" if name == leader else "follower", "leader_id": leader, "peers": peers}
+        nodes[name] = {"time": second, "status": status}
+    return {"time": second, "nodes": nodes}
+
+
+@pytest.mark.parametrize(
+    ("earlier", "now", "leader", "new_samples"),
+    [(12, 14, "a", 1), (0, 14, "a", 12), (5, 14, "a", 12), (12, 40, "a", 12), (12, 3, "a", 12), (12, 14, "b", 11)],
+    ids=["stable", "none", "too short", "too old", "another clock", "another leader since"],
+)
+def test_only_a_whole_and_recent_stable_period_shortens_the_wait(monkeypatch, earlier, now, leader, new_samples):
+    taken = []
+
+    def sample(_action, _arguments, _variables):
+        taken.append(round_at(now + len(taken), leader))
+        return {"rounds": taken[-1:]}
+
+    monkeypatch.setattr(cluster_health.DirectAction, "run_module", sample)
+    action = object.__new__(cluster_health.ActionModule)
+    action._play_context = types.SimpleNamespace(remote_addr="a")
+    result = action.run_module({**OPTIONS, "earlier_rounds": [round_at(second) for second in range(earlier)]}, {})
+    assert (result["reached"], result["leader"], len(taken)) == (True, leader, new_samples)
+
+
+@pytest.mark.parametrize("leader", ["a", None])
+@pytest.mark.parametrize("reached", [True, False])
+def test_a_node_samples_while_it_follows_and_is_only_reset_on_request(monkeypatch, leader, reached):
+    both_running = threading.Barrier(2 if leader else 1, timeout=30)
+
+    def follow(*_arguments):
+        both_running.wait()
+        return FollowResult(["old"], None)
+
+    def wait(*_arguments):
+        both_running.wait()
+        return {"reached": reached, "rounds": [round_at(0)]}
+
+    monkeypatch.setattr(follow_request, "SAMPLING_DELAY", 0)
+    monkeypatch.setattr(follow_request, "follow", follow)
+    monkeypatch.setattr(follow_request.health_wait, "run", wait)
+    health = cluster_health.validate(OPTIONS)[0]
+    result = follow_request.run({"leader": leader, "port": 1, "token_file": "", "timeout": 1, "health": health}, False)
+    assert (result["changed"], result["rounds"]) == (bool(leader), [round_at(0)] if reached else [])
