@@ -14,7 +14,9 @@ import re
 import typing as t
 
 from .._starts.systemd import parse_unit
-from .path_states import PathStates
+
+if t.TYPE_CHECKING:
+    from .path_states import PathStates
 
 # The digest of a file that is missing or has no effect.
 NO_EFFECT = ""

@@ -405,15 +405,16 @@ class Files:
         data = self.bytes(path, limit)
         return None if data is None else data.decode("utf-8", "replace")
 
-    def tail(self, path: str, count: int, limit: int = 64 * 1024) -> list[str]:
-        """Return the last `count` non-empty lines within the last `limit` bytes of a file."""
+    def tail(self, path: str, count: int, limit: int = 64 * 1024, containing: str = "") -> list[str]:
+        """Return the last `count` non-empty lines that contain a text, within the last `limit` bytes of a file."""
         try:
             with os.fdopen(open_regular(self.real(path)), "rb") as stream:
                 stream.seek(max(0, os.fstat(stream.fileno()).st_size - limit))
-                lines = stream.read(limit).decode("utf-8", "replace").splitlines()
+                content = stream.read(limit).decode("utf-8", "replace")
         except (OSError, ValueError):
             return []
-        return [line.rstrip() for line in lines if line.strip()][-count:]
+        lines = content.splitlines() if containing in content else []
+        return [line.rstrip() for line in lines if containing in line and line.strip()][-count:]
 
     def names(self, path: str) -> list[str]:
         """List the names in a folder, sorted. Bytes that are not UTF-8 are escaped."""

@@ -124,9 +124,9 @@ def open_in(folder: Folder, name: str, flags: int = os.O_RDONLY | SAFE_OPEN_FLAG
     """
     actor = folder.actor
     world_writable = os.fstat(folder.descriptor).st_mode & stat.S_IWOTH
-    with acting_as(actor):
-        metadata = os.stat(name, dir_fd=folder.descriptor, follow_symlinks=False)
     if world_writable:
+        with acting_as(actor):
+            metadata = os.stat(name, dir_fd=folder.descriptor, follow_symlinks=False)
         actor = _least_privileged(actor, Actor(metadata.st_uid, metadata.st_gid))
     with acting_as(actor):
         descriptor = os.open(name, flags, dir_fd=folder.descriptor)

@@ -14,6 +14,7 @@ beginning, and repetitions are bounded.
 from __future__ import annotations
 
 import base64
+import functools
 import json
 import re
 import typing as t
@@ -145,6 +146,8 @@ def _mask_entry(name: str, value: t.Any) -> t.Any:
     return mask_data(value)
 
 
+# A log repeats the same few names thousands of times.
+@functools.lru_cache(maxsize=1024)
 def _ends_with_secret_name(prefix: str) -> bool:
     return is_secret_name(prefix.split()[-1].strip("-'\"").replace("-", "_")) if prefix.strip() else False
 

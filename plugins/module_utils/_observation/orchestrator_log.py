@@ -37,7 +37,7 @@ def search(node: ObservedNode, text: str, max_age: float) -> list[str]:
 
     A line without a readable time counts as recent.
     """
-    lines = [line for log in _file_logs(node) for line in log if text in line]
+    lines = [line for log in _file_logs(node, text) for line in log]
     oldest = time.time() - max_age
     lines = [line for line in lines if (time_of(line) or oldest) >= oldest]
     if not (lines or open_files(node)):
@@ -54,10 +54,10 @@ def recent_logs(node: ObservedNode, pattern: str, max_age: float) -> list[list[s
     return [*_file_logs(node), journal]
 
 
-def _file_logs(node: ObservedNode) -> list[list[str]]:
+def _file_logs(node: ObservedNode, containing: str = "") -> list[list[str]]:
     others = [mechanism.log_file for mechanism in node.startup.mechanisms]
     paths = _existing(node, [*open_files(node), *others, *(f"{node.path}/{name}" for name in USUAL_LOGS)])
-    return [node.files.tail(path, LOG_BYTES, LOG_BYTES) for path in paths]
+    return [node.files.tail(path, LOG_BYTES, LOG_BYTES, containing) for path in paths]
 
 
 def adopt_time_zone(node: ObservedNode) -> None:

@@ -84,7 +84,7 @@ class _AssignmentFinder(ast.NodeVisitor):
     visit_FunctionDef = visit_AsyncFunctionDef = visit_ClassDef = _visit_scope
 
     def _visit_assignment(self, node: ast.Assign | ast.AnnAssign | ast.NamedExpr) -> None:
-        if node.value is None:
+        if node.value is None or self._variable not in self._text[slice(*self._span(node))]:
             return
         for target in node.targets if isinstance(node, ast.Assign) else [node.target]:
             if self._is_variable(target):

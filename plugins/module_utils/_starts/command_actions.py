@@ -14,7 +14,7 @@ import typing as t
 
 from .._node import command
 from .environment_files import ASSIGNMENT
-from .shell_parser import INNER_SCRIPT, ReadFile, ShellCommand, join_path, parse_script
+from .shell_parser import ReadFile, ShellCommand, inner_scripts, join_path, parse_script
 
 
 class ActionKind(enum.Enum):
@@ -142,7 +142,7 @@ def find_actions(
             actions.append((action, shell_command))
             continue
         for word in shell_command.words:
-            for substitution in INNER_SCRIPT.findall(word):
+            for substitution in inner_scripts(word):
                 action = finder.of_text(substitution.strip("$<>`()"))
                 if action:
                     actions.append((action, shell_command._replace(inner=True)))

@@ -10,6 +10,7 @@ expand stays as it is written.
 
 from __future__ import annotations
 
+import functools
 import itertools
 import re
 import typing as t
@@ -24,20 +25,18 @@ _NESTED = "(?!)"
 for _depth in range(4):
     _QUOTED = rf'"(?:[^"\\$]|\\.|\$(?!\()|\${_NESTED})*"'
     _NESTED = rf"\((?:[^()\"'\\]|\\.|'[^']*'|{_QUOTED}|{_NESTED})*\)"
+_FLAT_QUOTED = r'"(?:[^"\\]|\\.)*"'
 _INNER = rf"[$<>]{_NESTED}|`[^`]*`"
-INNER_SCRIPT = re.compile(_INNER)
-_TOKEN = re.compile(
-    r"(?P<blank>(?:[ \t\r]|\\\n)+|(?<![^\s;&|()])#[^\n]*)"
+_OPENS_NESTING = re.compile(r"[$<>=]\(")
+_TOKEN = (
+    r"(?s)(?P<blank>(?:[ \t\r]|\\\n)+|(?<![^\s;&|()])#[^\n]*)"
     r"|(?P<redirection>(?:(?<![^\s;&|()])\d|&)?(?:>>|>\||[<>]&|<<<|<<-?|[<>](?!\()))|(?P<operator>&&|\|\||\|&|;;|[;&|()\n])"
-    rf"|(?P<word>(?:'[^']*'|{_QUOTED}|(?:[$<>]|(?<==)){_NESTED}|`[^`]*`|\$\{{[^}}]*\}}|\\[^\n]|[^\s'\"\\`;&|()<>])+|.)",
-    re.DOTALL,
+    rf"|(?P<word>(?:'[^']*'|{_QUOTED}|(?:[$<>]|(?<==)){_NESTED}|`[^`]*`|\$\{{[^}}]*\}}|\\[^\n]|[^\s'\"\\`;&|()<>])+|.)"
 )
 _HERE_DOCUMENT = re.compile(r"(?<!<)<<-?[ \t]*\\?['\"]?([A-Za-z_]\w*)")
 _VARIABLE = r"\$(?:\{(?P<name>\w+)(?::?[-=](?P<default>[^}]*))?\}|(?P<short>\w+))"
-_IN_QUOTES = re.compile(rf"(?P<inner>{_INNER})|\\(?P<escaped>[\"\\$`\n])|{_VARIABLE}", re.DOTALL)
-_PART = re.compile(
-    rf"(?P<inner>{_INNER})|'(?P<single>[^']*)'|(?P<double>{_QUOTED})|\\(?P<escaped>.)|{_VARIABLE}", re.DOTALL
-)
+_IN_QUOTES = rf"(?s)(?P<inner>{_INNER})|\\(?P<escaped>[\"\\$`\n])|{_VARIABLE}"
+_PART = rf"(?s)(?P<inner>{_INNER})|'(?P<single>[^']*)'|(?P<double>{_QUOTED})|\\(?P<escaped>.)|{_VARIABLE}"
 _ARRAY = re.compile(r"\"?\$\{(\w+)\[[@*]\]\}\"?\Z")
 _HOME = re.compile(r"((?:\w+=)?)~(?=/|\Z)")
 _KEYWORDS = frozenset("if then elif else fi while until do done { } ! time esac".split())
@@ -70,6 +69,21 @@ class ShellCommand(t.NamedTuple):
     inner: bool = False
 
 
+def _compiled_for(text: str, pattern: str) -> re.Pattern[str]:
+    """Compile a pattern for a text. Its nested parentheses are slow to compile, and most texts don't need them."""
+    return _compiled(pattern, bool(_OPENS_NESTING.search(text)))
+
+
+@functools.lru_cache(maxsize=None)
+def _compiled(pattern: str, with_nesting: bool) -> re.Pattern[str]:
+    return re.compile(pattern if with_nesting else pattern.replace(_NESTED, "(?!)").replace(_QUOTED, _FLAT_QUOTED))
+
+
+def inner_scripts(word: str) -> list[str]:
+    """Return the command and process substitutions in a word."""
+    return _compiled_for(word, _INNER).findall(word)
+
+
 def parse_script(
     text: str,
     environment: t.Mapping[str, str] | None = None,
@@ -95,7 +109,7 @@ def parse_script(
     text = _without_here_documents(text) + "\n"
     words: list[re.Match[str]] = []
     redirection, output, before, end, open_brackets, line, counted_to = "", None, "\n", 0, 0, 1, 0
-    for token in _TOKEN.finditer(text):
+    for token in _compiled_for(text, _TOKEN).finditer(text):
         kind, lexeme = t.cast(t.Literal["redirection", "word", "operator", None], token.lastgroup), token.group()
         if kind == "redirection":
             redirection = lexeme
@@ -170,14 +184,14 @@ class _Shell:
             if parts.get("single") is not None:
                 return parts["single"]
             if parts.get("double"):
-                return _IN_QUOTES.sub(substitute, parts["double"][1:-1])
+                return _compiled_for(word, _IN_QUOTES).sub(substitute, parts["double"][1:-1])
             name = parts["name"] or parts["short"]
             current = self.variables.get(name, _DEFAULT_PATH if name == "PATH" else None)
             return current or (
                 match.group() if current is None and parts["default"] is None else parts["default"] or ""
             )
 
-        expanded = _PART.sub(substitute, word)
+        expanded = _compiled_for(word, _PART).sub(substitute, word)
         if "HOME" in self.variables and _HOME.match(word):
             return [_HOME.sub(lambda match: match.group(1) + self.variables["HOME"], expanded)]
         # Without quotes, a value with whitespace becomes several words, and an empty value becomes none.
