@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Check all restarted nodes
-  ansible.builtin.include_tasks: confirm.yml
+  ansible.builtin.import_tasks: confirm.yml
   vars:
     __p2p_confirm: processes
 
