@@ -753,6 +753,11 @@ releases:
         ``orchestrator_checkout``, ``orchestrator_service``, ``orchestrator_watch``,
         ``restart_lease``, ``stale_locks``, and ``node_config`` without a ``secret``,
         start faster, and no longer log their calls to the node's syslog.
+      - Speed - a repair of two leaders restarts Raft's leader last, and does not
+        repeat the guard's window if the orchestrator can't transfer its leadership.
+        The stable period passes while the followers adopt their leader (``health``
+        of ``follow_leader``, ``earlier_rounds`` of ``cluster_health``). A check's
+        probes of seeds no longer make RingRift's orchestrators scan their machines.
       - Updates - ``REVISION_SKEW`` reports an unmanaged leader that still runs the
         old code, with the command that updates and restarts it.
       release_summary: A check now notices work that stands still, crashes and stalls,

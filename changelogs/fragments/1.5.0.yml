@@ -57,6 +57,10 @@ minor_changes:
     ``follow_leader``, ``node_evidence``, ``orchestrator_checkout``, ``orchestrator_service``, ``orchestrator_watch``, ``restart_lease``,
     ``stale_locks``, and ``node_config`` without a ``secret``, start faster, and no longer log their calls to the node's syslog.
   - >-
+    Speed - a repair of two leaders restarts Raft's leader last, and does not repeat the guard's window if the orchestrator can't transfer its
+    leadership. The stable period passes while the followers adopt their leader (``health`` of ``follow_leader``, ``earlier_rounds`` of
+    ``cluster_health``). A check's probes of seeds no longer make RingRift's orchestrators scan their machines.
+  - >-
     Seeds - ``SEED_DEAD`` has the severity low if the seed's node is not connected.
   - >-
     Rollback - the plan names the run that it undoes, and lists every change.
