@@ -687,6 +687,10 @@ releases:
       - '``VOTERS_DIFFER`` prints the command that restarts a node whose files are
         already correct, instead of a ``stabilize`` that does nothing.'
       - '``cluster_health`` limits the time and the memory for a node''s response.'
+      - '``make demo`` and the lab write their reports to ``.work/lab/reports``. In
+        ``reports``, they counted as runs on your own cluster, which could keep a
+        rollback of all runs from restoring your hosts file. If you have run the demo
+        in your checkout, delete its runs from ``reports``.'
       - '``protect`` and forced restarts do not write a seed list that ``SEEDS_REFUSED``
         has refused.'
       - '``recover`` accepts a cluster of two voters, and lost voters of RingRift''s

@@ -74,6 +74,9 @@ security_fixes:
     A local user's process on the orchestrator's port no longer gets the token, and its command is not saved for a service of another user.
     If a run skips a node for this reason, although that user should run the orchestrator, set ``orchestrator_user`` for the node.
 bugfixes:
+  - >-
+    ``make demo`` and the lab write their reports to ``.work/lab/reports``. In ``reports``, they counted as runs on your own cluster, which could
+    keep a rollback of all runs from restoring your hosts file. If you have run the demo in your checkout, delete its runs from ``reports``.
   - A Mac that the nodes can't query is reported as ``LEADER_UNMANAGED`` if it acts as a second leader, even if no node follows it. A run only hands leadership back to it once it leads.
   - A run does not rename and restart a machine that has the name of another managed member, unless it finds that member on another machine.
   - "``undo.pyz`` restores the original hosts file with an old date, so that gossip does not spread it."

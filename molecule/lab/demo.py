@@ -77,7 +77,7 @@ def timed(times, name, work, *arguments):
 def main():
     """Gives the exit code."""
     times = {}
-    reports = os.path.join(ROOT, "reports")
+    reports = inventory.REPORTS
     small = "--small" in sys.argv[1:] or not host.has_room_for_all_nodes()
     names = SMALL if small else NAMES
     disconnected = [name for name in names if name in OUTSIDE]

@@ -16,6 +16,8 @@ from containers import INSTANCE, PREFIX, LabError, are_reachable
 from topology import FIELD_SCALE, NAMES, PINNED, PORT, PUBLIC, ROOT, hosts_text
 
 WORK = os.path.join(ROOT, ".work", f"lab{INSTANCE}")
+# The checkout's own reports are the history of the operator's cluster, on which its rollbacks and alerts rely.
+REPORTS = os.path.join(WORK, "reports")
 FOLDER = os.path.join(WORK, "inventory")
 KEY = os.path.join(WORK, "id_ed25519")
 HOST_KEY = os.path.join(WORK, "ssh_host_ed25519_key")
@@ -109,7 +111,7 @@ def write(known, chosen, only, field=False):
     """
     shutil.rmtree(FOLDER, ignore_errors=True)
     # A rollback would take the runs of an earlier lab for those of this one.
-    shutil.rmtree(os.path.join(WORK, "reports"), ignore_errors=True)
+    shutil.rmtree(REPORTS, ignore_errors=True)
     public = " ".join(read(HOST_KEY + ".pub").split()[:2])
     # A line for each address, so that one of them can be forgotten.
     _write(KNOWN_HOSTS, "".join(f"{node.public} {public}\n" for node in known.values()))
@@ -135,7 +137,7 @@ def write(known, chosen, only, field=False):
                 "p2p_soak": 5,
                 # A cluster of its own: its lease is not that of the operator's other clusters.
                 "p2p_lease_path": os.path.join(WORK, "restart.lease"),
-                **({"p2p_reports_directory": os.path.join(WORK, "reports")} if INSTANCE else {}),
+                "p2p_reports_directory": REPORTS,
                 **(
                     {}
                     if field

@@ -76,7 +76,7 @@ def test_all_nodes_are_connected_by_a_count_that_shares_nothing_with_the_collect
 
 def test_one_run_brought_all_nodes_in():
     """The first report since the lab was broken; the latest is that of the second run, which found nothing to do."""
-    project, lab = os.environ["MOLECULE_PROJECT_DIRECTORY"], f".work/lab{INSTANCE}" if INSTANCE else ""
+    project, lab = os.environ["MOLECULE_PROJECT_DIRECTORY"], f".work/lab{INSTANCE}"
     broken = os.path.getmtime(os.path.join(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"], "before.json"))
     reports = sorted(glob.glob(os.path.join(project, lab, "reports", "2*", "report.json")))
     first, *others = [path for path in reports if os.path.getmtime(path) > broken]
@@ -92,7 +92,7 @@ def test_one_run_brought_all_nodes_in():
 
 
 def test_what_the_repair_destroyed_is_kept_without_the_clusters_token():
-    project, lab = os.environ["MOLECULE_PROJECT_DIRECTORY"], f".work/lab{INSTANCE}" if INSTANCE else ""
+    project, lab = os.environ["MOLECULE_PROJECT_DIRECTORY"], f".work/lab{INSTANCE}"
     broken = os.path.getmtime(os.path.join(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"], "before.json"))
     reports = sorted(glob.glob(os.path.join(project, lab, "reports", "2*", "report.json")))
     first = next(path for path in reports if os.path.getmtime(path) > broken)

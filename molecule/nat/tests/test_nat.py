@@ -27,7 +27,7 @@ import inventory
 NODES = os.environ["LAB_NODES"].split()
 NAT = ("lambda-gh200-8", "lambda-gh200-9", "vast-30274241")
 CONFIGURATION = os.path.join(inventory.FOLDER, "p2p.yml")
-REPORTS = os.path.join(inventory.WORK, "reports") if containers.INSTANCE else os.path.join(inventory.ROOT, "reports")
+REPORTS = inventory.REPORTS
 # Seconds; longer than it takes until a silent member is given up.
 LONG = 15
 CHANGED = re.compile(r"^(\S+)\s+: ok=\d+\s+changed=(\d+)", re.MULTILINE)

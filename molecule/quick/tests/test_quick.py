@@ -35,7 +35,7 @@ OF_THE_DROP_IN = set(
     ExecStop ExecStopEx Wants After DropInPaths""".split()
 )
 TOKEN = os.environ["LAB_FIELD_TOKEN"]
-REPORTS = os.path.join(inventory.WORK if containers.INSTANCE else inventory.ROOT, "reports")
+REPORTS = inventory.REPORTS
 REPORT = os.path.join(REPORTS, "latest", "report.json")
 # Nobody waits for long where the field's seconds are that short.
 SETTINGS = {"p2p_stable_for": 3, "p2p_join_grace": 15, "p2p_batch": 100, "orchestrator_cluster_token": TOKEN}

@@ -28,7 +28,7 @@ OUTSIDE = "vast-30274241"
 OVERLAY = sorted(set(NODES) - {OUTSIDE})
 DRIFTED = "hetzner-cpu3"
 DEAD_IN_FILE, DEAD_PIN = f"{topology.LAB_PUBLIC}250:{topology.PORT}", f"{topology.LAB_PUBLIC}251:{topology.PORT}"
-REPORTS = os.path.join(inventory.WORK, "reports") if containers.INSTANCE else os.path.join(inventory.ROOT, "reports")
+REPORTS = inventory.REPORTS
 SEED_VARIABLES = (
     "RINGRIFT_P2P_BOOTSTRAP_SEEDS",
     "RINGRIFT_P2P_SEEDS",
