@@ -166,6 +166,8 @@ class _Check:
         past_runs = _report_files.runs_with_changes(
             _report_files.directory_of(settings), self.setup["run"]["id"], requested_run
         )
+        hosts_path = os.path.realpath(self.source)
+        past_runs = _rollback.without_other_clusters(past_runs, hosts_path, self.digest, _regular_file.digest)
         previews = {name: node.rollback_preview for name, node in self.state.nodes.items()}
         limited = bool(self.task_vars.get("ansible_limit"))
         observations = _inputs.observations(self.observed)

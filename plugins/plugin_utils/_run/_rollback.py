@@ -95,6 +95,24 @@ def plan_rollback(
     return rollback
 
 
+def without_other_clusters(
+    past_runs: t.Sequence[ChangingRun], hosts_path: str, digest: str, digest_of: t.Callable[[str], str | None]
+) -> list[ChangingRun]:
+    """Drop the edits of other hosts files, because several clusters may share a folder of reports.
+
+    A backup lies beside its file. An edit of a file at another path counts if it has led to the current content, because
+    the operator may have moved the file.
+    """
+    runs, digests = [], {digest}
+    for run in past_runs:
+        edit = run["hosts_file"]
+        is_own = edit is not None and (edit["backup"].startswith(f"{hosts_path}.") or edit["digest"] in digests)
+        if edit and is_own:
+            digests.add(digest_of(edit["backup"]) or "")
+        runs.append(run if is_own else ChangingRun({**run, "hosts_file": None}))
+    return runs
+
+
 def restored_on_controller(run_plan: RunPlan, final_digest: str | None, check_mode: bool) -> dict[str, list[str]]:
     """Return the report's entry for the operator's hosts file, if the rollback has restored it or would."""
     has_changed = check_mode or final_digest not in (None, "", run_plan["digest"])

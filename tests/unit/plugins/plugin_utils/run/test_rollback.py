@@ -132,6 +132,18 @@ def test_the_hosts_file_is_only_restored_if_the_limit_covers_the_nodes_of_the_ru
     assert (found.hosts_file, found.edited_since) == (copy, False)
 
 
+@pytest.mark.parametrize(
+    ("path", "digest", "edited_since"),
+    [("/a/hosts", "new", False), ("/moved/hosts", "new", False), ("/a/hosts", "x", True)],
+)
+def test_edits_of_the_hosts_file_of_another_cluster_are_ignored(path, digest, edited_since):
+    other = {"backup": "/b/hosts.1.bak", "digest": "other"}
+    own = ran(2, "a", hosts_file={"backup": "/a/hosts.1.bak", "digest": "new"})
+    runs = [ran(3, "b", hosts_file=other), own, ran(1, "b", hosts_file=other)]
+    found = undo({"a": wrote(2)}, _rollback.without_other_clusters(runs, path, digest, str), asked="0", digest=digest)
+    assert (found.hosts_file, found.edited_since) == ("/a/hosts.1.bak", edited_since)
+
+
 def test_a_run_that_changed_only_the_hosts_file_is_undone_alone():
     only_file = ran(4, "", hosts_file={"backup": "v3", "digest": "v4"})
     found = undo({"a": wrote(3)}, [*EDITED, only_file], digest="v4")
