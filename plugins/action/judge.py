@@ -28,6 +28,7 @@ from ..plugin_utils._run import (
     _evaluation,
     _finalize,
     _inputs,
+    _local_logs,
     _probe_plan,
     _recovery,
     _rollback,
@@ -222,6 +223,7 @@ class _Check:
             all_files=self.all_files,
             planned=[name for wave in saved_plan["waves"] for name in wave["nodes"]] if saved_plan else (),
             outside_files=_voter_hosts_files.reported_files([*state.outside_voters(), *state.outside_hosts_files()]),
+            local_logs=_local_logs.read(os.path.expanduser("~")),
         )
 
     def _evaluate(self, inputs: EvaluationInputs, text: bytes | None = None) -> RunPlan:

@@ -38,12 +38,13 @@ _Event = t.TypeVar("_Event")
 def journal(node: ObservedNode) -> Journal:
     """Return the keeper's journal, together with the events that the orchestrator has logged."""
     stored = _read(node)
+    logged_stalls = parse_stalls(_logged(node, STALL_MESSAGE, MAX_STALL_AGE))
     adoptions = _logged(node, ADOPTED_MESSAGE, MAX_LEADERSHIP_AGE)
     return {
         "starts": _events(stored.get("starts"), lambda event: _number(event["time"]), MAX_AGE),
         "exits": _events(stored.get("exits"), _exit, MAX_AGE),
         "hangs": _events(stored.get("hangs"), lambda event: _number(event["time"]), MAX_AGE),
-        "stalls": _events(stored.get("stalls"), _stall, MAX_STALL_AGE) + _logged_stalls(node),
+        "stalls": _events(stored.get("stalls"), _stall, MAX_STALL_AGE) + logged_stalls,
         "lost_jobs": lost_jobs(node),
         "errors": logged_errors.of_running_process(node),
         "forced": [logged_at for logged_at, _line in _logged(node, FORCED_MESSAGE, MAX_LEADERSHIP_AGE)][-MAX_EVENTS:],
@@ -123,9 +124,10 @@ def _logged(node: ObservedNode, message: str, max_age: float) -> list[tuple[floa
     return [(logged_at, line) for line in lines if (logged_at := orchestrator_log.time_of(line))]
 
 
-def _logged_stalls(node: ObservedNode) -> list[Stall]:
+def parse_stalls(lines: t.Iterable[tuple[float, str]]) -> list[Stall]:
+    """Return the longest stalls in log lines, each of which comes with its time. Pure."""
     stalls: list[Stall] = []
-    for logged_at, line in _logged(node, STALL_MESSAGE, MAX_STALL_AGE):
+    for logged_at, line in lines:
         seconds = re.search(rf"{STALL_MESSAGE} (\d{{1,6}}\.\d+)s", line)
         if seconds:
             stalls.append({"time": logged_at, "seconds": float(seconds[1]), "overloaded": None})

@@ -37,12 +37,17 @@ def of_running_process(node: ObservedNode) -> list[LoggedError]:
     if not node.main or installed.orchestrator_kind(node.files, node.folder) != "field":
         return []
     logs = orchestrator_log.recent_logs(node, _JOURNAL_PATTERN, JOURNAL_SECONDS)
-    errors = summarize(logs, node.main["started_at"] or 0.0)
-    for error in errors:
-        error["message"] = secrets.mask_text(error["message"])[:MAX_LENGTH]
-        error["exception"] = error["exception"] and secrets.mask_text(error["exception"])[:MAX_LENGTH]
-        error["place"] = error["place"] and error["place"].replace(f"{node.folder}/", "")[:MAX_LENGTH]
-    return errors
+    return [masked(error, f"{node.folder}/") for error in summarize(logs, node.main["started_at"] or 0.0)]
+
+
+def masked(error: LoggedError, path_prefix: str = "") -> LoggedError:
+    """Return an entry without secrets, shortened for a report. Pure."""
+    return {
+        **error,
+        "message": secrets.mask_text(error["message"])[:MAX_LENGTH],
+        "exception": error["exception"] and secrets.mask_text(error["exception"])[:MAX_LENGTH],
+        "place": error["place"] and error["place"].replace(path_prefix, "")[:MAX_LENGTH],
+    }
 
 
 def summarize(logs: t.Iterable[t.Iterable[str]], oldest: float) -> list[LoggedError]:

@@ -30,6 +30,7 @@ class LeadersList(t.TypedDict):
     leader: str
     started_at: float
     took_over_at: t.Annotated[float | None, "the earliest time at which it may have replaced another leader"]
+    new_processes: t.Annotated[int, "how often checks have found it restarted since one of its processes has lasted"]
     disabled: t.Annotated[dict[str, list[str]], "each host, with the kinds of work that its entry disabled"]
 
 

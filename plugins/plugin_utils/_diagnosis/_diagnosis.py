@@ -34,6 +34,7 @@ from . import (
     _lasting_errors,
     _leader,
     _leader_condition,
+    _leader_log,
     _leader_revision,
     _locks,
     _machine,
@@ -101,6 +102,9 @@ class _Diagnosis:
             name: observation for name, observation in self.observed.items() if name not in self.not_expected
         }
         self._evaluate_state()
+        self.leader = self.state["leader"] or cluster["preferred_leader"]
+        log = context.local_logs.get(self.leader or "", _leader_log.LocalLog())
+        self.leader_log = _leader_log.summarize(log, _leader_condition.report_of(self.leader, self.observed))
 
     def _evaluate_state(self) -> None:
         """Compute the views of all nodes, the active voters, and the state of the cluster."""
@@ -178,8 +182,13 @@ class _Diagnosis:
         """Add what only the queue or earlier checks know. Return the earlier activity, with this check's errors."""
         earlier, hosts = self.context.activity or _activity.empty(), self.cluster["hosts"]
         observed = _gpu_use.completed(self.observed, queue, earlier["import_errors"])
-        leader = self.state["leader"] or self.cluster["preferred_leader"]
-        self.observed, process_errors = _lasting_errors.updated(observed, leader, earlier["process_errors"], hosts)
+        leader, log = self.leader, self.leader_log
+        self.observed, process_errors = _lasting_errors.updated(
+            observed, leader, earlier["process_errors"], hosts, log.errors
+        )
+        self.leader_log = log._replace(
+            errors=_lasting_errors.with_given_up(log.errors, process_errors.get(leader or ""))
+        )
         self.active = {name: self.observed[name] for name in self.active}
         import_errors = _gpu_use.import_errors(self.observed, earlier["import_errors"], hosts)
         return {**earlier, "import_errors": import_errors, "process_errors": process_errors}
@@ -193,17 +202,20 @@ class _Diagnosis:
         findings, activity = _work.find(
             cluster, connected, queue, earlier, settings["p2p_idle_limit"], self.plan["nat"]
         )
-        leader = self.state["leader"] or cluster["preferred_leader"]
+        leader, log = self.leader, self.leader_log
         report = _leader_condition.report_of(leader, observed)
         delay = _stalls.leaders_delay(leader, report, observed)
-        lost_time = _stalls.between_checks(delay, earlier["leaders_delay"])
-        findings += _stalls.find_on_leader(leader, cluster, observed, settings, lost_time)
-        findings += _leader_condition.find(leader, cluster, report, settings)
+        check_times = _stalls.with_this_check(earlier["check_times"], observed)
+        lost_time = (
+            _stalls.between_checks(delay, earlier["leaders_delay"]),
+            _stalls.logged_by_leader(log, report, check_times, settings),
+        )
+        findings += _stalls.find_on_leader(leader, cluster, observed, settings, list(filter(None, lost_time)))
+        findings += _leader_condition.find(leader, cluster, report, settings, log, activity["leaders_list"])
         if not _work.is_cluster_halted(cluster, connected, leader):
             findings += _queue.unreadable_queue(leader, report, queue)
             if leader and report and leader == self.state["leader"]:
                 findings += _misjudged_cluster.find_on_leader(leader, report, self.state["quorum"]["ok"])
-        check_times = _stalls.with_this_check(earlier["check_times"], observed)
         return findings, {**activity, "leaders_delay": delay or earlier["leaders_delay"], "check_times": check_times}
 
     def _node(self, name: str, codes: list[Code]) -> NodeDiagnosis:
@@ -260,7 +272,7 @@ class _Diagnosis:
         findings += _tokens.find(self.active, cluster, self.not_expected, context.token_given)
         if len(self.active) > 1:
             findings += _membership.check_revisions(self.active)
-        leader = state["leader"] or cluster["preferred_leader"]
+        leader = self.leader
         findings += _leader_revision.find(leader, cluster, observed, self.active, self.targets)
         findings += _remote_healers.find(self.active, cluster, leader) + _relays.check_nat(plan, cluster)
         findings += _relays.check_voter_ports(plan, cluster, self.active)
@@ -292,6 +304,7 @@ class _Diagnosis:
             if finding["node"] and (finding["code"] not in Trait.DRIFT.codes or finding["node"] not in deferred):
                 nodes_by_code.setdefault(finding["code"], set()).add(finding["node"])
         findings += _leader.check_agreement(state, self.views, cluster, plan, observed, nodes_by_code)
+        findings = [_leader_log.with_exit_reason(finding, leader, self.leader_log) for finding in findings]
         if self._only_leader_is_unverified():
             findings = [finding for finding in findings if finding["code"] != "LEADER_DISAGREEMENT"]
         findings = _voters.with_replacements(findings, cluster, state, self.active, bool(observed))
@@ -369,7 +382,7 @@ class _Diagnosis:
             findings += _protection.leftover_maintenance(name, observation)
         # The errors of a process that is still joining must not cost it its grace period.
         if connected or (process_age(observation) or 0.0) >= self.settings["p2p_join_grace"]:
-            findings += _recurring_errors.find(name, observation, observation["self_reports"].get(name))
+            findings += _recurring_errors.find(name, observation)
         missing_firewall = self.context.unfiltered.get(name)
         if missing_firewall:
             command = _catalogue.node_command(missing_firewall.command) if missing_firewall.command else None

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._observation.schema import Observation
+from ...module_utils._observation.schema import LoggedError, Observation
 from .._observation._facts import Observations
 from . import _leader_condition, _recurring_errors
 from ._activity import ProcessErrors, is_same_process
@@ -19,20 +19,26 @@ MAX_GIVEN_UP = 10
 
 
 def updated(
-    observations: Observations, leader: str | None, earlier: t.Mapping[str, ProcessErrors], hosts: t.Container[str]
+    observations: Observations,
+    leader: str | None,
+    earlier: t.Mapping[str, ProcessErrors],
+    hosts: t.Container[str],
+    leaders_entries: t.Sequence[LoggedError],
 ) -> tuple[dict[str, Observation], dict[str, ProcessErrors]]:
     """Return the observations with the errors that still apply, and what the next check has to remember."""
     errors = {name: known for name, known in earlier.items() if name in hosts}
     current = {}
     for name in {*observations, *filter(None, [leader])}:
-        known = _of_process(name, observations, errors.get(name))
+        known = _of_process(name, observations, errors.get(name), leaders_entries)
         if known:
             current[name] = errors[name] = known
     completed = {name: _completed(name, observation, current) for name, observation in observations.items()}
     return completed, {name: known for name, known in errors.items() if known["given_up"] or known["loops"]}
 
 
-def _of_process(name: str, observations: Observations, earlier: ProcessErrors | None) -> ProcessErrors | None:
+def _of_process(
+    name: str, observations: Observations, earlier: ProcessErrors | None, leaders_entries: t.Sequence[LoggedError]
+) -> ProcessErrors | None:
     """Return the lasting errors of a node's orchestrator, or None if it has not reported its uptime."""
     witnesses = {name: observations[name]} if name in observations else observations
     report = _leader_condition.report_of(name, witnesses)
@@ -42,7 +48,7 @@ def _of_process(name: str, observations: Observations, earlier: ProcessErrors | 
     started_at = witness["time"] - report["uptime_seconds"]
     if not (earlier and is_same_process(earlier["started_at"], witness["time"], report["uptime_seconds"])):
         earlier = ProcessErrors(started_at=started_at, given_up=[], loops=[])
-    logged = observations[name]["journal"]["errors"] if name in observations else []
+    logged = observations[name]["journal"]["errors"] if name in observations else leaders_entries
     # After a quick restart, only the time of an entry shows that it belongs to the previous process.
     remembered = [error for error in earlier["given_up"] if error["last"] >= started_at]
     given_up = {error["message"]: error for error in filter(_recurring_errors.is_final, [*remembered, *logged])}
@@ -57,6 +63,10 @@ def _completed(name: str, observation: Observation, errors: t.Mapping[str, Proce
     for subject, report in reports.items():
         if report["loops"] is None and subject in errors and errors[subject]["loops"]:
             reports[subject] = {**report, "loops": {"failing": errors[subject]["loops"], "accounted_seconds": None}}
-    logged = observation["journal"]["errors"]
-    older = [error for error in errors[name]["given_up"] if error not in logged] if name in errors else []
-    return {**observation, "self_reports": reports, "journal": {**observation["journal"], "errors": logged + older}}
+    entries = with_given_up(observation["journal"]["errors"], errors.get(name))
+    return {**observation, "self_reports": reports, "journal": {**observation["journal"], "errors": entries}}
+
+
+def with_given_up(entries: t.Sequence[LoggedError], known: ProcessErrors | None) -> list[LoggedError]:
+    """Return the entries at the end of a log, and the older ones that still apply."""
+    return [*entries, *(error for error in (known["given_up"] if known else ()) if error not in entries)]

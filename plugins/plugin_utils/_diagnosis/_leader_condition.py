@@ -1,22 +1,25 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check an unmanaged leader by what it reports about itself, because its machine can't be observed. Pure."""
+"""Check an unmanaged leader by what it reports about itself, and by its log if the check has that. Pure."""
 
 from __future__ import annotations
 
 from ...module_utils._cluster.self_report import SelfReport
-from .._base import _providers
+from .._base import _providers, _text
 from .._base._settings import Settings
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation._facts import Observations
-from . import _machine, _recurring_errors
+from . import _crashes, _machine, _recurring_errors
+from ._activity import LeadersList
+from ._leader_log import LeaderLog
 
 # The leader also runs exports and evaluations, so it needs more headroom than this percentage leaves.
 MEMORY_PERCENT = 90.0
 LOW_MEMORY = "The leader is running out of memory"
+RESTARTS = "The leader keeps restarting"
 
 
 def report_of(leader: str | None, observations: Observations) -> SelfReport | None:
@@ -29,11 +32,21 @@ def _completeness(report: SelfReport) -> tuple[bool, bool]:
     return report["loops"] is not None, bool(report["loops"] and report["loops"]["accounted_seconds"])
 
 
-def find(leader: str | None, cluster: Cluster, report: SelfReport | None, settings: Settings) -> list[Finding]:
-    """Return findings about the leader's status, background loops, disk and memory."""
+def find(
+    leader: str | None,
+    cluster: Cluster,
+    report: SelfReport | None,
+    settings: Settings,
+    log: LeaderLog,
+    known: LeadersList | None,
+) -> list[Finding]:
+    """Return findings about the leader's status, errors, restarts, disk and memory."""
     if not (leader and report) or _providers.is_managed(cluster["hosts"].get(leader)):
         return []
-    findings = _recurring_errors.find(leader, None, report)
+    findings = []
+    if log.read_error:
+        remedy = "Let the user who runs the checks read that file."
+        findings.append(_findings.make("PROBE_FAILED", leader, [log.read_error], remedy=remedy))
     if report["status_error"]:
         remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
         findings.append(_findings.make("STATUS_UNREADABLE", leader, [report["status_error"]], remedy=remedy))
@@ -47,4 +60,35 @@ def find(leader: str | None, cluster: Cluster, report: SelfReport | None, settin
         remedy = f"Stop what holds the memory on {leader}, such as an export or an evaluation."
         findings.append(_findings.make("MEMORY_KILLS", leader, [evidence], summary=LOW_MEMORY, remedy=remedy))
     # The usual commands need SSH.
-    return [{**finding, "first": _catalogue.DIAGNOSE} for finding in findings]
+    findings = [{**finding, "first": _catalogue.DIAGNOSE} for finding in findings]
+    show_log = log.errors_command or _catalogue.DIAGNOSE
+    return [
+        *_recurring_errors.evaluate(leader, log.errors, log.read_at, report, show_log),
+        *_restarts(leader, report, log, known, show_log),
+        *findings,
+    ]
+
+
+def _restarts(
+    leader: str, report: SelfReport, log: LeaderLog, known: LeadersList | None, show_log: str
+) -> list[Finding]:
+    """Return a finding if the leader's processes don't last. Only its log tells a crash from a requested restart."""
+    uptime = report["uptime_seconds"] or 0.0
+    if log.restarts >= _crashes.LOOP_CRASHES and uptime < _crashes.LOOP_SECONDS:
+        evidence = f"it has restarted {log.restarts} times in the last hour, although nothing asked it to stop"
+        severity: _catalogue.Severity = "high"
+    elif known and known["leader"] == leader and known["new_processes"] >= _crashes.LOOP_CRASHES:
+        evidence = (
+            f"checks have found {known['new_processes']} new processes in a row; the current one has run for "
+            f"{_text.format_duration(uptime)}"
+        )
+        severity = "medium"
+    else:
+        return []
+    remedy = f"Unless you have restarted it yourself, read in the orchestrator's log on {leader} why it exits."
+    lines = [evidence, *log.exit_evidence]
+    return [
+        _findings.make(
+            "RESTART_LOOP", leader, lines, severity=severity, summary=RESTARTS, remedy=remedy, first=show_log
+        )
+    ]

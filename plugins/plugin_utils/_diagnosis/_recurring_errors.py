@@ -100,11 +100,20 @@ class _Error(t.NamedTuple):
         return _cause_of(self.text)
 
 
-def find(node: str, observation: Observation | None, report: SelfReport | None) -> list[Finding]:
-    """Return a finding about a running orchestrator. Only `report` is known of a node that is not managed."""
-    logged = _logged_errors(observation) if observation else []
-    if observation and observation["halted"]:
-        logged = [error for error in logged if _REFUSED_JOB not in error.text]
+def find(node: str, observation: Observation) -> list[Finding]:
+    """Return a finding about the running orchestrator of a managed node."""
+    entries = observation["journal"]["errors"]
+    if observation["halted"]:
+        entries = [entry for entry in entries if _REFUSED_JOB not in entry["message"]]
+    show_log = _machine.log_command(observation, only_errors=True)
+    return evaluate(node, entries, observation["time"], observation["self_reports"].get(node), show_log)
+
+
+def evaluate(
+    node: str, entries: t.Sequence[LoggedError], now: float, report: SelfReport | None, show_log: str | None
+) -> list[Finding]:
+    """Return a finding from the entries of an orchestrator's log, and from what it reports about itself."""
+    logged = _logged_errors(entries, now)
     has_started = (report["uptime_seconds"] or 0.0) >= STARTUP_SECONDS if report else False
     loops = report["loops"]["failing"] if report and report["loops"] and has_started else []
     stopped = [loop["name"] for loop in loops if loop["stopped"]]
@@ -134,7 +143,7 @@ def find(node: str, observation: Observation | None, report: SelfReport | None) 
         severity="high" if stops_work else None,
         summary=cause.summary if cause else None,
         remedy=cause.remedy if cause else None,
-        first=_machine.log_command(observation, only_errors=True),
+        first=show_log,
     )
     return [finding]
 
@@ -166,20 +175,20 @@ def _cause_of(text: str) -> Cause | None:
     return next((cause for cause in CAUSES if re.search(cause.pattern, text)), None)
 
 
-def _logged_errors(observation: Observation) -> list[_Error]:
+def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]:
     errors = []
-    for logged in observation["journal"]["errors"]:
+    for logged in entries:
         exception = logged["exception"] or ""
         is_quoted = exception.partition(": ")[2] in logged["message"] and ": " in exception
         what = logged["message"] if is_quoted or not exception else f"{logged['message']} ({exception})"
         text = f"{logged['logger']} {logged['message']} {exception} {logged['place'] or ''}"
         where = f", in {logged['place']}" if logged["place"] else ""
         if is_final(logged):
-            ago = _text.format_duration(max(0.0, observation["time"] - logged["last"]))
+            ago = _text.format_duration(max(0.0, now - logged["last"]))
             errors.append(_Error(text, f"{ago} ago{where}: {what}"))
-        elif _recurs(logged, text, observation["time"]):
+        elif _recurs(logged, text, now):
             duration = _text.format_duration(logged["last"] - logged["first"])
-            warning = "" if _cause_of(text) else _companion(logged, observation["journal"]["errors"])
+            warning = "" if _cause_of(text) else _companion(logged, entries)
             errors.append(_Error(f"{text} {warning}", f"{logged['count']} times in {duration}{where}: {what}{warning}"))
     return errors
 

@@ -25,6 +25,7 @@ from .._hosts_file._types import Cluster
 from .._observation import _facts, _presence
 from .._observation._facts import Observations
 from ._activity import LeadersDelay
+from ._leader_log import LeaderLog
 
 # A healthy orchestrator stalls for this many seconds after its start.
 STARTUP_SECONDS = 60.0
@@ -59,7 +60,7 @@ _FRAME = re.compile(r'File "(?P<path>.*)", line (?P<line>\d+) in (?P<function>\S
 
 
 class LostTime(t.NamedTuple):
-    """The time for which a leader's background loops have stood still."""
+    """The time for which a leader has stood still between checks."""
 
     evidence: str
     is_severe: bool
@@ -150,13 +151,33 @@ def between_checks(delay: LeadersDelay | None, earlier: LeadersDelay | None) -> 
     return LostTime(evidence, lost - excused >= max(SEVERE_SECONDS, SEVERE_LOST_SHARE * period))
 
 
+def logged_by_leader(
+    log: LeaderLog, report: SelfReport | None, check_times: t.Sequence[float], settings: Settings
+) -> LostTime | None:
+    """Return the stalls in the leader's log, if they are notable. `check_times` includes this check."""
+    uptime = report["uptime_seconds"] if report else None
+    settled_at = log.read_at - (uptime or 0.0) + STARTUP_SECONDS
+    stalls = [
+        stall
+        for stall in log.stalls
+        if stall["seconds"] >= max(STALL_SECONDS, settings["p2p_lag_limit_ms"] / 1000)
+        and stall["time"] - stall["seconds"] >= settled_at
+        and not _may_be_caused_by_check(stall, check_times)
+    ]
+    if not _are_notable(stalls):
+        return None
+    lengths = [stall["seconds"] for stall in stalls]
+    is_severe = max(lengths) >= SEVERE_SECONDS or sum(lengths) >= SEVERE_TOTAL_SECONDS
+    return LostTime(_describe(stalls, log.read_at)[0], is_severe)
+
+
 def find_on_leader(
-    leader: str | None, cluster: Cluster, observations: Observations, settings: Settings, lost: LostTime | None
+    leader: str | None, cluster: Cluster, observations: Observations, settings: Settings, lost: t.Sequence[LostTime]
 ) -> list[Finding]:
-    """Return a finding about an unmanaged leader, whose log and load can't be read."""
+    """Return a finding about an unmanaged leader, whose load can't be read."""
     if not leader or _providers.is_managed(cluster["hosts"].get(leader)):
         return []
-    evidence = [*_during_check(leader, observations.values(), settings), *([lost.evidence] if lost else [])]
+    evidence = [*_during_check(leader, observations.values(), settings), *(time.evidence for time in lost)]
     lengths = [seconds for stalls in _measured_stalls(leader, observations.values()) for seconds in stalls]
     stalled_for = _presence.stalled_for(leader, observations)
     # Without heartbeats, LEADER_DOWN reports the stall.
@@ -169,7 +190,7 @@ def find_on_leader(
     )
     command = 'sudo py-spy dump --pid "$(pgrep -of p2p_orchestrator.py)"'
     is_isolated = len(evidence) == 1 and _is_one_short_stall(leader, observations.values())
-    is_severe = max(lengths, default=0.0) >= SEVERE_SECONDS or (lost is not None and lost.is_severe)
+    is_severe = max(lengths, default=0.0) >= SEVERE_SECONDS or any(time.is_severe for time in lost)
     severity: Severity = "high" if is_severe else "low" if is_isolated else "medium"
     finding = _findings.make("LOOP_BLOCKED", leader, evidence, severity=severity, remedy=remedy, first=command)
     return [finding] if evidence else []

@@ -17,6 +17,7 @@ from .._node_files import _types as _node_files
 from .._observation._facts import Views
 from .._observation._status import HealthStatus
 from ._activity import Activity
+from ._leader_log import LocalLog
 
 
 class NodeTarget(_node_files.DesiredFiles):
@@ -71,6 +72,8 @@ class DiagnosisContext(t.NamedTuple):
     protected_by_restart: t.Container[str] = ()
     # What earlier checks have seen of the cluster's work.
     activity: Activity | None = None
+    # The logs of the orchestrators that run on the controller.
+    local_logs: t.Mapping[str, LocalLog] = {}
 
 
 class RequiredWork(t.TypedDict):

@@ -31,6 +31,7 @@ from . import (
     _stuck_jobs,
 )
 from ._activity import Activity, LeadersList, Period
+from ._crashes import LOOP_SECONDS
 from ._queue import LeadersQueue
 
 # From these percentages, RingRift's orchestrator reports itself as unhealthy, unless the operator has changed them.
@@ -258,13 +259,22 @@ def _leaders_list(cluster: Cluster, queue: LeadersQueue | None, activity: Activi
     if queue is None or uptime is None:
         return earlier
     if earlier and earlier["leader"] == queue[0] and _activity.is_same_process(earlier["started_at"], now, uptime):
-        return {**earlier, "disabled": _with_served_nodes(earlier["disabled"], cluster, queue[1], uptime)}
+        disabled = _with_served_nodes(earlier["disabled"], cluster, queue[1], uptime)
+        return {**earlier, "disabled": disabled, "new_processes": earlier["new_processes"] * (uptime < LOOP_SECONDS)}
     disabled = {name: _disabled_work(host) for name, host in cluster["hosts"].items()}
     # A restart soon after the takeover has left the old items no time either.
     is_successor = earlier is not None and (earlier["leader"] != queue[0] or _queue.has_just_taken_over(earlier, now))
     # A leader that was elected without a restart did not lead at the last check yet.
     took_over_at = max([now - uptime, *activity["check_times"]]) if is_successor else None
-    return {"leader": queue[0], "started_at": now - uptime, "took_over_at": took_over_at, "disabled": disabled}
+    has_restarted = now - uptime > max(activity["check_times"], default=now)
+    new_processes = earlier["new_processes"] + 1 if earlier and earlier["leader"] == queue[0] and has_restarted else 0
+    return {
+        "leader": queue[0],
+        "started_at": now - uptime,
+        "took_over_at": took_over_at,
+        "new_processes": new_processes,
+        "disabled": disabled,
+    }
 
 
 def _with_served_nodes(

@@ -50,6 +50,7 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         refused=refusals,
         protected_by_restart=desired.protected_by_restart,
         activity=inputs.activity,
+        local_logs=inputs.local_logs,
     )
     cluster = {**cluster, "findings": cluster["findings"] + desired.manual_edits}
     return _diagnosis.diagnose(cluster, desired.plan, survey.observations, survey.settings, context)

@@ -100,8 +100,8 @@ def without_other_clusters(
 ) -> list[ChangingRun]:
     """Drop the edits of other hosts files, because several clusters may share a folder of reports.
 
-    A backup lies beside its file. An edit of a file at another path counts if it has led to the current content, because
-    the operator may have moved the file.
+    A backup lies beside its file. An edit of a file at another path counts if it has led to the current content,
+    because the operator may have moved the file.
     """
     runs, digests = [], {digest}
     for run in past_runs:

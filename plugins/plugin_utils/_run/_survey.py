@@ -15,6 +15,7 @@ from .._base._settings import Settings
 from .._base._task_results import ConfigResult, ObserveResult
 from .._diagnosis import _config_drift, _gone_machines, _skipped_nodes
 from .._diagnosis._activity import Activity
+from .._diagnosis._leader_log import LocalLog
 from .._findings._findings import Finding
 from .._hosts_file import _file_findings, _spelling
 from .._hosts_file._types import Cluster
@@ -65,6 +66,8 @@ class EvaluationInputs(t.NamedTuple):
     planned: t.Collection[str] = ()
     # The hosts files of voters outside the limit (`_voter_hosts_files`).
     outside_files: t.Mapping[str, HostsFile] = {}
+    # The logs of the orchestrators that run on the controller.
+    local_logs: t.Mapping[str, LocalLog] = {}
 
 
 class Survey(t.NamedTuple):

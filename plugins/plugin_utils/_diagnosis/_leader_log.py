@@ -1,0 +1,106 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Evaluate the log of an unmanaged leader, which a check only has if it runs on that machine. Pure."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import typing as t
+
+from ...module_utils._cluster.self_report import SelfReport
+from ...module_utils._node import secrets
+from ...module_utils._observation import journal, logged_errors, orchestrator_log
+from ...module_utils._observation.schema import LoggedError, Stall
+from .._findings._findings import Finding
+from . import _crashes
+
+# The orchestrator logs these when it starts, and when a signal asks it to stop.
+START_MESSAGE, STOP_MESSAGE = "Initializing P2P orchestrator", "Shutdown requested"
+# An exception may explain an exit if it is among this many lines before it.
+LAST_LINES = 20
+# The orchestrator's own watchdog exits without an exception.
+_EXIT_REASON = re.compile(r"^([\w.]*(Error|Exception)\b|Fatal Python error).*|\[Watchdog\] Event loop appears.*")
+
+
+class LocalLog(t.NamedTuple):
+    """The log of an orchestrator on the controller."""
+
+    read_at: float = 0.0
+    # The last lines of each file. They are not masked, so they must not be stored.
+    files: t.Mapping[str, t.Sequence[str]] = {}
+    error: str | None = None
+
+
+class LeaderLog(t.NamedTuple):
+    """What the log shows. It is empty if the check does not run on the leader."""
+
+    read_at: float = 0.0
+    paths: t.Sequence[str] = ()
+    read_error: str | None = None
+    # These two only cover the running process.
+    errors: t.Sequence[LoggedError] = ()
+    stalls: t.Sequence[Stall] = ()
+    # The starts in the last hour that did not follow a requested stop.
+    restarts: int = 0
+    exit_reason: str | None = None
+
+    @property
+    def exit_evidence(self) -> list[str]:
+        """The last exception before the last exit, if the log has one."""
+        return [f"logged before it exited: {self.exit_reason}"] if self.exit_reason else []
+
+    @property
+    def errors_command(self) -> str | None:
+        """The command that shows the latest errors."""
+        search = "grep -ai -e error -e fail | tail -n 50"
+        return f"tail -q -n 20000 {shlex.join(self.paths)} | {search}" if self.paths else None
+
+
+def summarize(log: LocalLog, report: SelfReport | None) -> LeaderLog:
+    """Return the events in a log. `report` is None if the leader has not responded."""
+    uptime = report["uptime_seconds"] if report else None
+    started_at = log.read_at - (uptime or 0.0)
+    stall_lines = _lines_with(journal.STALL_MESSAGE, log, max(started_at, log.read_at - journal.MAX_STALL_AGE))
+    return LeaderLog(
+        read_at=log.read_at,
+        paths=list(log.files),
+        read_error=log.error,
+        errors=[logged_errors.masked(error) for error in logged_errors.summarize(log.files.values(), started_at)],
+        stalls=journal.parse_stalls(stall_lines.items()),
+        restarts=_restarts(log),
+        exit_reason=_exit_reason(log, is_running=report is not None),
+    )
+
+
+def with_exit_reason(finding: Finding, leader: str | None, log: LeaderLog) -> Finding:
+    """Add the last exception to the finding about a leader that is down."""
+    if not (log.exit_reason and finding.get("dead_leader") == leader):
+        return finding
+    return {**finding, "evidence": [f"near the end of its log: {log.exit_reason}", *finding["evidence"]]}
+
+
+def _lines_with(text: str, log: LocalLog, oldest: float) -> dict[float, str]:
+    """Return the lines by their time, because several files have the same entries."""
+    matching = (line for lines in log.files.values() for line in lines if text in line)
+    return {moment: line for line in matching if (moment := orchestrator_log.time_of(line)) and moment >= oldest}
+
+
+def _restarts(log: LocalLog) -> int:
+    starts, stops = sorted(_lines_with(START_MESSAGE, log, 0.0)), _lines_with(STOP_MESSAGE, log, 0.0)
+    return sum(
+        log.read_at - start <= _crashes.LOOP_WINDOW and not any(previous <= stop <= start for stop in stops)
+        for previous, start in zip(starts, starts[1:], strict=False)
+    )
+
+
+def _exit_reason(log: LocalLog, is_running: bool) -> str | None:
+    # The file of stderr comes last, and has the exceptions that nothing has caught.
+    for lines in reversed(list(log.files.values())):
+        starts = [number for number, line in enumerate(lines) if START_MESSAGE in line]
+        before_exit = lines[: starts[-1]] if starts and is_running else lines
+        for line in reversed(before_exit[-LAST_LINES:]):
+            if match := _EXIT_REASON.search(line):
+                return secrets.mask_text(match[0])[: logged_errors.MAX_LENGTH]
+    return None

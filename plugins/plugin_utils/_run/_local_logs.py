@@ -1,0 +1,71 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read the log of an orchestrator that runs on the controller. The operator's Mac is often the leader too."""
+
+from __future__ import annotations
+
+import contextlib
+import glob
+import os
+import plistlib
+import time
+from xml.parsers.expat import ExpatError
+
+from ...module_utils._observation.orchestrator_log import LOG_BYTES, USUAL_LOGS
+from ...module_utils._starts import invocation
+from .._base import _regular_file
+from .._diagnosis._leader_log import LocalLog
+
+# RingRift's installers for macOS write these files.
+AGENTS = "Library/LaunchAgents/com.ringrift.p2p*.plist"
+# A file that was last written this many seconds before another one belongs to an earlier process.
+STALE_SECONDS = 600.0
+
+
+def read(home: str) -> dict[str, LocalLog]:
+    """Return the log of each node that one of this user's launchd agents starts."""
+    paths: dict[str, list[str]] = {}
+    for agent in sorted(glob.glob(os.path.join(glob.escape(home), AGENTS))):
+        # launchd starts nothing from a malformed file either.
+        with contextlib.suppress(OSError, ValueError, ExpatError, LookupError, TypeError, AttributeError):
+            node, outputs = _parse_agent(_regular_file.read(agent))
+            if node:
+                paths.setdefault(node, []).extend(outputs)
+    logs = {node: _read_files(list(dict.fromkeys(outputs))) for node, outputs in paths.items()}
+    return {node: log for node, log in logs.items() if log.files or log.error}
+
+
+def _parse_agent(content: bytes) -> tuple[str | None, list[str]]:
+    """Return the node's name, and the paths to which it may log."""
+    agent = plistlib.loads(content)
+    # One argument may be a whole command line for a shell.
+    words = [word.strip("'\"") for argument in agent["ProgramArguments"] for word in argument.split()]
+    node = invocation.parse_options(words)["node_id"] or agent.get("EnvironmentVariables", {}).get("RINGRIFT_NODE_ID")
+    outputs = (agent.get("StandardOutPath"), USUAL_LOGS[0], agent.get("StandardErrorPath"))
+    return node, [os.path.join(agent.get("WorkingDirectory", "/"), path) for path in outputs if path]
+
+
+def _read_files(paths: list[str]) -> LocalLog:
+    files, written_at, error = {}, {}, None
+    for path in paths:
+        try:
+            modified = os.stat(path).st_mtime
+            # An output may be /dev/null.
+            if os.path.isfile(path):
+                files[path], written_at[path] = _last_lines(path), modified
+        except FileNotFoundError:
+            continue
+        except OSError as exc:
+            error = f"cannot read its log {path}: {exc.strerror}"
+    newest = max(written_at.values(), default=0.0)
+    current = {path: lines for path, lines in files.items() if newest - written_at[path] <= STALE_SECONDS}
+    return LocalLog(time.time(), current, error)
+
+
+def _last_lines(path: str) -> list[str]:
+    with open(path, "rb") as stream:
+        start = stream.seek(max(0, os.fstat(stream.fileno()).st_size - LOG_BYTES))
+        lines = stream.read(LOG_BYTES).decode("utf-8", "replace").splitlines()
+    # A secret can't be recognized once the start of its line is cut off.
+    return lines[1:] if start else lines

@@ -1,0 +1,146 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The log of an unmanaged leader on whose machine the check runs."""
+
+from __future__ import annotations
+
+import json
+import os
+import plistlib
+import subprocess
+import time
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _local_logs
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import WorkingCluster
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, WORKER
+
+BUG = "[queue_populator] name 'depth' is not defined"
+START = "Initializing P2P orchestrator: node_id=mac"
+
+
+class Mac:
+    def __init__(self, home):
+        self.home, self.cluster = home, WorkingCluster()
+        self.cluster.check(time.time() - self.cluster.now - 7200)
+        self.agent = home / "Library/LaunchAgents/com.ringrift.p2p.plist"
+        self.agent.parent.mkdir(parents=True)
+        self.stdout, self.stderr = home / "p2p out.log", home / "p2p.err"
+        self.install(["python", "p2p_orchestrator.py", "--node-id", MAC])
+
+    def install(self, arguments, **more):
+        outputs = {"StandardOutPath": str(self.stdout), "StandardErrorPath": self.stderr.name}
+        agent = {"ProgramArguments": arguments, "WorkingDirectory": str(self.home), **outputs, **more}
+        self.agent.write_bytes(plistlib.dumps(agent))
+
+    def log(self, message, *ages, level="ERROR"):
+        with self.stdout.open("a") as stream:
+            for age in ages:
+                stamp = time.strftime("%F %T", time.localtime(time.time() - age))
+                print(f"{stamp},000 - p2p - {level} - {message}", file=stream)
+
+    def findings(self, uptime=3000, after=None):
+        self.cluster[WORKER]["self_reports"] = {MAC: self_report.summarize({"uptime_seconds": uptime}, {}, None)}
+        self.cluster.check(after or time.time() - self.cluster.now, local_logs=_local_logs.read(str(self.home)))
+        findings = self.cluster.report["after"]["findings"]
+        return [item for item in findings if item["node"] == MAC and item["severity"] != "info"]
+
+
+@pytest.fixture
+def mac(tmp_path):
+    return Mac(tmp_path)
+
+
+def test_a_recurring_error_is_quoted_without_secrets_and_the_command_shows_it(mac):
+    mac.log(f"{BUG} token=hunter2hunter2", 90, 30)
+    (finding,) = mac.findings()
+    assert (finding["code"], finding["severity"]) == ("RECURRING_ERROR", "high") and BUG in finding["evidence"][0]
+    assert "hunter2" not in json.dumps(mac.cluster.report)
+    assert BUG in subprocess.check_output(["sh", "-c", finding["first"]], text=True)
+    assert not mac.findings(uptime=20)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "variables", "is_leader"),
+    [
+        (["sh", "-c", f"exec python p2p_orchestrator.py --node-id '{MAC}'"], {}, True),
+        (["python", "p2p_orchestrator.py"], {"RINGRIFT_NODE_ID": MAC}, True),
+        (["python", "p2p_orchestrator.py", "--node-id=laptop"], {}, False),
+        ([1], {}, False),
+    ],
+)
+def test_only_the_log_of_the_leader_counts(mac, arguments, variables, is_leader):
+    mac.install(arguments, EnvironmentVariables=variables)
+    mac.log(BUG, 90, 30)
+    assert bool(mac.findings()) is is_leader
+
+
+@pytest.mark.parametrize("content", [b"", b"<?xml version='1.0'?><plist><dict>", plistlib.dumps([]), b"bplist00x"])
+def test_a_malformed_agent_is_ignored(mac, content):
+    mac.log(BUG, 90, 30)
+    mac.agent.write_bytes(content)
+    assert not mac.findings()
+
+
+def test_a_log_that_cannot_be_read_is_a_failed_probe_unlike_a_pipe(mac):
+    os.mkfifo(mac.stderr)
+    assert not mac.findings()
+    mac.stdout.symlink_to(mac.stdout)
+    assert [finding["code"] for finding in mac.findings()] == ["PROBE_FAILED"]
+
+
+def test_a_part_that_was_given_up_outlasts_the_rotation_of_the_log(mac):
+    mac.log("Task 'gossip' exceeded max restarts (5), giving up", 500)
+    assert mac.findings()
+    mac.stdout.write_text("")
+    assert "exceeded max restarts" in mac.findings()[0]["evidence"][0]
+
+
+@pytest.mark.parametrize(
+    ("seconds", "ages", "severities"),
+    [
+        (87, [900], ["high"]),
+        (6, [900, 600, 300], ["medium"]),
+        (6, [900], []),
+        (1, [900, 600, 300], []),
+        (87, [2900], []),
+    ],
+)
+def test_logged_stalls(mac, seconds, ages, severities):
+    mac.log(f"Event loop blocked for {seconds}.00s", *ages)
+    assert [(item["code"], item["severity"]) for item in mac.findings()] == [
+        ("LOOP_BLOCKED", one) for one in severities
+    ]
+
+
+@pytest.mark.parametrize(
+    ("is_requested", "uptime", "is_loop"), [(False, 90, True), (True, 90, False), (False, 900, False)]
+)
+def test_crashes_are_told_from_requested_restarts(mac, is_requested, uptime, is_loop):
+    for age in (300, 200, 100, 0):
+        mac.log("Shutdown requested", *[uptime + age + 5] * is_requested, level="INFO")
+        mac.log(START, uptime + age, level="INFO")
+    mac.stderr.write_text("Traceback (most recent call last):\nKeyError: 'peer'\n")
+    found = [(item["code"], item["evidence"][-1]) for item in mac.findings(uptime)]
+    assert found == [("RESTART_LOOP", "logged before it exited: KeyError: 'peer'")] * is_loop
+
+
+def test_without_a_log_the_checks_count_the_new_processes(mac):
+    severities = []
+    for _check in range(3):
+        mac.cluster.leader_started = mac.cluster.now + 1700
+        severities.append([item["severity"] for item in mac.findings(100, after=1800)])
+    assert severities == [[], [], ["medium"]]
+    assert not mac.findings(1900, after=1800)
+
+
+@pytest.mark.parametrize(("age", "is_quoted"), [(0, True), (86400, False)])
+def test_the_finding_about_a_dead_leader_has_its_last_exception(mac, age, is_quoted):
+    mac.log(START, 5, level="INFO")
+    mac.stderr.write_text("ImportError: cannot import name 'LIMIT'\n")
+    os.utime(mac.stderr, (time.time() - age,) * 2)
+    findings = mac.cluster.mac_died().judge(local_logs=_local_logs.read(str(mac.home)))["before"]["findings"]
+    (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
+    assert ("cannot import name 'LIMIT'" in down["evidence"][0]) is is_quoted
