@@ -13,6 +13,9 @@ from .view import Json, as_mapping, as_number
 MAX_LOOPS, MAX_LENGTH = 20, 300
 # Loops with at most this many seconds between two runs serve as a clock that stands still during a stall.
 MAX_CLOCK_INTERVAL = 10.0
+# These loops create work and ask for it. An orchestrator that can't register one runs without it. Revisions with fewer
+# than MIN_LOOPS loops may run them outside the manager.
+WORK_LOOPS, MIN_LOOPS = ("queue_populator", "worker_pull"), 30
 EVENT_GROUPS = ("daemon_events", "feedback_signals", "manager_events")
 # Larger numbers are not plausible.
 _MAX_NUMBER = 1e12
@@ -49,6 +52,9 @@ class SelfReport(t.TypedDict):
     training_started_at: float | None
     # It tells the leader that it runs this many self-play and training jobs.
     jobs: int
+    selfplay_jobs: int
+    # It only looks for a GPU when it starts.
+    found_no_gpu: bool
     loops: Loops | None
     # It could not subscribe to these groups of events when it started, so it does not react to them.
     failed_events: list[str]
@@ -74,14 +80,16 @@ def loops_of(status: Json) -> Loops | None:
     error = section.get("error") if isinstance(section, dict) else None
     if isinstance(error, str) and error not in ("timeout", "not_collected"):
         # The orchestrator reports this instead of its loops if their manager is missing or fails.
-        return {"failing": [_stopped_manager(error)], "accounted_seconds": None}
+        return {"failing": [_stopped("all", error)], "accounted_seconds": None}
     if section == {}:
         # It registers its loops at the end of its start, which unreachable peers can delay for minutes.
-        return {"failing": [_stopped_manager("its start has not finished")], "accounted_seconds": None}
+        return {"failing": [_stopped("all", "its start has not finished")], "accounted_seconds": None}
     loops = {name: as_mapping(loop) for name, loop in as_mapping(section).items()}
     if not loops:
         return None
     failing = [failure for failure in map(_failure, loops, loops.values()) if failure]
+    missing = [name for name in WORK_LOOPS if name not in loops and len(loops) >= MIN_LOOPS]
+    failing = [*(_stopped(name, "it was never registered") for name in missing), *failing]
     accounted = [
         _count(as_mapping(loop.get("stats")).get("total_runs")) * _count(loop.get("interval"))
         for loop in loops.values()
@@ -117,6 +125,8 @@ def summarize(
         "jobs": int(
             sum(_count(as_mapping(status.get("self")).get(f"{kind}_jobs")) for kind in ("selfplay", "training"))
         ),
+        "selfplay_jobs": int(_count(as_mapping(status.get("self")).get("selfplay_jobs"))),
+        "found_no_gpu": as_mapping(status.get("self")).get("has_gpu") is False,
         "loops": loops,
         "failed_events": [group for group in EVENT_GROUPS if events.get(group) is False],
         "is_partitioned": as_mapping(status.get("partition")).get("partition_status") in ("minority", "isolated"),
@@ -161,8 +171,8 @@ def _peer_faults(status: Json) -> dict[str, str] | None:
     return faults
 
 
-def _stopped_manager(error: str) -> FailingLoop:
-    return {"name": "all", "stopped": True, "failures": 0, "error": secrets.mask_text(error)[:MAX_LENGTH]}
+def _stopped(name: str, error: str) -> FailingLoop:
+    return {"name": name, "stopped": True, "failures": 0, "error": secrets.mask_text(error)[:MAX_LENGTH]}
 
 
 def _failure(name: str, loop: t.Mapping[str, t.Any]) -> FailingLoop | None:

@@ -60,7 +60,7 @@ def summarize(logs: t.Iterable[t.Iterable[str]], oldest: float) -> list[LoggedEr
     for entries in groups.values():
         times = {entry["last"] for entry in entries if entries[-1]["last"] - entry["last"] <= COUNTED_SECONDS}
         # A background loop only logs the traceback of its first failure.
-        traced = next((entry for entry in reversed(entries) if entry["exception"]), entries[-1])
+        traced = next((entry for entry in reversed(entries) if entry["exception"] or entry["place"]), entries[-1])
         if len(times) > 1 or traced["level"] == "error":
             errors.append({**traced, "count": len(times), "first": min(times), "last": max(times)})
     return sorted(errors, key=lambda error: (error["level"] == "warning", -error["count"]))[:MAX_REPORTED]

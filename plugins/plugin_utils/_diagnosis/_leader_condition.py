@@ -12,7 +12,7 @@ from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation._facts import Observations
-from . import _crashes, _machine, _recurring_errors
+from . import _crashes, _machine, _recurring_errors, _wrong_work
 from ._activity import LeadersList
 from ._leader_log import LeaderLog
 
@@ -59,6 +59,8 @@ def find(
         evidence = f"it reports that {memory:.0f} % of its memory is in use"
         remedy = f"Stop what holds the memory on {leader}, such as an export or an evaluation."
         findings.append(_findings.make("MEMORY_KILLS", leader, [evidence], summary=LOW_MEMORY, remedy=remedy))
+    misused = _wrong_work.disabled_selfplay(leader, cluster["hosts"].get(leader), report["selfplay_jobs"], None)
+    findings += [misused] if misused else []
     # The usual commands need SSH.
     findings = [{**finding, "first": _catalogue.DIAGNOSE} for finding in findings]
     show_log = log.errors_command or _catalogue.DIAGNOSE

@@ -29,6 +29,9 @@ MIN_FAILED_RUNS = 3
 QUIET_SECONDS, QUIET_INTERVALS = 120.0, 2.5
 # The orchestrator has started all its loops after this many seconds.
 STARTUP_SECONDS = 60.0
+# A bug that was logged as an error only once is a minor finding for this many seconds, because its code may run rarely.
+# A healthy orchestrator logs one as a warning at each restart.
+SINGLE_BUG_SECONDS = 1800.0
 SHOWN_ERRORS = 3
 
 
@@ -40,6 +43,15 @@ class Cause(t.NamedTuple):
     remedy: str
 
 
+BUG = Cause(
+    r"has no attribute|is not defined|cannot access local variable|referenced before assignment|cannot import name"
+    r"|unexpected keyword argument|positional argument|is not (subscriptable|callable|iterable|JSON serializable)"
+    r"|unsupported operand|not supported between|can't be used in 'await'|unrecognized arguments|invalid choice"
+    r"|cannot unpack|values to unpack|index out of range|object (is not|has no)|invalid literal|unhashable type"
+    r"|\b(Attribute|Name|Type|Key|Index|Syntax|Import|UnboundLocal|ZeroDivision)Error\b",
+    "A bug in the orchestrator's code keeps a part of it from working",
+    "Fix the code and update the nodes, or add `-e orchestrator_revision=<commit>` to return to an earlier one.",
+)
 CAUSES = (
     Cause(
         r"database is locked|database disk image|is not a database|no such (table|column)|has no column named"
@@ -59,14 +71,11 @@ CAUSES = (
         "Install the package. If the module is RingRift's own, update the code, or correct PYTHONPATH.",
     ),
     Cause(
-        r"has no attribute|is not defined|cannot access local variable|referenced before assignment|cannot import name"
-        r"|unexpected keyword argument|positional argument|is not (subscriptable|callable|iterable|JSON serializable)"
-        r"|unsupported operand|not supported between|can't be used in 'await'|unrecognized arguments|invalid choice"
-        r"|cannot unpack|values to unpack|index out of range|object (is not|has no)|invalid literal|unhashable type"
-        r"|\b(Attribute|Name|Type|Key|Index|Syntax|Import|UnboundLocal|ZeroDivision)Error\b",
-        "A bug in the orchestrator's code keeps a part of it from working",
-        "Fix the code and update the nodes, or add `-e orchestrator_revision=<commit>` to return to an earlier one.",
+        r"Rejected claim from unknown node",
+        "The leader refuses work to a node that was not in its hosts file when it started",
+        "Add the node to the leader's hosts file and restart the leader, or stop the node's orchestrator.",
     ),
+    BUG,
 )
 # A healthy leader logs the first two: it lacks Prometheus, and gets no lease unless it is a voter. The others belong to
 # elections or to the cleanup of jobs that have already ended, or have findings of their own, on this node or on the one
@@ -79,12 +88,20 @@ _EXPECTED = re.compile(
 )
 # A node that is busy or halted responds like this. It logs an exception during the start separately.
 _REFUSED_JOB = "/start_job failed with status 500"
-# A job that has exited with an error is only logged as a warning. Negative codes are kills, which are routine.
-_FAILED_JOB = re.compile(r"job \S+ failed \(exit code [1-9]|Selfplay job \S+ failed: .*(Traceback|Error)")
+# The first is logged for every claimed self-play job that ends, even if it succeeds. With the others, the leader
+# repeats the error of a worker, which `_queue` evaluates.
+_NO_FAULT = re.compile(r"^Selfplay \S+ failed: None$|^Work \S+ (permanently )?failed|\[P2PEventBridge\] Work failed")
+# These are only logged as warnings, although a job has failed or work was not created. Kills are routine: they have
+# a negative code, or no traceback.
+_LOST_WORK = re.compile(
+    r"job \S+ failed \(exit code [1-9]|Selfplay job \S+ failed: .*(Traceback|Error|error:|\.py:\d+\))"
+    r"|script not found|Skipping selfplay job|Selfplay job \S+ timed out|claim retries exhausted"
+    r"|, skipping population|cannot populate|Work queue not available|Queue hard limit hit|rejected due to backpressure"
+)
 # The orchestrator logs these once, and then runs without that part until it restarts.
 _GIVEN_UP = re.compile(
     r"LoopManager: loop registration failed|task 'loop_\w+' failed|Task '.*' exceeded max restarts"
-    r"|Failed to restart task"
+    r"|Failed to restart task|Loop registration FAILED"
 )
 # Errors in these parts keep work from being created, handed out or done.
 WORK = re.compile(r"(?<![a-z])(work|worker|queue|jobs?|claim|dispatch|selfplay|training)(?![a-z])", re.IGNORECASE)
@@ -94,6 +111,7 @@ class _Error(t.NamedTuple):
     # The words that say where it occurs and what it is.
     text: str
     evidence: str
+    is_single: bool = False
 
     @property
     def cause(self) -> Cause | None:
@@ -126,16 +144,17 @@ def evaluate(
         groups = _text.join_names(report["failed_events"])
         errors.append(_Error(groups, f"it could not subscribe to {groups} when it started, so it ignores those events"))
     for loop in filter(_keeps_failing, loops):
-        if not any(f"[{loop['name']}]" in error.text for error in logged):
+        if not any(f"[{loop['name']}]" in error.text and not error.is_single for error in logged):
             evidence = f"the background loop {loop['name']} has failed {loop['failures']} times in a row"
             errors.append(_Error(f"{loop['name']} {loop['error']}", f"{evidence}: {loop['error'] or 'no message'}"))
     if not errors:
         return []
-    errors.sort(key=lambda error: (error.cause is None, not WORK.search(error.text)))
+    errors.sort(key=lambda error: (error.is_single, error.cause is None, not WORK.search(error.text)))
     cause = errors[0].cause
     shown = [error.evidence for error in errors[:SHOWN_ERRORS]]
     shown += [f"and {len(errors) - SHOWN_ERRORS} more"] * (len(errors) > SHOWN_ERRORS)
-    stops_work = any(WORK.search(error.text) and _REFUSED_JOB not in error.text for error in errors)
+    lasting = [error.text for error in errors if not error.is_single]
+    stops_work = any(WORK.search(text) and _REFUSED_JOB not in text for text in lasting)
     finding = _findings.make(
         "RECURRING_ERROR",
         node,
@@ -153,7 +172,9 @@ def related_entry(observation: Observation, topic: str) -> list[str]:
     entries = [
         logged
         for logged in observation["journal"]["errors"]
-        if re.search(topic, logged["message"], re.IGNORECASE) and _is_current(logged, observation["time"])
+        if re.search(topic, logged["message"], re.IGNORECASE)
+        and _is_current(logged, observation["time"])
+        and not _NO_FAULT.search(logged["message"])
     ]
     most_frequent = max(entries, key=lambda logged: logged["count"], default=None)
     return [f"logged {most_frequent['count']} times: {most_frequent['message']}"] if most_frequent else []
@@ -178,14 +199,17 @@ def _cause_of(text: str) -> Cause | None:
 def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]:
     errors = []
     for logged in entries:
+        if _NO_FAULT.search(logged["message"]):
+            continue
         exception = logged["exception"] or ""
         is_quoted = exception.partition(": ")[2] in logged["message"] and ": " in exception
         what = logged["message"] if is_quoted or not exception else f"{logged['message']} ({exception})"
         text = f"{logged['logger']} {logged['message']} {exception} {logged['place'] or ''}"
         where = f", in {logged['place']}" if logged["place"] else ""
-        if is_final(logged):
+        is_single = logged["last"] - logged["first"] < MIN_SECONDS and now - logged["last"] <= SINGLE_BUG_SECONDS
+        if is_final(logged) or (is_single and logged["level"] == "error" and _cause_of(text) is BUG):
             ago = _text.format_duration(max(0.0, now - logged["last"]))
-            errors.append(_Error(text, f"{ago} ago{where}: {what}"))
+            errors.append(_Error(text, f"{ago} ago{where}: {what}", is_single=not is_final(logged)))
         elif _recurs(logged, text, now):
             duration = _text.format_duration(logged["last"] - logged["first"])
             warning = "" if _cause_of(text) else _companion(logged, entries)
@@ -208,7 +232,7 @@ def _recurs(logged: LoggedError, text: str, now: float) -> bool:
     if _cause_of(text):
         return count >= MIN_COUNT and _is_current(logged, now)
     is_frequent = count >= MIN_UNKNOWN_COUNT and seconds <= MAX_UNKNOWN_INTERVAL * (count - 1)
-    is_error = logged["level"] != "warning" or bool(_FAILED_JOB.search(text))
+    is_error = logged["level"] != "warning" or bool(_LOST_WORK.search(text))
     return is_frequent and is_error and not _EXPECTED.search(text) and _is_current(logged, now)
 
 

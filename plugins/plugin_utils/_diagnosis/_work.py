@@ -29,6 +29,7 @@ from . import (
     _queue,
     _recurring_errors,
     _stuck_jobs,
+    _wrong_work,
 )
 from ._activity import Activity, LeadersList, Period
 from ._crashes import LOOP_SECONDS
@@ -111,6 +112,7 @@ def find(
             obstacle = _lost_leader(name, observation, queue) or obstacle
             obstacle = _absent_leader(name, observation, queue, cluster, nodes) or obstacle
             obstacle = obstacle or _misjudged_cluster.find_on_worker(name, observation, queue[0], leaders_report)
+            obstacle = _wrong_work.unseen_gpu(name, observation, cluster["hosts"][name]) or obstacle
         if not finding and 0 < idle_limit <= idle_for:
             finding = _idle(name, observation, idle_for, idle_limit, queue)
             if obstacle and finding["severity"] == "high":
@@ -118,7 +120,9 @@ def find(
             elif obstacle and obstacle["severity"] == "medium":
                 finding = obstacle
         busy = _busy_without_work(name, observation, name in unused, activity, idle_limit)
-        finding = finding or _most_severe(busy, obstacle)
+        selfplay_jobs, show_log = observation["jobs"].get("selfplay") or 0, _machine.log_command(observation)
+        misused = _wrong_work.disabled_selfplay(name, cluster["hosts"][name], selfplay_jobs, show_log)
+        finding = finding or _most_severe(busy, obstacle, misused)
         findings += [finding] if finding else []
     return findings + (_queue.find(queue, activity, now, cluster, nodes) if queue else []), activity
 

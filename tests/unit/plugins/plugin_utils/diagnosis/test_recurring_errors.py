@@ -70,7 +70,18 @@ def found(cluster, code="RECURRING_ERROR"):
         ("WARNING", "Selfplay job a{} failed (exit code 2): exit_code=2", OFTEN, ("high", GENERAL)),
         ("WARNING", "Selfplay job a{} failed (exit code -9): killed", OFTEN, None),
         ("WARNING", "Error in update check: cannot unpack non-iterable coroutine object", (90, 20), ("medium", BUG)),
-        ("ERROR", "sync: name 'x' is not defined", (30,), None),
+        ("ERROR", "job: name 'x' is not defined", (30,), ("medium", BUG)),
+        ("WARNING", "sync failed: name 'x' is not defined", (31, 30), None),
+        ("ERROR", "sync: name 'x' is not defined", (1900,), None),
+        ("ERROR", "sync: database is locked", (30,), None),
+        ("ERROR", "Selfplay autonomous-{} failed: None", OFTEN, None),
+        ("ERROR", "Selfplay autonomous-{} failed: no model", OFTEN, ("high", GENERAL)),
+        ("ERROR", "Work tournament_{} permanently failed: execution_failed", OFTEN, None),
+        ("WARNING", "Work training_{} failed (attempt 1), will retry: CUDA out of memory", OFTEN, None),
+        ("WARNING", "Selfplay job a{} failed: 12:00:00 [INFO] Starting", OFTEN, None),
+        ("WARNING", "Selfplay script not found: /r/r/selfplay.py", OFTEN, ("high", GENERAL)),
+        ("WARNING", "No work queue set, cannot populate", OFTEN, ("high", GENERAL)),
+        ("WARNING", "Rejected claim from unknown node: gpu-9", OFTEN, ("high", "The leader refuses work")),
         ("ERROR", "sync failed", (2900, 2800, 60, 45, 30), None),
         ("ERROR", "sync failed", OFTEN[1:], None),
         ("ERROR", "sync failed", (13, 12, 11, 10, 9), None),
@@ -114,8 +125,8 @@ def test_the_errors_of_a_disconnected_node_show_why_unless_it_is_still_joining(c
 
 @pytest.mark.parametrize(("ages", "is_quoted"), [(OFTEN, True), ((95, 75, 60, 45, 30), False)])
 def test_a_warning_that_comes_with_each_error_is_quoted(cluster, ages, is_quoted):
-    warnings = lines(cluster, "WARNING", "script not found: /r/r/selfplay.py", ages)
-    (finding,) = with_log(cluster, warnings + lines(cluster, "ERROR", "Selfplay a{} failed: None", OFTEN))
+    warnings = lines(cluster, "WARNING", "cannot open /r/r/selfplay.py", ages)
+    (finding,) = with_log(cluster, warnings + lines(cluster, "ERROR", "Launch {} failed", OFTEN))
     assert ("/r/r/selfplay.py" in finding["evidence"][0]) is is_quoted
 
 
@@ -239,3 +250,19 @@ def test_a_node_that_refuses_jobs_sends_no_alert(cluster, halted, severities):
     request = '192.0.2.90 [x] "POST /start_job HTTP/1.1" 500 {} "-"'
     findings = with_log(cluster, lines(cluster, "INFO", request, OFTEN, logger="aiohttp.access"))
     assert [finding["severity"] for finding in findings] == severities
+
+
+def test_a_job_has_crashed_even_if_its_traceback_is_cut_off(cluster):
+    log = lines(cluster, "WARNING", "Selfplay job a{} failed: 12:00:00 [INFO] Starting", OFTEN)
+    log[-1:] += TRACEBACK[:2]
+    assert "scripts/p2p/gossip.py:12" in with_log(cluster, log)[0]["evidence"][0]
+
+
+@pytest.mark.parametrize(
+    ("others", "missing", "reported"), [(40, "worker_pull", 1), (40, "", 0), (9, "worker_pull", 0)]
+)
+def test_a_loop_that_work_needs_was_never_registered(cluster, others, missing, reported):
+    names = {*map(str, range(others)), *self_report.WORK_LOOPS} - {missing}
+    with_report(cluster, WORKER, [(name, {}) for name in names])
+    expected = ("high", ["stopped background loops: worker_pull (it was never registered)"])
+    assert [(finding["severity"], finding["evidence"]) for finding in found(cluster)] == [expected] * reported

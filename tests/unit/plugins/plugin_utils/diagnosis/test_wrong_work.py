@@ -1,0 +1,45 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Nodes whose work does not suit their hardware or their entry in the hosts file."""
+
+from __future__ import annotations
+
+import pytest
+import yaml
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _wrong_work
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import (
+    WorkingCluster,
+    idle_checks,
+)
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_failover
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, WORKER
+
+
+def cluster_in_which(name, **reported):
+    cluster = WorkingCluster()
+    cluster[WORKER]["self_reports"] = {name: self_report.summarize({"uptime_seconds": 900}, {"self": reported}, None)}
+    return cluster
+
+
+def test_an_orchestrator_that_has_missed_its_gpu_alerts_once_the_gpu_stays_idle():
+    cluster = cluster_in_which(WORKER, has_gpu=False)
+    cluster.add("selfplay", "pending", 60)
+    cluster.add("selfplay", "running", 60)
+    assert idle_checks(cluster, 3) == [["medium"], ["medium"], ["high"]]
+    assert cluster.check()[0]["summary"] == _wrong_work.UNSEEN_GPU
+    cluster[WORKER]["gpus"]["found"] = []
+    assert not cluster.check()
+
+
+@pytest.mark.parametrize("name", [WORKER, MAC])
+@pytest.mark.parametrize(("is_enabled", "jobs", "reported"), [(False, 3, True), (False, 1, False), (True, 3, False)])
+def test_selfplay_on_a_node_whose_entry_disables_it(monkeypatch, name, is_enabled, jobs, reported):
+    content = yaml.safe_load(test_failover.hosts(MAC))
+    content["hosts"][name]["selfplay_enabled"] = is_enabled
+    cluster = cluster_in_which(name, selfplay_jobs=jobs)
+    cluster[WORKER]["jobs"] = {"selfplay": jobs}
+    monkeypatch.setattr(test_failover, "hosts", lambda *arguments: yaml.safe_dump(content))
+    found = [(finding["node"], finding["summary"]) for finding in cluster.check()]
+    assert found == [(name, _wrong_work.DISABLED_SELFPLAY)] * reported
