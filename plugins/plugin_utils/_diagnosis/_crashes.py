@@ -44,7 +44,7 @@ AFTER_CHANGE = "The orchestrator keeps crashing since a run changed its code or 
 AGAIN = "The orchestrator has crashed twice in a row in the same way"
 AGAIN_REMEDY = "Fix the cause in the evidence, or it will probably crash again."
 FREQUENT = "The orchestrator crashes many times a day"
-FROM_OUTSIDE = "Something keeps restarting the orchestrator, although it does not crash"
+FROM_OUTSIDE = "Something keeps restarting the orchestrator from outside"
 
 
 def find(node: str, observation: Observation) -> list[Finding]:
@@ -61,8 +61,7 @@ def find(node: str, observation: Observation) -> list[Finding]:
     evidence += [f"killed since: {_text.join_names([job['script'] for job in lost], 3)}"] if lost else []
     show_log, loop = _machine.log_command(observation), _loop(observation, crashes)
     if not loop:
-        if restarted := _restarted_from_outside(node, observation):
-            return [restarted]
+        restarted = list(filter(None, [_restarted_from_outside(node, observation)]))
         # Only systemd knows how an orchestrator has exited that the keeper did not start.
         show_log = None if crashes and crashes[-1]["status"] is None and observation["init"] == "systemd" else show_log
         is_frequent = _crashes_frequently(observation, crashes)
@@ -76,9 +75,10 @@ def find(node: str, observation: Observation) -> list[Finding]:
                     summary=FREQUENT if is_frequent else AGAIN,
                     remedy=AGAIN_REMEDY,
                     first=show_log,
-                )
+                ),
+                *restarted,
             ]
-        return [_findings.make("CRASH_RECOVERED", node, evidence, first=show_log)] if crashes else []
+        return [_findings.make("CRASH_RECOVERED", node, evidence, first=show_log), *restarted] if crashes else restarted
     change = _causing_change(observation)
     if not change:
         bug = [] if responds(observation) else _bug_at_start(node, crashes)

@@ -20,7 +20,7 @@ from .._base._settings import Settings
 from .._findings import _catalogue, _findings
 from .._findings._catalogue import Code, Severity
 from .._findings._findings import Finding
-from .._observation._facts import responds
+from .._observation._facts import RESTART_SECONDS, responds
 from . import _packages
 
 # Above this percentage, RingRift's orchestrator stops working.
@@ -111,6 +111,10 @@ def check_resources(node: str, observation: Observation, settings: Settings) -> 
 
 def last_logged(observation: Observation) -> list[str]:
     """Return the last exit reason that the orchestrator logged, as evidence. The list is empty if there is none."""
+    exits, starts = observation["journal"]["exits"], observation["journal"]["starts"]
+    # After an exception, the orchestrator still logs its shutdown.
+    if exits and exits[-1]["error"] and exits[-1]["time"] >= max([observation["time"] - RESTART_SECONDS, *starts]):
+        return [f"last error: {exits[-1]['error']}"]
     log = exit_reasons(observation["service"]["log"])
     return [f"last logged: {line}" for line in log[-1:]]
 

@@ -28,6 +28,8 @@ DOTENV_FILES = (".env.local", ".env")
 DOTENV_IGNORED_SINCE = 1769904000.0
 # The error of a probe whose result a playbook has left out of its own observation.
 NOT_REPORTED = "not reported"
+# A service has restarted a crashed orchestrator within this many seconds.
+RESTART_SECONDS = 60.0
 
 
 def responds(observation: Observation | None) -> bool:
@@ -138,6 +140,11 @@ def was_stopped(observation: Observation) -> bool:
     protection, service = observation["protection"], observation["service"]
     has_keeper_files = protection is not None and protection["hang_seconds"] is not None
     has_failed = (service["state"] or "").startswith(("failed", "FATAL", "EXITED"))
+    # A unit is also inactive for a moment while systemd restarts it after a crash.
+    since = max(observation["time"] - RESTART_SECONDS, observation["journal"]["requested_at"] or 0.0)
+    has_failed = has_failed or any(
+        crash["status"] and crash["time"] > since for crash in observation["journal"]["exits"]
+    )
     return has_keeper_files and not (service["active"] or has_failed or observation["running"]["pid"])
 
 

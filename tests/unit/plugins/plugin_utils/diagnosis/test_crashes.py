@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import history
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _crashes
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _failure_detector
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _crashes, _machine
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _facts, _failure_detector
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step, _screen
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_failover
 
@@ -217,3 +217,21 @@ def test_the_crashes_that_systemd_has_counted_over_months_are_no_loop(cluster, j
 def test_an_old_series_of_crashes_is_not_severe_again_after_a_reboot(cluster):
     seen = crashing(cluster, test_failover.WORKER, [72400, 72300, 72200, 72100, 72000], uptime=60.0)
     assert [finding["severity"] for finding in _crashes.find(test_failover.WORKER, seen)] == ["low"]
+
+
+def test_restarts_from_outside_do_not_hide_crashes(cluster):
+    seen = crashing(cluster, test_failover.WORKER, [200, 30], status=137)
+    seen["journal"]["starts"] = [seen["time"] - age for age in (5000, 1500, 900, 400, 190, 20)]
+    assert [item["summary"] for item in _crashes.find(test_failover.WORKER, seen)] == [
+        _crashes.AGAIN,
+        _crashes.FROM_OUTSIDE,
+    ]
+
+
+@pytest.mark.parametrize(("age", "requested", "is_stopped"), [(10, None, False), (10, 5, True), (500, None, True)])
+def test_a_unit_that_is_restarting_after_a_crash_was_not_stopped(cluster, age, requested, is_stopped):
+    seen = crashing(cluster, test_failover.WORKER, [age], requested=requested)
+    seen["service"].update(active=False, state="inactive/dead", log=["Released supervisor role"])
+    seen["running"]["pid"], seen["protection"] = None, {"hang_seconds": 180}
+    assert _facts.was_stopped(seen) is is_stopped
+    assert ("KeyError" in _machine.last_logged(seen)[0]) is (age == 10)
