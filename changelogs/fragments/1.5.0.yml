@@ -14,7 +14,8 @@ major_changes:
   - >-
     Work - the new findings ``NO_WORK`` and ``WORK_STUCK`` report idle GPUs and hung jobs (``p2p_idle_limit``), trainings that run twice,
     nodes that the leader gives no work, a leader that holds back work, and work that waits or keeps failing.
-    ``RECURRING_ERROR`` reports a part of an orchestrator that keeps failing, with the error from its log.
+    ``RECURRING_ERROR`` reports a part of an orchestrator that keeps failing, with the error from its log. A check that runs on the Mac that
+    leads reads the leader's log too.
   - >-
     Scheduled checks - the new playbook ``schedule`` installs the check with launchd or cron (``p2p_check_interval``). With
     ``p2p_heartbeat_url``, each check pings a dead man's switch.
@@ -74,6 +75,8 @@ security_fixes:
     A local user's process on the orchestrator's port no longer gets the token, and its command is not saved for a service of another user.
     If a run skips a node for this reason, although that user should run the orchestrator, set ``orchestrator_user`` for the node.
 bugfixes:
+  - >-
+    ``rollback`` restores the hosts file even if the folder of reports also has runs that edited another cluster's hosts file.
   - >-
     ``make demo`` and the lab write their reports to ``.work/lab/reports``. In ``reports``, they counted as runs on your own cluster, which could
     keep a rollback of all runs from restoring your hosts file. If you have run the demo in your checkout, delete its runs from ``reports``.

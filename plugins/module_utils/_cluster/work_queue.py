@@ -9,6 +9,7 @@ expire work, and `/work/metrics` blocks the event loop.
 
 from __future__ import annotations
 
+import collections
 import time
 import typing as t
 
@@ -18,7 +19,7 @@ from .view import Json, as_mapping, as_number, epoch_seconds
 
 # The newest items of each status are read. The leader deletes finished items early once it has more than 200.
 MAX_ITEMS = 200
-MAX_TYPES = 20
+MAX_TYPES, MAX_TARGETS = 20, 20
 ATTEMPTS_PER_ITEM = 3
 # An item that has been claimed for this many seconds is abandoned. The leader's own time limits are a few hours.
 ABANDONED_SECONDS = 12 * 3600.0
@@ -38,6 +39,8 @@ class WorkType(t.TypedDict):
     # These are marked as running, but abandoned. The age is that of the last one to start.
     abandoned: int
     abandoned_age: float | None
+    # This counts, for each node, the items that only it may claim and that have waited for LONG_WAIT_SECONDS.
+    reserved_for: dict[str, int]
     oldest_waiting_age: float | None
     last_completed_age: float | None
     # These have failed or timed out since the last one completed.
@@ -144,6 +147,7 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
         "running_on": running_on,
         "abandoned": len(abandoned),
         "abandoned_age": abandoned[0] if abandoned else None,
+        "reserved_for": _reservations(items, now),
         "oldest_waiting_age": waiting[-1][0] if waiting and has_all_waiting else None,
         "last_completed_age": completed[0][0] if completed else None,
         "failed": len(failed),
@@ -155,3 +159,14 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
 
 def _attempts(item: Json) -> int:
     return int(min(max(as_number(item.get("attempts")) or 1, 1), ATTEMPTS_PER_ITEM))
+
+
+def _reservations(items: t.Iterable[Json], now: float) -> dict[str, int]:
+    targets = []
+    for item in items:
+        config = as_mapping(item.get("config"))
+        has_expired = (epoch_seconds(config.get("target_node_expires_at")) or now) < now
+        has_waited = now - (epoch_seconds(item.get("created_at")) or now) >= LONG_WAIT_SECONDS
+        if item["status"] == "pending" and config.get("target_node") and has_waited and not has_expired:
+            targets.append(str(config["target_node"])[:80])
+    return dict(collections.Counter(targets).most_common(MAX_TARGETS))

@@ -28,6 +28,16 @@ _FRAME = re.compile(r'\s+File "(?P<path>.*)", line (?P<line>\d+), in (?P<functio
 _EXCEPTION = re.compile(r"[\w.]*(?:Error|Exception)\b")
 # Two entries are the same error if they only differ in words with digits, such as IDs, times and most node names.
 _VARIABLE = re.compile(r"[\w./:-]*\d[\w./:-]*")
+# Such an entry goes on with the output of a job. Its first line is arbitrary, and often a harmless warning.
+_FAILED_JOB = re.compile(
+    r"(?P<job>Training failed: .*?(?=, output=)|(?:Selfplay|Canonical selfplay|NPZ export) job \S+ failed"
+    r"(?: \(exit code -?\d+\))?)(?:, output=|: )(?P<output>.*)"
+)
+_JOB_ERROR = re.compile(
+    r"\b(ERROR|CRITICAL|FATAL|Traceback)\b|\berror:|can't open file|python[\d.]*: |\w(Error|Exception):"
+)
+# The job has exited by itself, so its last line may say why.
+_EXIT_STATUS = re.compile(r"(exit code |returncode=)[1-9]")
 # This selects the lines of systemd's journal that `_entries` can use.
 _JOURNAL_PATTERN = rf' - (WARNING|ERROR|CRITICAL) - |" (400|5\d\d) |^\s+File "|{_FAILURE.pattern}'
 
@@ -55,7 +65,7 @@ def summarize(logs: t.Iterable[t.Iterable[str]], oldest: float) -> list[LoggedEr
     groups: dict[str, list[LoggedError]] = {}
     for entry in sorted((entry for log in logs for entry in _entries(log)), key=lambda entry: entry["last"]):
         if entry["last"] >= oldest:
-            groups.setdefault(_VARIABLE.sub("", entry["message"][:MAX_LENGTH]), []).append(entry)
+            groups.setdefault(_group_of(entry), []).append(entry)
     errors: list[LoggedError] = []
     for entries in groups.values():
         times = {entry["last"] for entry in entries if entries[-1]["last"] - entry["last"] <= COUNTED_SECONDS}
@@ -66,20 +76,44 @@ def summarize(logs: t.Iterable[t.Iterable[str]], oldest: float) -> list[LoggedEr
     return sorted(errors, key=lambda error: (error["level"] == "warning", -error["count"]))[:MAX_REPORTED]
 
 
+def _group_of(entry: LoggedError) -> str:
+    # Jobs that were merely killed must not count as repetitions of one that has crashed.
+    has_crashed = entry["exception"] and _FAILED_JOB.match(f"{entry['message']}: ")
+    message = entry["message"][:MAX_LENGTH].replace("exit code -", "signal ")
+    return _VARIABLE.sub("", message) + (" crashed" if has_crashed else "")
+
+
 def _entries(lines: t.Iterable[str]) -> list[LoggedError]:
     """Return the warnings, errors and failed requests, each with the end of the traceback that follows it."""
     entries: list[LoggedError] = []
     current: LoggedError | None = None
+    job_failed_at = ""
     for line in lines:
         match = _ENTRY.search(line, 0, 4 * MAX_LENGTH)
-        if match:
+        # A job's own log lines are older than the entry that quotes them.
+        is_quoted = match and line[: match.start()] < job_failed_at and match["logger"] != "aiohttp.access"
+        if match and not is_quoted:
             current = _entry(match, line)
             entries += [current] if current else []
-        elif current and _EXCEPTION.match(line):
-            current["exception"] = line
-        elif current and (frame := _FRAME.match(line)) and "/lib/python" not in frame["path"]:
-            current["place"] = f"{frame['function']} ({frame['path']}:{frame['line']})"
+            job = _FAILED_JOB.match(current["message"]) if current else None
+            job_failed_at = line[: match.start()] if job else ""
+            if current and job:
+                current["message"] = job["job"]
+                _add_line(current, job["output"], is_job_output=True)
+        elif current:
+            _add_line(current, line, is_job_output=bool(job_failed_at))
     return entries
+
+
+def _add_line(entry: LoggedError, line: str, is_job_output: bool) -> None:
+    """Keep the last exception and frame. Without an exception, a job's last error or line takes its place."""
+    known = entry["exception"] or ""
+    is_last_output = _EXIT_STATUS.search(entry["message"]) and line.strip() and not _JOB_ERROR.search(known)
+    is_reason = is_job_output and (_JOB_ERROR.search(line) or is_last_output) and not _EXCEPTION.match(known)
+    if _EXCEPTION.match(line) or is_reason:
+        entry["exception"] = line
+    if (frame := _FRAME.match(line)) and "/lib/python" not in frame["path"]:
+        entry["place"] = f"{frame['function']} ({frame['path']}:{frame['line']})"
 
 
 def _entry(match: re.Match[str], line: str) -> LoggedError | None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import shlex
 
 from ...module_utils._cluster.self_report import SelfReport
-from ...module_utils._cluster.work_queue import ABANDONED_SECONDS, LONG_WAIT_SECONDS, WorkQueue, WorkType
+from ...module_utils._cluster.work_queue import ABANDONED_SECONDS, LONG_WAIT_SECONDS, MAX_ITEMS, WorkQueue, WorkType
 from ...module_utils._observation.schema import Observation
 from .._base import _text
 from .._base._host import Host
@@ -17,7 +17,7 @@ from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation._facts import Observations, has_no_job, process_age
 from .._plan import _reachability
-from . import _activity, _machine, _stuck_jobs
+from . import _activity, _machine, _recurring_errors, _stuck_jobs
 from ._activity import Activity, LeadersList, Period
 
 # Work is stuck if none has run or completed for this many seconds, and an item has waited for long. It is a minor
@@ -43,6 +43,7 @@ RUN_AS_PROCESS = ("selfplay", "training")
 KEEPS_FAILING = "A type of work keeps failing"
 QUEUE_FAILS = "The leader's work queue fails"
 QUEUE_HANGS = "The leader responds, but its work queue does not, so requests for work probably time out"
+RESERVED = "Work is reserved for a node that is not in the cluster"
 LOST_TRAINING = "The leader waits for a training on this node, but no job runs there"
 
 LeadersQueue = tuple[str, WorkQueue]
@@ -51,10 +52,14 @@ LeadersQueue = tuple[str, WorkQueue]
 def find(queue: LeadersQueue, activity: Activity, now: float, cluster: Cluster, nodes: Observations) -> list[Finding]:
     """Return the findings about each type of work. `activity` includes this check."""
     leader, items = queue
-    show_failures = _failures_command(cluster["hosts"].get(leader))
+    show_failures = _history_command(cluster["hosts"].get(leader), "failed")
     findings = []
     for work_type in items["types"]:
-        findings += _stuck(work_type, items, activity, now, show_failures)
+        stuck = _stuck(work_type, items, activity, now, show_failures)
+        if stuck and work_type == "training" and ":rc=" in (items["types"][work_type]["last_error"] or ""):
+            stuck[0]["evidence"] += _recurring_errors.last_training_error(nodes)
+        findings += stuck
+    findings += _reserved_items(items, cluster, _history_command(cluster["hosts"].get(leader), "pending", MAX_ITEMS))
     return findings + _lost_trainings(items, nodes)
 
 
@@ -159,9 +164,28 @@ def _runs_none(work_type: str, node: Observation) -> bool:
     return has_no_job({**node, "jobs": {**node["jobs"], "selfplay": 0}} if work_type == "training" else node)
 
 
-def _failures_command(leader: Host | None) -> str | None:
+def _history_command(leader: Host | None, status: str, limit: int = 5) -> str | None:
     address = next(iter(_reachability.addresses(leader)), None) if leader else None
-    return shlex.join(["curl", "-m", "10", f"http://{address}/work/history?status=failed&limit=5"]) if address else None
+    return (
+        shlex.join(["curl", "-m", "10", f"http://{address}/work/history?status={status}&limit={limit}"])
+        if address
+        else None
+    )
+
+
+def _reserved_items(queue: WorkQueue, cluster: Cluster, command: str | None) -> list[Finding]:
+    """Return a minor finding about items that no member may claim. Other items of their type may still be done."""
+    evidence = [
+        f"{_text.pluralize(count, f'{work_type} item')} waiting for {name}, which is not active in the hosts file"
+        for work_type, items in queue["types"].items()
+        for name, count in items["reserved_for"].items()
+        if not (name in cluster["hosts"] and cluster["hosts"][name]["belongs"])
+    ]
+    remedy = "Cancel these items with `POST /work/cancel`, and correct what gives them that `target_node`."
+    finding = _findings.make(
+        "WORK_STUCK", None, evidence[:3], severity="medium", summary=RESERVED, remedy=remedy, first=command
+    )
+    return [finding] if evidence else []
 
 
 def _lost_trainings(queue: WorkQueue, nodes: Observations) -> list[Finding]:

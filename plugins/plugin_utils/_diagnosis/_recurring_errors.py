@@ -92,9 +92,9 @@ _REFUSED_JOB = "/start_job failed with status 500"
 # repeats the error of a worker, which `_queue` evaluates.
 _NO_FAULT = re.compile(r"^Selfplay \S+ failed: None$|^Work \S+ (permanently )?failed|\[P2PEventBridge\] Work failed")
 # These are only logged as warnings, although a job has failed or work was not created. Kills are routine: they have
-# a negative code, or no traceback.
+# a negative code, or no error in their output.
 _LOST_WORK = re.compile(
-    r"job \S+ failed \(exit code [1-9]|Selfplay job \S+ failed: .*(Traceback|Error|error:|\.py:\d+\))"
+    r"job \S+ failed \(exit code [1-9]|(Selfplay|selfplay|export) job \S+ failed (?!\(exit code -)\S"
     r"|script not found|Skipping selfplay job|Selfplay job \S+ timed out|claim retries exhausted"
     r"|, skipping population|cannot populate|Work queue not available|Queue hard limit hit|rejected due to backpressure"
 )
@@ -178,6 +178,17 @@ def related_entry(observation: Observation, topic: str) -> list[str]:
     ]
     most_frequent = max(entries, key=lambda logged: logged["count"], default=None)
     return [f"logged {most_frequent['count']} times: {most_frequent['message']}"] if most_frequent else []
+
+
+def last_training_error(nodes: t.Mapping[str, Observation]) -> list[str]:
+    """Return why a training has last failed. The leader's queue only has its exit status."""
+    failures = [
+        (logged["last"], f"on {name}: {logged['exception']}")
+        for name, observation in nodes.items()
+        for logged in observation["journal"]["errors"]
+        if logged["message"].startswith("Training failed") and logged["exception"]
+    ]
+    return [max(failures)[1]] if failures else []
 
 
 def is_final(logged: LoggedError) -> bool:

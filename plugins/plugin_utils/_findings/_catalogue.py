@@ -749,7 +749,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         symptom_of="service",
         first=SHOW_LOG,
         other_severity="critical if it began within a day of a run's change to the code or the settings and has no "
-        "other known cause, and medium if the restarts are requested from outside",
+        "other known cause, and medium if the restarts may be requested from outside",
     ),
     "DESCRIPTORS_LOW": CatalogueEntry(
         "medium",
@@ -827,7 +827,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         first=SHOW_LOG,
         other_severity="low at first if the only cause is an empty queue, medium at first if its jobs only use the "
         "CPU, and low or medium if one of several jobs hangs, if a training runs twice, if the node merely has no "
-        "leader or the wrong one, or if the leader leaves it out or waits for a training that no longer runs there",
+        "leader or the wrong one, or if the leader leaves it out or waits for a training that no longer runs there; "
+        "medium for a GPU that its orchestrator has not found, and for self-play that its entry disables",
     ),
     "WORK_STUCK": CatalogueEntry(
         "high",
@@ -841,7 +842,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         probes=("view",),
         first="curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'",
         other_severity="medium for waiting or failing items until none has completed for three hours, or three items "
-        "in a row have failed, and for a leader that only doubts its quorum or connections",
+        "in a row have failed, for items that are reserved for an unknown node, and for a leader that only doubts "
+        "its quorum or connections",
     ),
     "RECURRING_ERROR": CatalogueEntry(
         "medium",
@@ -849,11 +851,11 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Fix the error in the evidence. If you know that it is harmless, mute this finding for the node.",
         "A logged error is resolved after two minutes without it, or 2.5 times its usual interval if that is longer, "
         "or by a restart. A background loop must run without errors again. A part that the orchestrator has given up "
-        "on needs a restart.",
+        "on needs a restart. A bug that was logged only once is resolved after 30 minutes.",
         traits=Trait.NEEDS_CONNECTION,
         probes=("journal", "view"),
         first=SHOW_LOG,
-        other_severity="high if the error has a word such as `work`, `job` or `training`",
+        other_severity="high if an error that lasts has a word such as `work`, `job` or `training`",
     ),
     "PROBE_FAILED": CatalogueEntry(
         "high",

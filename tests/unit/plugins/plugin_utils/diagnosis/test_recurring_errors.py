@@ -254,7 +254,7 @@ def test_a_node_that_refuses_jobs_sends_no_alert(cluster, halted, severities):
 
 def test_a_job_has_crashed_even_if_its_traceback_is_cut_off(cluster):
     log = lines(cluster, "WARNING", "Selfplay job a{} failed: 12:00:00 [INFO] Starting", OFTEN)
-    log[-1:] += TRACEBACK[:2]
+    log = [line for entry in log for line in (entry, *TRACEBACK[:2])]
     assert "scripts/p2p/gossip.py:12" in with_log(cluster, log)[0]["evidence"][0]
 
 
@@ -266,3 +266,33 @@ def test_a_loop_that_work_needs_was_never_registered(cluster, others, missing, r
     with_report(cluster, WORKER, [(name, {}) for name in names])
     expected = ("high", ["stopped background loops: worker_pull (it was never registered)"])
     assert [(finding["severity"], finding["evidence"]) for finding in found(cluster)] == [expected] * reported
+
+
+HARMLESS = "swim is not available: No module named 'swim'"
+
+
+@pytest.mark.parametrize(
+    "reason", ["ValueError: stale data", "12:00:00 [ERROR] stale data", "train.py: error: stale data"]
+)
+def test_the_cause_of_a_failed_job_is_its_last_error_and_not_its_first_line(cluster, reason):
+    log = []
+    for age, first_line in zip(OFTEN, ("och", "ss", "batch", "of", HARMLESS), strict=True):
+        log += lines(cluster, "ERROR", f"Training failed: hex8_2p/v2: returncode=1, output={first_line}", [age])
+        log += [*lines(cluster, "WARNING", HARMLESS, [age + 5], "app"), reason, "cleaning up"]
+    (finding,) = with_log(cluster, log)
+    assert finding["summary"] == GENERAL
+    assert finding["evidence"] == [f"5 times in 60 s: Training failed: hex8_2p/v2: returncode=1 ({reason})"]
+
+
+@pytest.mark.parametrize(
+    ("killed", "crashed"), [("", ": KeyError: 'x'"), (" (exit code -9)", " (exit code 1): no games")]
+)
+def test_killed_jobs_do_not_count_whatever_they_have_printed(cluster, killed, crashed):
+    log = lines(cluster, "WARNING", f"Selfplay job a{{}} failed{killed}: {HARMLESS}", OFTEN)
+    assert not with_log(cluster, log + lines(cluster, "WARNING", f"Selfplay job a9 failed{crashed}", [10]))
+
+
+def test_a_job_that_exits_without_an_error_is_quoted_with_its_last_line(cluster):
+    failures = lines(cluster, "WARNING", f"Selfplay job a{{}} failed (exit code 1): {HARMLESS}", OFTEN)
+    (finding,) = with_log(cluster, [line for failure in failures for line in (failure, "no model", "")])
+    assert finding["evidence"][0].endswith("(exit code 1) (no model)")

@@ -707,3 +707,33 @@ def test_a_younger_process_does_not_make_an_old_event_loop_look_busy(cluster):
     seen["resources"]["main_thread_seconds"] = HOUR
     cluster.check()
     assert "LOOP_BLOCKED" not in cluster.report["after"]["nodes"][WORKER]["findings"]
+
+
+@pytest.mark.parametrize(
+    ("target", "age", "expires_in", "reported"),
+    [
+        ("gone-1", HOUR, None, 1),
+        ("gone-1", HOUR, 60, 1),
+        ("gone-1", HOUR, -60, 0),
+        ("gone-1", 60, None, 0),
+        (WORKER, HOUR, None, 0),
+    ],
+)
+def test_items_that_no_member_may_claim_while_others_are_done(cluster, target, age, expires_in, reported):
+    cluster.add("selfplay", "completed", 10)
+    cluster.add("selfplay", "pending", age)
+    cluster.items[-1]["config"] = {
+        "target_node": target,
+        "target_node_expires_at": expires_in and cluster.now + expires_in,
+    }
+    assert [item["summary"] for item in cluster.check() if target in item["evidence"][0]] == [
+        _queue.RESERVED
+    ] * reported
+
+
+def test_failed_trainings_come_with_the_exception_from_the_workers_log(cluster):
+    for age in (900, 600, 300):
+        cluster.add("training", "failed", age, "subprocess_failed:rc=1:hex8_2p")
+    entry = {"level": "error", "message": "Training failed: hex8_2p", "exception": "ValueError: stale data"}
+    cluster[WORKER]["journal"]["errors"] = [{**empty_record(LoggedError), **entry}]
+    assert cluster.check()[0]["evidence"][-1] == f"on {WORKER}: ValueError: stale data"
