@@ -19,6 +19,8 @@ from .view import Json, as_mapping, as_number, epoch_seconds
 
 # The newest items of each status are read. The leader deletes finished items early once it has more than 200.
 MAX_ITEMS = 200
+# A healthy queue already has about 150 waiting items, and those that are stuck are the oldest.
+MAX_WAITING = 3000
 MAX_TYPES, MAX_TARGETS = 20, 20
 ATTEMPTS_PER_ITEM = 3
 # An item that has been claimed for this many seconds is abandoned. The leader's own time limits are a few hours.
@@ -41,6 +43,7 @@ class WorkType(t.TypedDict):
     abandoned_age: float | None
     # This counts, for each node, the items that only it may claim and that have waited for LONG_WAIT_SECONDS.
     reserved_for: dict[str, int]
+    # Of a queue that is too long to read, this is a lower bound, or None if that says little.
     oldest_waiting_age: float | None
     last_completed_age: float | None
     # These have failed or timed out since the last one completed.
@@ -76,7 +79,8 @@ def read(address: str, health: Json, timeout: float) -> QueueResult:
     items: list[Json] = []
     deadline = time.monotonic() + timeout
     for status in t.get_args(_Status):
-        path = f"/work/history?limit={MAX_ITEMS}&status={status}"
+        limit = MAX_WAITING if status == "pending" else MAX_ITEMS
+        path = f"/work/history?limit={limit}&status={status}"
         code, body, error = http.get_json(address, path, deadline - time.monotonic())
         history = (body or {}).get("history")
         if error or not isinstance(history, list):
@@ -117,7 +121,7 @@ def summarize(items: t.Sequence[Json], now: float) -> dict[str, WorkType]:
     """Return the summary of each type of work. Pure."""
     names = sorted({item["work_type"] for item in items if isinstance(item.get("work_type"), str)})[:MAX_TYPES]
     # Of a longer queue, only the newest items are known. The leader keeps adding some, even if none is ever done.
-    has_all_waiting = sum(item["status"] == "pending" for item in items) < MAX_ITEMS
+    has_all_waiting = sum(item["status"] == "pending" for item in items) < MAX_WAITING
     by_type = {name: [item for item in items if item.get("work_type") == name] for name in names}
     return {name[:40]: _summary(of_type, now, has_all_waiting) for name, of_type in by_type.items()}
 
@@ -148,7 +152,9 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
         "abandoned": len(abandoned),
         "abandoned_age": abandoned[0] if abandoned else None,
         "reserved_for": _reservations(items, now),
-        "oldest_waiting_age": waiting[-1][0] if waiting and has_all_waiting else None,
+        "oldest_waiting_age": waiting[-1][0]
+        if waiting and (has_all_waiting or waiting[-1][0] >= LONG_WAIT_SECONDS)
+        else None,
         "last_completed_age": completed[0][0] if completed else None,
         "failed": len(failed),
         "failed_attempts": ATTEMPTS_PER_ITEM * len(failed) + attempts,

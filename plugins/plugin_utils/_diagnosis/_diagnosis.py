@@ -127,7 +127,9 @@ class _Diagnosis:
 
     def result(self) -> Diagnosis:
         scope = None if self.context.scope is None else set(self.context.scope)
-        queue = _queue.leaders_queue(self.state["leader"], self.observed)
+        # A voter that names no leader must not hide the queue of the only one that the others name.
+        named = self.state["leaders_seen"]
+        queue = _queue.leaders_queue(self.state["leader"] or (named[0] if len(named) == 1 else None), self.observed)
         earlier = self._complete_observations(queue)
         standstill, activity = self._standstill(queue, earlier)
         findings = _failed_probes.without_blind_repairs(self._all_findings(), self.observed, self.voters)
@@ -203,6 +205,7 @@ class _Diagnosis:
             cluster, connected, queue, earlier, settings["p2p_idle_limit"], self.plan["nat"]
         )
         leader, log = self.leader, self.leader_log
+        findings = [_leader_log.with_refusals(finding, log) for finding in findings]
         report = _leader_condition.report_of(leader, observed)
         delay = _stalls.leaders_delay(leader, report, observed)
         check_times = _stalls.with_this_check(earlier["check_times"], observed)

@@ -158,6 +158,9 @@ def check_agreement(
     if state["leader_agreed"]:
         return findings
     evidence = [f"leaders that the nodes report: {', '.join(map(str, state['leaders_seen'])) or 'none'}"]
+    leaderless = [name for name in cluster["voters"] if name in responses and not responses[name]["leader_id"]]
+    if leaderless and len(state["leaders_seen"]) == 1:
+        evidence.append(f"voters that name no leader: {_text.join_names(leaderless, 12)}")
     if forced:
         evidence.append(f"nodes with the forced-leader flag: {_text.join_names(forced, 12)}")
     if without_raft:

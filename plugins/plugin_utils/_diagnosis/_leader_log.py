@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import itertools
 import re
 import shlex
 import typing as t
@@ -13,6 +14,7 @@ from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._node import secrets
 from ...module_utils._observation import journal, logged_errors, orchestrator_log
 from ...module_utils._observation.schema import LoggedError, Stall
+from .._findings._catalogue import CATALOGUE
 from .._findings._findings import Finding
 from . import _crashes
 
@@ -22,6 +24,10 @@ START_MESSAGE, STOP_MESSAGE = "Initializing P2P orchestrator", "Shutdown request
 LAST_LINES = 20
 # The orchestrator's own watchdog exits without an exception.
 _EXIT_REASON = re.compile(r"^([\w.]*(Error|Exception)\b|Fatal Python error).*|\[Watchdog\] Event loop appears.*")
+# The leader refuses these requests for work before they reach its queue, so its statistics lack them. Work that is
+# disabled in the hosts file, or needs a GPU that the node lacks, is refused all the time.
+_REFUSAL = re.compile(r"\[capacity\] (?P<node>\S+) rejected(?: for \w+)?: (?!\w+_enabled=false|no GPU)(?P<reason>.*)")
+REFUSAL_SECONDS, SHOWN_REFUSALS = 300.0, 2
 
 
 class LocalLog(t.NamedTuple):
@@ -45,6 +51,8 @@ class LeaderLog(t.NamedTuple):
     # The starts in the last hour that did not follow a requested stop.
     restarts: int = 0
     exit_reason: str | None = None
+    # For each node to which it has recently refused work, the last reason.
+    refusals: t.Mapping[str, str] = {}
 
     @property
     def exit_evidence(self) -> list[str]:
@@ -71,6 +79,7 @@ def summarize(log: LocalLog, report: SelfReport | None) -> LeaderLog:
         stalls=journal.parse_stalls(stall_lines.items()),
         restarts=_restarts(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
+        refusals=_refusals(log),
     )
 
 
@@ -79,6 +88,28 @@ def with_exit_reason(finding: Finding, leader: str | None, log: LeaderLog) -> Fi
     if not (log.exit_reason and finding.get("dead_leader") == leader):
         return finding
     return {**finding, "evidence": [f"near the end of its log: {log.exit_reason}", *finding["evidence"]]}
+
+
+def with_refusals(finding: Finding, log: LeaderLog) -> Finding:
+    """Add the leader's reasons for refusing work to a finding about an idle GPU or waiting work."""
+    # Any other summary already names a cause.
+    if finding["summary"] != CATALOGUE[finding["code"]].summary:
+        return finding
+    refusals = [
+        f"the leader has refused work to {name}: {reason}"
+        for name, reason in sorted(log.refusals.items())
+        if finding["node"] in (None, name)
+    ]
+    return {**finding, "evidence": [*finding["evidence"], *refusals[:SHOWN_REFUSALS]]}
+
+
+def _refusals(log: LocalLog) -> dict[str, str]:
+    reasons = {}
+    for line in itertools.chain.from_iterable(log.files.values()):
+        match = _REFUSAL.search(line)
+        if match and log.read_at - (orchestrator_log.time_of(line) or 0.0) <= REFUSAL_SECONDS:
+            reasons[match["node"]] = match["reason"]
+    return {name: secrets.mask_text(reason)[: logged_errors.MAX_LENGTH] for name, reason in reasons.items()}
 
 
 def _lines_with(text: str, log: LocalLog, oldest: float) -> dict[float, str]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import shlex
 
 from ...module_utils._cluster.self_report import SelfReport
-from ...module_utils._cluster.work_queue import ABANDONED_SECONDS, LONG_WAIT_SECONDS, MAX_ITEMS, WorkQueue, WorkType
+from ...module_utils._cluster.work_queue import ABANDONED_SECONDS, LONG_WAIT_SECONDS, MAX_WAITING, WorkQueue, WorkType
 from ...module_utils._observation.schema import Observation
 from .._base import _text
 from .._base._host import Host
@@ -59,7 +59,7 @@ def find(queue: LeadersQueue, activity: Activity, now: float, cluster: Cluster, 
         if stuck and work_type == "training" and ":rc=" in (items["types"][work_type]["last_error"] or ""):
             stuck[0]["evidence"] += _recurring_errors.last_training_error(nodes)
         findings += stuck
-    findings += _reserved_items(items, cluster, _history_command(cluster["hosts"].get(leader), "pending", MAX_ITEMS))
+    findings += _reserved_items(items, cluster, _history_command(cluster["hosts"].get(leader), "pending", MAX_WAITING))
     return findings + _lost_trainings(items, nodes)
 
 
@@ -239,6 +239,7 @@ def _stuck(work_type: str, queue: WorkQueue, activity: Activity, now: float, com
         if items["running"]:
             holders = _text.join_names(sorted(items["running_on"]), 3)
             error.insert(0, f"{items['running']} more are assigned to {holders}, where no such job runs")
+        error += [f"{count} of them are reserved for {name}" for name, count in items["reserved_for"].items()][:1]
         lines = [evidence, *error, *_main_refusal(queue)]
         return [_findings.make("WORK_STUCK", None, lines, severity=None if is_stuck else "medium", first=command)]
     if keeps_failing:

@@ -144,3 +144,15 @@ def test_the_finding_about_a_dead_leader_has_its_last_exception(mac, age, is_quo
     findings = mac.cluster.mac_died().judge(local_logs=_local_logs.read(str(mac.home)))["before"]["findings"]
     (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
     assert ("cannot import name 'LIMIT'" in down["evidence"][0]) is is_quoted
+
+
+@pytest.mark.parametrize(
+    ("reason", "age", "is_quoted"),
+    [("disk is full", 20, True), ("disk is full", 900, False), ("training_enabled=false", 20, False)],
+)
+def test_waiting_work_comes_with_the_leaders_reason_for_refusing_it(mac, reason, age, is_quoted):
+    mac.cluster.add("gauntlet", "pending", 20000)
+    mac.log(f"[capacity] {WORKER} rejected: {reason}", age, level="INFO")
+    mac.findings()
+    (stuck,) = (item for item in mac.cluster.report["after"]["findings"] if item["code"] == "WORK_STUCK")
+    assert (f"the leader has refused work to {WORKER}: {reason}" in stuck["evidence"]) is is_quoted

@@ -392,7 +392,7 @@ def test_runaway_selfplay_is_reported(cluster, count, codes):
     assert [item["code"] for item in cluster.report["after"]["findings"] if item["severity"] == "medium"] == codes
 
 
-@pytest.mark.parametrize(("waiting", "is_stuck"), [(3, False), (work_queue.MAX_ITEMS, True)])
+@pytest.mark.parametrize(("waiting", "is_stuck"), [(3, False), (work_queue.MAX_WAITING, True)])
 def test_new_items_at_the_end_of_a_long_queue_do_not_hide_that_it_stands_still(cluster, waiting, is_stuck):
     cluster.add("selfplay", "completed", 9 * HOUR)
     for _number in range(waiting):
@@ -737,3 +737,18 @@ def test_failed_trainings_come_with_the_exception_from_the_workers_log(cluster):
     entry = {"level": "error", "message": "Training failed: hex8_2p", "exception": "ValueError: stale data"}
     cluster[WORKER]["journal"]["errors"] = [{**empty_record(LoggedError), **entry}]
     assert cluster.check()[0]["evidence"][-1] == f"on {WORKER}: ValueError: stale data"
+
+
+@pytest.mark.parametrize("newer", [300, work_queue.MAX_WAITING - 1])
+def test_a_long_queue_does_not_hide_how_long_its_items_have_waited(cluster, newer):
+    for _number in range(newer):
+        cluster.add("selfplay", "pending", 60)
+    cluster.add("gauntlet", "pending", 6 * HOUR)
+    assert [(item["severity"], item["evidence"][0][:15]) for item in cluster.check()] == [("high", "1 gauntlet item")]
+
+
+def test_a_voter_that_names_no_leader_does_not_hide_the_queue(cluster):
+    cluster.add("gauntlet", "pending", 6 * HOUR)
+    cluster[VOTERS[0]]["view"].update(leader_id=None, leaders_seen=[])
+    assert [item["code"] for item in cluster.check()] == ["WORK_STUCK"]
+    assert f"voters that name no leader: {VOTERS[0]}" in json.dumps(cluster.report)
