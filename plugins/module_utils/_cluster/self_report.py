@@ -52,6 +52,7 @@ class SelfReport(t.TypedDict):
     training_started_at: float | None
     # It tells the leader that it runs this many self-play and training jobs.
     jobs: int
+    # These also have a record. The number above comes from `pgrep`, which at times counts other `pgrep` processes.
     selfplay_jobs: int
     # It only looks for a GPU when it starts.
     found_no_gpu: bool
@@ -125,7 +126,7 @@ def summarize(
         "jobs": int(
             sum(_count(as_mapping(status.get("self")).get(f"{kind}_jobs")) for kind in ("selfplay", "training"))
         ),
-        "selfplay_jobs": int(_count(as_mapping(status.get("self")).get("selfplay_jobs"))),
+        "selfplay_jobs": _recorded_selfplay(status),
         "found_no_gpu": as_mapping(status.get("self")).get("has_gpu") is False,
         "loops": loops,
         "failed_events": [group for group in EVENT_GROUPS if events.get(group) is False],
@@ -159,6 +160,14 @@ def _training_start(status: Json) -> float | None:
     ]
     is_counted = _count(as_mapping(status.get("self")).get("training_jobs")) > 0
     return (max(starts, default=0.0) or None) if is_counted else None
+
+
+def _recorded_selfplay(status: Json) -> int:
+    records = map(as_mapping, as_mapping(status.get("local_jobs")).values())
+    running: int = sum(
+        "selfplay" in str(record.get("job_type")) and record.get("status") == "running" for record in records
+    )
+    return min(running, int(_count(as_mapping(status.get("self")).get("selfplay_jobs"))))
 
 
 def _peer_faults(status: Json) -> dict[str, str] | None:

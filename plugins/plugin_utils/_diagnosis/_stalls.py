@@ -46,6 +46,8 @@ LOOPS_START_SECONDS = 20.0
 # Unreachable peers can delay that start by this many seconds, which is not severe.
 SLOW_START_SECONDS = 300.0
 MIN_LOST_SECONDS, MIN_LOST_SHARE, SEVERE_LOST_SHARE = 30.0, 0.1, 0.25
+# If they have lost this share, a single recorded stall is one of many.
+RECURRING_LOST_SHARE = 0.06
 # An event loop that has used this share of a core since its start, at least this many seconds ago, is saturated.
 BUSY_SHARE, BUSY_SECONDS = 0.6, 120.0
 BUSY_LOOP = "The orchestrator's event loop is computing most of the time, so it will respond late"
@@ -82,9 +84,10 @@ def find(node: str, observation: Observation, settings: Settings, check_times: t
     is_overloaded = (observation["resources"]["load_per_core"] or 0.0) > OVERLOADED_LOAD_PER_CORE
     blocked = [stall for stall in stalls if not (is_overloaded if stall["overloaded"] is None else stall["overloaded"])]
     is_mostly_stalled = sum(stall["seconds"] for stall in stalls) >= SEVERE_TOTAL_SECONDS
-    if _are_notable(blocked) or (current and not is_overloaded):
+    lost = _lost_since_start(node, observation) if blocked and not is_overloaded else []
+    if _are_notable(blocked) or lost or (current and not is_overloaded):
         is_severe = is_mostly_stalled or any(stall["seconds"] >= SEVERE_SECONDS for stall in blocked)
-        evidence = [*current * (not is_overloaded), *_describe(blocked, observation["time"])]
+        evidence = [*current * (not is_overloaded), *_describe(blocked, observation["time"]), *lost]
         is_isolated = not blocked and _is_one_short_stall(node, [observation])
         severity: Severity = "high" if is_severe else "low" if is_isolated else "medium"
         return [_findings.make("LOOP_BLOCKED", node, evidence, severity=severity, first=profile_command(observation))]
@@ -97,6 +100,15 @@ def find(node: str, observation: Observation, settings: Settings, check_times: t
             )
         ]
     return _busy_loop(node, observation)
+
+
+def _lost_since_start(node: str, observation: Observation) -> list[str]:
+    """Return evidence of stalls that the keeper's probes miss, because both recur at multiples of 15 seconds."""
+    delay = leaders_delay(node, observation["self_reports"].get(node), {node: observation})
+    if delay is None or delay["lost_seconds"] < max(MIN_LOST_SECONDS, RECURRING_LOST_SHARE * delay["uptime"]):
+        return []
+    lost, uptime = _text.format_duration(delay["lost_seconds"]), _text.format_duration(delay["uptime"])
+    return [f"its background loops have lost {lost} of the {uptime} since it started"]
 
 
 def with_this_check(check_times: t.Sequence[float], observations: Observations) -> list[float]:

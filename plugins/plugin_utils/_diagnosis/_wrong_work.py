@@ -11,7 +11,7 @@ from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from . import _gpus
 
-# The orchestrator counts jobs with `pgrep`, and now and then counts another `pgrep` too.
+# Fewer jobs may be other programs with `selfplay` in their command line, such as an export.
 MIN_SELFPLAY_JOBS = 3
 UNSEEN_GPU = "The orchestrator has not found the node's GPU, so it gets no work for it"
 DISABLED_SELFPLAY = "Self-play takes up a node that is reserved for other work"

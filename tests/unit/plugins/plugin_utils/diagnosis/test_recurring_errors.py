@@ -296,3 +296,12 @@ def test_a_job_that_exits_without_an_error_is_quoted_with_its_last_line(cluster)
     failures = lines(cluster, "WARNING", f"Selfplay job a{{}} failed (exit code 1): {HARMLESS}", OFTEN)
     (finding,) = with_log(cluster, [line for failure in failures for line in (failure, "no model", "")])
     assert finding["evidence"][0].endswith("(exit code 1) (no model)")
+
+
+@pytest.mark.parametrize(("runs", "stalls", "reported"), [(90, 1, True), (96, 1, False), (90, 0, False)])
+def test_lost_time_shows_that_a_recorded_stall_is_one_of_many(cluster, runs, stalls, reported):
+    with_report(cluster, WORKER, [("clock", {"interval": 10, "stats": {"total_runs": runs}})], uptime_seconds=1000)
+    seen = cluster[WORKER]
+    seen["running"]["started_at"] = seen["time"] - 1000
+    seen["journal"]["stalls"] = [{"time": seen["time"] - 100, "seconds": 5.6, "overloaded": False}] * stalls
+    assert [finding["severity"] for finding in found(cluster, "LOOP_BLOCKED")] == ["medium"] * reported

@@ -17,9 +17,12 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, WORKER
 
 
-def cluster_in_which(name, **reported):
+def cluster_in_which(name, records=3, **reported):
+    jobs = dict.fromkeys(map(str, range(records)), {"job_type": "gpu_selfplay", "status": "running"})
     cluster = WorkingCluster()
-    cluster[WORKER]["self_reports"] = {name: self_report.summarize({"uptime_seconds": 900}, {"self": reported}, None)}
+    cluster[WORKER]["self_reports"] = {
+        name: self_report.summarize({"uptime_seconds": 900}, {"self": reported, "local_jobs": jobs}, None)
+    }
     return cluster
 
 
@@ -43,3 +46,7 @@ def test_selfplay_on_a_node_whose_entry_disables_it(monkeypatch, name, is_enable
     monkeypatch.setattr(test_failover, "hosts", lambda *arguments: yaml.safe_dump(content))
     found = [(finding["node"], finding["summary"]) for finding in cluster.check()]
     assert found == [(name, _wrong_work.DISABLED_SELFPLAY)] * reported
+
+
+def test_selfplay_that_only_pgrep_has_found_does_not_count():
+    assert cluster_in_which(MAC, records=0, selfplay_jobs=5)[WORKER]["self_reports"][MAC]["selfplay_jobs"] == 0
