@@ -695,6 +695,8 @@ releases:
         has refused.'
       - '``recover`` accepts a cluster of two voters, and lost voters of RingRift''s
         orchestrator whose entries were deleted from the hosts file.'
+      - '``rollback`` restores the hosts file even if the folder of reports also has
+        runs that edited another cluster''s hosts file.'
       - '``undo.pyz`` restores the original hosts file with an old date, so that gossip
         does not spread it.'
       major_changes:
@@ -714,7 +716,8 @@ releases:
         hung jobs (``p2p_idle_limit``), trainings that run twice, nodes that the leader
         gives no work, a leader that holds back work, and work that waits or keeps
         failing. ``RECURRING_ERROR`` reports a part of an orchestrator that keeps
-        failing, with the error from its log.
+        failing, with the error from its log. A check that runs on the Mac that leads
+        reads the leader's log too.
       minor_changes:
       - Alerts - a dead or stalled leader alerts at the first check, and a problem
         that keeps returning opens an alert. The daily message lists the outages and
