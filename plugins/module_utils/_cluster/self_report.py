@@ -52,7 +52,7 @@ class SelfReport(t.TypedDict):
     training_started_at: float | None
     # It tells the leader that it runs this many self-play and training jobs.
     jobs: int
-    # These also have a record. The number above comes from `pgrep`, which at times counts other `pgrep` processes.
+    # The self-play jobs that it has a record of. `jobs` comes from `pgrep`, which may count another `pgrep`.
     selfplay_jobs: int
     # It only looks for a GPU when it starts.
     found_no_gpu: bool

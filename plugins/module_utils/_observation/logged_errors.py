@@ -33,11 +33,12 @@ _FAILED_JOB = re.compile(
     r"(?P<job>Training failed: .*?(?=, output=)|(?:Selfplay|Canonical selfplay|NPZ export) job \S+ failed"
     r"(?: \(exit code -?\d+\))?)(?:, output=|: )(?P<output>.*)"
 )
-_JOB_ERROR = re.compile(
-    r"\b(ERROR|CRITICAL|FATAL|Traceback)\b|\berror:|can't open file|python[\d.]*: |\w(Error|Exception):"
-)
+_JOB_CRASH = re.compile(r"^Traceback|\.py: error:|python[\d.]*: ")
+_JOB_ERROR = re.compile(r"\b(ERROR|CRITICAL|FATAL)\b|[Ee]rror:|Exception:")
 # The job has exited by itself, so its last line may say why.
 _EXIT_STATUS = re.compile(r"(exit code |returncode=)[1-9]")
+# The orchestrator prints some lines itself, with this prefix.
+_PRINTED = "[P2P]"
 # This selects the lines of systemd's journal that `_entries` can use.
 _JOURNAL_PATTERN = rf' - (WARNING|ERROR|CRITICAL) - |" (400|5\d\d) |^\s+File "|{_FAILURE.pattern}'
 
@@ -79,7 +80,8 @@ def summarize(logs: t.Iterable[t.Iterable[str]], oldest: float) -> list[LoggedEr
 def _group_of(entry: LoggedError) -> str:
     # Jobs that were merely killed must not count as repetitions of one that has crashed.
     has_crashed = entry["exception"] and _FAILED_JOB.match(f"{entry['message']}: ")
-    message = entry["message"][:MAX_LENGTH].replace("exit code -", "signal ")
+    message = entry["message"][:MAX_LENGTH]
+    message = re.sub(r"exit code -(9|15)\b", "killed", message)
     return _VARIABLE.sub("", message) + (" crashed" if has_crashed else "")
 
 
@@ -100,6 +102,8 @@ def _entries(lines: t.Iterable[str]) -> list[LoggedError]:
             if current and job:
                 current["message"] = job["job"]
                 _add_line(current, job["output"], is_job_output=True)
+        elif line.startswith(_PRINTED):
+            job_failed_at = ""
         elif current:
             _add_line(current, line, is_job_output=bool(job_failed_at))
     return entries
@@ -107,13 +111,20 @@ def _entries(lines: t.Iterable[str]) -> list[LoggedError]:
 
 def _add_line(entry: LoggedError, line: str, is_job_output: bool) -> None:
     """Keep the last exception and frame. Without an exception, a job's last error or line takes its place."""
-    known = entry["exception"] or ""
-    is_last_output = _EXIT_STATUS.search(entry["message"]) and line.strip() and not _JOB_ERROR.search(known)
-    is_reason = is_job_output and (_JOB_ERROR.search(line) or is_last_output) and not _EXCEPTION.match(known)
-    if _EXCEPTION.match(line) or is_reason:
+    if _EXCEPTION.match(line) or (is_job_output and _is_better_reason(line, entry)):
         entry["exception"] = line
     if (frame := _FRAME.match(line)) and "/lib/python" not in frame["path"]:
         entry["place"] = f"{frame['function']} ({frame['path']}:{frame['line']})"
+
+
+def _is_better_reason(line: str, entry: LoggedError) -> bool:
+    known = entry["exception"] or ""
+    if _EXCEPTION.match(known):
+        return False
+    # A job that may have been killed also logs errors about single games.
+    if not _EXIT_STATUS.search(entry["message"]):
+        return bool(_JOB_CRASH.search(line))
+    return bool(_JOB_ERROR.search(line) or (line.strip() and not _JOB_ERROR.search(known)))
 
 
 def _entry(match: re.Match[str], line: str) -> LoggedError | None:

@@ -76,10 +76,16 @@ def _restarts(
 ) -> list[Finding]:
     """Return a finding if the leader's processes don't last. Only its log tells a crash from a requested restart."""
     uptime = report["uptime_seconds"] or 0.0
-    if log.restarts >= _crashes.LOOP_CRASHES and uptime < _crashes.LOOP_SECONDS:
-        evidence = f"it has restarted {log.restarts} times in the last hour, although nothing asked it to stop"
+    crashes = len(log.crashed_after)
+    if crashes >= _crashes.LOOP_CRASHES and uptime < max(_crashes.LOOP_SECONDS, 2 * log.crashed_after[-1]):
+        evidence = f"it has restarted {crashes} times in the last hour without a signal or an update"
         severity: _catalogue.Severity = "high"
-    elif known and known["leader"] == leader and known["new_processes"] >= _crashes.LOOP_CRASHES:
+    elif (
+        known
+        and known["leader"] == leader
+        and (crashes or not log.paths)
+        and known["new_processes"] >= _crashes.LOOP_CRASHES
+    ):
         evidence = (
             f"checks have found {known['new_processes']} new processes in a row; the current one has run for "
             f"{_text.format_duration(uptime)}"

@@ -18,8 +18,9 @@ from .._findings._catalogue import CATALOGUE
 from .._findings._findings import Finding
 from . import _crashes
 
-# The orchestrator logs these when it starts, and when a signal asks it to stop.
-START_MESSAGE, STOP_MESSAGE = "Initializing P2P orchestrator", "Shutdown requested"
+# The orchestrator logs these when it starts, and when it stops for a signal or for an update.
+START_MESSAGE = "Initializing P2P orchestrator"
+STOP_MESSAGES = ("Shutdown requested", "Restarting orchestrator to apply updates")
 # An exception may explain an exit if it is among this many lines before it.
 LAST_LINES = 20
 # The orchestrator's own watchdog exits without an exception.
@@ -48,8 +49,8 @@ class LeaderLog(t.NamedTuple):
     # These two only cover the running process.
     errors: t.Sequence[LoggedError] = ()
     stalls: t.Sequence[Stall] = ()
-    # The starts in the last hour that did not follow a requested stop.
-    restarts: int = 0
+    # For how many seconds each process ran that has exited in the last hour without a requested stop.
+    crashed_after: t.Sequence[float] = ()
     exit_reason: str | None = None
     # For each node to which it has recently refused work, the last reason.
     refusals: t.Mapping[str, str] = {}
@@ -77,7 +78,7 @@ def summarize(log: LocalLog, report: SelfReport | None) -> LeaderLog:
         read_error=log.error,
         errors=[logged_errors.masked(error) for error in logged_errors.summarize(log.files.values(), started_at)],
         stalls=journal.parse_stalls(stall_lines.items()),
-        restarts=_restarts(log),
+        crashed_after=_lifetimes(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
         refusals=_refusals(log),
     )
@@ -118,12 +119,13 @@ def _lines_with(text: str, log: LocalLog, oldest: float) -> dict[float, str]:
     return {moment: line for line in matching if (moment := orchestrator_log.time_of(line)) and moment >= oldest}
 
 
-def _restarts(log: LocalLog) -> int:
-    starts, stops = sorted(_lines_with(START_MESSAGE, log, 0.0)), _lines_with(STOP_MESSAGE, log, 0.0)
-    return sum(
-        log.read_at - start <= _crashes.LOOP_WINDOW and not any(previous <= stop <= start for stop in stops)
-        for previous, start in zip(starts, starts[1:], strict=False)
-    )
+def _lifetimes(log: LocalLog) -> list[float]:
+    stops = [moment for message in STOP_MESSAGES for moment in _lines_with(message, log, 0.0)]
+    return [
+        start - previous
+        for previous, start in itertools.pairwise(sorted(_lines_with(START_MESSAGE, log, 0.0)))
+        if log.read_at - start <= _crashes.LOOP_WINDOW and not any(previous <= stop <= start for stop in stops)
+    ]
 
 
 def _exit_reason(log: LocalLog, is_running: bool) -> str | None:
@@ -132,6 +134,8 @@ def _exit_reason(log: LocalLog, is_running: bool) -> str | None:
         starts = [number for number, line in enumerate(lines) if START_MESSAGE in line]
         before_exit = lines[: starts[-1]] if starts and is_running else lines
         for line in reversed(before_exit[-LAST_LINES:]):
+            if any(message in line for message in STOP_MESSAGES):
+                break
             if match := _EXIT_REASON.search(line):
                 return secrets.mask_text(match[0])[: logged_errors.MAX_LENGTH]
     return None

@@ -88,13 +88,18 @@ _EXPECTED = re.compile(
 )
 # A node that is busy or halted responds like this. It logs an exception during the start separately.
 _REFUSED_JOB = "/start_job failed with status 500"
-# The first is logged for every claimed self-play job that ends, even if it succeeds. With the others, the leader
-# repeats the error of a worker, which `_queue` evaluates.
-_NO_FAULT = re.compile(r"^Selfplay \S+ failed: None$|^Work \S+ (permanently )?failed|\[P2PEventBridge\] Work failed")
-# These are only logged as warnings, although a job has failed or work was not created. Kills are routine: they have
-# a negative code, or no error in their output.
+# These also occur while a busy cluster does its work.
+_BUSY = re.compile(rf"{_REFUSED_JOB}|Selfplay job \S+ timed out|Queue hard limit hit|due to backpressure")
+# The first is logged for every claimed self-play job that ends, even if it succeeds. With the next two, the leader
+# repeats the error of a worker, which `_queue` evaluates. The last is routine cleanup.
+_NO_FAULT = re.compile(
+    r"^Selfplay \S+ failed: None$|^Work \S+ (permanently )?failed|\[P2PEventBridge\] Work failed"
+    r"|^Selfplay job \S+ failed \(exit code -(9|15)\)"
+)
+# These are only logged as warnings, although a job has failed or work was not created. A job without an exit code
+# or an error in its output was probably killed.
 _LOST_WORK = re.compile(
-    r"job \S+ failed \(exit code [1-9]|(Selfplay|selfplay|export) job \S+ failed (?!\(exit code -)\S"
+    r"job \S+ failed \(exit code [1-9]|(Selfplay|selfplay|export) job \S+ failed \S"
     r"|script not found|Skipping selfplay job|Selfplay job \S+ timed out|claim retries exhausted"
     r"|, skipping population|cannot populate|Work queue not available|Queue hard limit hit|rejected due to backpressure"
 )
@@ -154,7 +159,7 @@ def evaluate(
     shown = [error.evidence for error in errors[:SHOWN_ERRORS]]
     shown += [f"and {len(errors) - SHOWN_ERRORS} more"] * (len(errors) > SHOWN_ERRORS)
     lasting = [error.text for error in errors if not error.is_single]
-    stops_work = any(WORK.search(text) and _REFUSED_JOB not in text for text in lasting)
+    stops_work = any(WORK.search(text) and not _BUSY.search(text) for text in lasting)
     finding = _findings.make(
         "RECURRING_ERROR",
         node,

@@ -105,7 +105,7 @@ def find(node: str, observation: Observation, settings: Settings, check_times: t
 def _lost_since_start(node: str, observation: Observation) -> list[str]:
     """Return evidence of stalls that the keeper's probes miss, because both recur at multiples of 15 seconds."""
     delay = leaders_delay(node, observation["self_reports"].get(node), {node: observation})
-    if delay is None or delay["lost_seconds"] < max(MIN_LOST_SECONDS, RECURRING_LOST_SHARE * delay["uptime"]):
+    if delay is None or delay["lost_seconds"] < LOOPS_START_SECONDS + RECURRING_LOST_SHARE * delay["uptime"]:
         return []
     lost, uptime = _text.format_duration(delay["lost_seconds"]), _text.format_duration(delay["uptime"])
     return [f"its background loops have lost {lost} of the {uptime} since it started"]

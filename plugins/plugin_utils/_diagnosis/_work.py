@@ -270,7 +270,7 @@ def _leaders_list(cluster: Cluster, queue: LeadersQueue | None, activity: Activi
     is_successor = earlier is not None and (earlier["leader"] != queue[0] or _queue.has_just_taken_over(earlier, now))
     # A leader that was elected without a restart did not lead at the last check yet.
     took_over_at = max([now - uptime, *activity["check_times"]]) if is_successor else None
-    has_restarted = now - uptime > max(activity["check_times"], default=now)
+    has_restarted = uptime < LOOP_SECONDS and now - uptime > max(activity["check_times"], default=now)
     new_processes = earlier["new_processes"] + 1 if earlier and earlier["leader"] == queue[0] and has_restarted else 0
     return {
         "leader": queue[0],

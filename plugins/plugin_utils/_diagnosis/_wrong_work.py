@@ -25,7 +25,7 @@ def unseen_gpu(name: str, observation: Observation, host: Host) -> Finding | Non
     return _findings.make(
         "NO_WORK",
         name,
-        ["it tells the leader that it has no GPU, although the driver reports a ready one"],
+        ["it reports to the leader that it has no GPU, although one is ready"],
         severity="medium",
         summary=UNSEEN_GPU,
         remedy="Restart its orchestrator. It only runs `nvidia-smi` for this when it starts, and gives up after 5 s.",

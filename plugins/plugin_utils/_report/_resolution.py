@@ -105,6 +105,8 @@ def _is_managed(name: str, report: Report) -> bool:
 def _has_checked_unmanaged(name: str, snapshot: ClusterSnapshot) -> bool:
     """Return whether an unmanaged node has responded as leader, or is connected while another node leads."""
     node = snapshot["nodes"][name]
+    if "PROBE_FAILED" in node["findings"]:
+        return False
     is_follower = snapshot["leader_agreed"] and snapshot["leader"] != name
     return node["connected"] and (node.get("acts_as_leader", False) or is_follower)
 

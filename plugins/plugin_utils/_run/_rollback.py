@@ -100,13 +100,14 @@ def without_other_clusters(
 ) -> list[ChangingRun]:
     """Drop the edits of other hosts files, because several clusters may share a folder of reports.
 
-    A backup lies beside its file. An edit of a file at another path counts if it has led to the current content,
-    because the operator may have moved the file.
+    The path of a backup is that of its file, with a time and `.bak`. The operator may have moved the file, so an edit
+    at another path counts if it has led to the current content, or if that path no longer exists.
     """
     runs, digests = [], {digest}
     for run in past_runs:
         edit = run["hosts_file"]
-        is_own = edit is not None and (edit["backup"].startswith(f"{hosts_path}.") or edit["digest"] in digests)
+        path = edit["backup"].rsplit(".", 2)[0] if edit else ""
+        is_own = edit is not None and (path == hosts_path or edit["digest"] in digests or digest_of(path) is None)
         if edit and is_own:
             digests.add(digest_of(edit["backup"]) or "")
         runs.append(run if is_own else ChangingRun({**run, "hosts_file": None}))

@@ -13,6 +13,7 @@ import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _resolution
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _local_logs
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import WorkingCluster
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, WORKER
@@ -53,6 +54,12 @@ def mac(tmp_path):
     return Mac(tmp_path)
 
 
+def is_resolved(mac):
+    report = mac.cluster.report
+    report["cluster"]["nodes"][MAC] = {"provider": "mac"}
+    return _resolution.is_resolved(f"RECURRING_ERROR {MAC}", report)
+
+
 def test_a_recurring_error_is_quoted_without_secrets_and_the_command_shows_it(mac):
     mac.log(f"{BUG} token=hunter2hunter2", 90, 30)
     (finding,) = mac.findings()
@@ -87,8 +94,10 @@ def test_a_malformed_agent_is_ignored(mac, content):
 def test_a_log_that_cannot_be_read_is_a_failed_probe_unlike_a_pipe(mac):
     os.mkfifo(mac.stderr)
     assert not mac.findings()
+    assert is_resolved(mac)
     mac.stdout.symlink_to(mac.stdout)
     assert [finding["code"] for finding in mac.findings()] == ["PROBE_FAILED"]
+    assert not is_resolved(mac)
 
 
 def test_a_part_that_was_given_up_outlasts_the_rotation_of_the_log(mac):
@@ -156,3 +165,19 @@ def test_waiting_work_comes_with_the_leaders_reason_for_refusing_it(mac, reason,
     mac.findings()
     (stuck,) = (item for item in mac.cluster.report["after"]["findings"] if item["code"] == "WORK_STUCK")
     assert (f"the leader has refused work to {WORKER}: {reason}" in stuck["evidence"]) is is_quoted
+
+
+@pytest.mark.parametrize(
+    ("last_line", "is_loop"), [("busy", True), ("Restarting orchestrator to apply updates...", False)]
+)
+def test_slow_crashes_stay_a_loop_and_updates_are_none(mac, last_line, is_loop):
+    for age in (3500, 2600, 1700, 800):
+        mac.log(last_line, age + 5, level="INFO")
+        mac.log(START, age, level="INFO")
+    assert [item["code"] for item in mac.findings(800)] == ["RESTART_LOOP"] * is_loop
+
+
+def test_one_restart_a_day_is_no_loop(mac):
+    for _day in range(4):
+        mac.cluster.leader_started = mac.cluster.now + 6400
+        assert not mac.findings(80000, after=86400)

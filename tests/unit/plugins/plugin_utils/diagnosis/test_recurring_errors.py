@@ -80,6 +80,11 @@ def found(cluster, code="RECURRING_ERROR"):
         ("WARNING", "Work training_{} failed (attempt 1), will retry: CUDA out of memory", OFTEN, None),
         ("WARNING", "Selfplay job a{} failed: 12:00:00 [INFO] Starting", OFTEN, None),
         ("WARNING", "Selfplay script not found: /r/r/selfplay.py", OFTEN, ("high", GENERAL)),
+        ("WARNING", "Selfplay job a{} failed: 12:00:00 [ERROR] game 3 is invalid", OFTEN, None),
+        ("WARNING", "Selfplay job a{} failed: selfplay.py: error: invalid choice", OFTEN, ("high", BUG)),
+        ("WARNING", "Selfplay job a{} failed (exit code -15): ImportError: x", OFTEN, None),
+        ("WARNING", "Selfplay job a{} failed (exit code -11): playing", OFTEN, ("high", GENERAL)),
+        ("WARNING", "Work rejected due to backpressure: full", OFTEN, ("medium", GENERAL)),
         ("WARNING", "No work queue set, cannot populate", OFTEN, ("high", GENERAL)),
         ("WARNING", "Rejected claim from unknown node: gpu-9", OFTEN, ("high", "The leader refuses work")),
         ("ERROR", "sync failed", (2900, 2800, 60, 45, 30), None),
@@ -294,7 +299,7 @@ def test_killed_jobs_do_not_count_whatever_they_have_printed(cluster, killed, cr
 
 def test_a_job_that_exits_without_an_error_is_quoted_with_its_last_line(cluster):
     failures = lines(cluster, "WARNING", f"Selfplay job a{{}} failed (exit code 1): {HARMLESS}", OFTEN)
-    (finding,) = with_log(cluster, [line for failure in failures for line in (failure, "no model", "")])
+    (finding,) = with_log(cluster, [line for failure in failures for line in (failure, "no model", "", "[P2P] scaled")])
     assert finding["evidence"][0].endswith("(exit code 1) (no model)")
 
 

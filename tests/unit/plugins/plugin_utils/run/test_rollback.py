@@ -144,6 +144,11 @@ def test_edits_of_the_hosts_file_of_another_cluster_are_ignored(path, digest, ed
     assert (found.hosts_file, found.edited_since) == ("/a/hosts.1.bak", edited_since)
 
 
+def test_a_hosts_file_that_was_moved_and_edited_is_not_another_clusters():
+    runs = [ran(2, "a", hosts_file={"backup": "/old/hosts.yaml.1.bak", "digest": "new"})]
+    assert _rollback.without_other_clusters(runs, "/moved/hosts.yaml", "edited", {}.get) == runs
+
+
 def test_a_run_that_changed_only_the_hosts_file_is_undone_alone():
     only_file = ran(4, "", hosts_file={"backup": "v3", "digest": "v4"})
     found = undo({"a": wrote(3)}, [*EDITED, only_file], digest="v4")
