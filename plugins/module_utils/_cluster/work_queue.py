@@ -84,8 +84,8 @@ def read(address: str, health: Json, timeout: float) -> QueueResult:
         code, body, error = http.get_json(address, path, deadline - time.monotonic())
         history = (body or {}).get("history")
         if error or not isinstance(history, list):
-            no_response = f"/work/history of {error}" if code is None else None
-            return QueueResult(error=no_response or _server_error("/work/history", code, body))
+            unreadable = f"/work/history of {error}" if error and code in (None, 200) else None
+            return QueueResult(error=unreadable or _server_error("/work/history", code, body))
         items += [item for item in history if isinstance(item, dict) and item.get("status") == status]
     # The times of the items are those of the leader's clock.
     now = epoch_seconds(health.get("timestamp")) or time.time()
