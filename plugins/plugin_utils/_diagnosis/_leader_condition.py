@@ -78,7 +78,7 @@ def _restarts(
     uptime = report["uptime_seconds"] or 0.0
     crashes = len(log.crashed_after)
     if crashes >= _crashes.LOOP_CRASHES and uptime < max(_crashes.LOOP_SECONDS, 2 * log.crashed_after[-1]):
-        evidence = f"it has restarted {crashes} times in the last hour without a signal or an update"
+        evidence = f"it has restarted {crashes} times in the last hour without a clean shutdown"
         severity: _catalogue.Severity = "high"
     elif (
         known
