@@ -8,7 +8,7 @@ from __future__ import annotations
 import typing as t
 
 from .._node import secrets
-from .view import Json, as_mapping, as_number
+from .view import Json, as_mapping, as_number, epoch_seconds
 
 MAX_LOOPS, MAX_LENGTH = 20, 300
 # Loops with at most this many seconds between two runs serve as a clock that stands still during a stall.
@@ -43,6 +43,8 @@ class SelfReport(t.TypedDict):
     """The condition of an orchestrator and its machine."""
 
     uptime_seconds: float | None
+    # When it had that uptime, by its own clock.
+    reported_at: float | None
     advertised_host: str | None
     disk_percent: float | None
     memory_percent: float | None
@@ -119,6 +121,7 @@ def summarize(
     return {
         "advertised_host": host[:MAX_LENGTH] if isinstance(host, str) else None,
         "uptime_seconds": _count(health.get("uptime_seconds")) or None,
+        "reported_at": _count(epoch_seconds(health.get("timestamp"))) or None,
         "disk_percent": percentage(health.get("disk_percent")),
         "memory_percent": percentage(health.get("memory_percent")),
         "leaderless_seconds": leaderless_seconds(status),

@@ -103,8 +103,8 @@ class _Diagnosis:
         }
         self._evaluate_state()
         self.leader = self.state["leader"] or cluster["preferred_leader"]
-        log = context.local_logs.get(self.leader or "", _leader_log.LocalLog())
-        self.leader_log = _leader_log.summarize(log, _leader_condition.report_of(self.leader, self.observed))
+        report = _leader_condition.report_of(self.leader, self.observed)
+        self.leader_log = _leader_log.summarize(context.local_logs, self.leader, report)
 
     def _evaluate_state(self) -> None:
         """Compute the views of all nodes, the active voters, and the state of the cluster."""
@@ -211,7 +211,7 @@ class _Diagnosis:
         check_times = _stalls.with_this_check(earlier["check_times"], observed)
         lost_time = (
             _stalls.between_checks(delay, earlier["leaders_delay"]),
-            _stalls.logged_by_leader(log, report, check_times, settings),
+            _stalls.logged_by_leader(log, check_times, settings),
         )
         findings += _stalls.find_on_leader(leader, cluster, observed, settings, list(filter(None, lost_time)))
         findings += _leader_condition.find(leader, cluster, report, settings, log, activity["leaders_list"])

@@ -45,7 +45,7 @@ def find(
         return []
     findings = []
     if log.read_error:
-        remedy = "Let the user who runs the checks read that file."
+        remedy = "Let the user who runs the checks read that file. If the agent is no longer used, remove it."
         findings.append(_findings.make("PROBE_FAILED", leader, [log.read_error], remedy=remedy))
     if report["status_error"]:
         remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."

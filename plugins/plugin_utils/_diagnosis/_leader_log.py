@@ -29,6 +29,8 @@ _EXIT_REASON = re.compile(r"^([\w.]*(Error|Exception)\b|Fatal Python error).*|\[
 # disabled in the hosts file, or needs a GPU that the node lacks, is refused all the time.
 _REFUSAL = re.compile(r"\[capacity\] (?P<node>\S+) rejected(?: for \w+)?: (?!\w+_enabled=false|no GPU)(?P<reason>.*)")
 REFUSAL_SECONDS, SHOWN_REFUSALS = 300.0, 2
+# This stands for the node of an agent that could not be read.
+UNKNOWN_NODE = ""
 
 
 class LocalLog(t.NamedTuple):
@@ -44,6 +46,8 @@ class LeaderLog(t.NamedTuple):
     """What the log shows. It is empty if the check does not run on the leader."""
 
     read_at: float = 0.0
+    # When the running process started.
+    started_at: float = 0.0
     paths: t.Sequence[str] = ()
     read_error: str | None = None
     # These two only cover the running process.
@@ -67,13 +71,16 @@ class LeaderLog(t.NamedTuple):
         return f"tail -q -n 20000 {shlex.join(self.paths)} | {search}" if self.paths else None
 
 
-def summarize(log: LocalLog, report: SelfReport | None) -> LeaderLog:
-    """Return the events in a log. `report` is None if the leader has not responded."""
+def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfReport | None) -> LeaderLog:
+    """Return the events in the leader's log. `report` is None if the leader has not responded."""
     uptime = report["uptime_seconds"] if report else None
-    started_at = log.read_at - (uptime or 0.0)
+    log = logs.get(leader or UNKNOWN_NODE) or logs.get(UNKNOWN_NODE, LocalLog())
+    # The leader has the same clock as its log, but may have responded minutes before the log was read.
+    started_at = ((report["reported_at"] if report else None) or log.read_at) - (uptime or 0.0)
     stall_lines = _lines_with(journal.STALL_MESSAGE, log, max(started_at, log.read_at - journal.MAX_STALL_AGE))
     return LeaderLog(
         read_at=log.read_at,
+        started_at=started_at,
         paths=list(log.files),
         read_error=log.error,
         errors=[logged_errors.masked(error) for error in logged_errors.summarize(log.files.values(), started_at)],
@@ -101,7 +108,9 @@ def with_refusals(finding: Finding, log: LeaderLog) -> Finding:
         for name, reason in sorted(log.refusals.items())
         if finding["node"] in (None, name)
     ]
-    return {**finding, "evidence": [*finding["evidence"], *refusals[:SHOWN_REFUSALS]]}
+    # The terminal only shows the first three lines.
+    evidence = finding["evidence"]
+    return {**finding, "evidence": [*evidence[:2], *refusals[:SHOWN_REFUSALS], *evidence[2:]]}
 
 
 def _refusals(log: LocalLog) -> dict[str, str]:

@@ -163,12 +163,9 @@ def between_checks(delay: LeadersDelay | None, earlier: LeadersDelay | None) -> 
     return LostTime(evidence, lost - excused >= max(SEVERE_SECONDS, SEVERE_LOST_SHARE * period))
 
 
-def logged_by_leader(
-    log: LeaderLog, report: SelfReport | None, check_times: t.Sequence[float], settings: Settings
-) -> LostTime | None:
+def logged_by_leader(log: LeaderLog, check_times: t.Sequence[float], settings: Settings) -> LostTime | None:
     """Return the stalls in the leader's log, if they are notable. `check_times` includes this check."""
-    uptime = report["uptime_seconds"] if report else None
-    settled_at = log.read_at - (uptime or 0.0) + STARTUP_SECONDS
+    settled_at = log.started_at + STARTUP_SECONDS
     stalls = [
         stall
         for stall in log.stalls

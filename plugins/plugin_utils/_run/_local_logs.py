@@ -6,34 +6,57 @@
 from __future__ import annotations
 
 import contextlib
-import glob
+import fnmatch
 import os
 import plistlib
+import queue
+import threading
 import time
+import typing as t
 from xml.parsers.expat import ExpatError
 
 from ...module_utils._observation.orchestrator_log import LOG_BYTES, USUAL_LOGS
 from ...module_utils._starts import invocation
 from .._base import _regular_file
-from .._diagnosis._leader_log import LocalLog
+from .._diagnosis._leader_log import UNKNOWN_NODE, LocalLog
 
 # RingRift's installers for macOS write these files.
-AGENTS = "Library/LaunchAgents/com.ringrift.p2p*.plist"
+AGENTS_FOLDER, AGENTS = "Library/LaunchAgents", "com.ringrift.p2p*.plist"
 # A file that was last written this many seconds before another one belongs to an earlier process.
 STALE_SECONDS = 600.0
+# A log may be on a mount that hangs.
+READ_TIMEOUT = 5.0
 
 
 def read(home: str) -> dict[str, LocalLog]:
     """Return the log of each node that one of this user's launchd agents starts."""
     paths: dict[str, list[str]] = {}
-    for agent in sorted(glob.glob(os.path.join(glob.escape(home), AGENTS))):
+    agents, error = _read_agents(os.path.join(home, AGENTS_FOLDER))
+    for agent in agents:
         # launchd starts nothing from a malformed file either.
-        with contextlib.suppress(OSError, ValueError, ExpatError, LookupError, TypeError, AttributeError):
-            node, outputs = _parse_agent(_regular_file.read(agent))
+        with contextlib.suppress(ValueError, ExpatError, LookupError, TypeError, AttributeError):
+            node, outputs = _parse_agent(agent)
             if node:
                 paths.setdefault(node, []).extend(outputs)
-    logs = {node: _read_files(list(dict.fromkeys(outputs))) for node, outputs in paths.items()}
-    return {node: log for node, log in logs.items() if log.files or log.error}
+    logs = {node: _read_in_time(list(dict.fromkeys(outputs))) for node, outputs in paths.items()}
+    return {**logs, UNKNOWN_NODE: LocalLog(error=error)} if error else logs
+
+
+def _read_agents(folder: str) -> tuple[list[bytes], str | None]:
+    """Return the content of each readable agent, and why another one could not be read."""
+    agents, error = [], None
+    try:
+        names = fnmatch.filter(os.listdir(folder), AGENTS) if os.path.isdir(folder) else []
+    except OSError as exc:
+        return [], f"cannot look for its agent in {folder}: {exc.strerror}"
+    for path in sorted(os.path.join(folder, name) for name in names):
+        try:
+            agents.append(_regular_file.read(path))
+        except FileNotFoundError:
+            continue
+        except OSError as exc:
+            error = f"cannot read {path}, which may name its log: {exc.strerror}"
+    return agents, error
 
 
 def _parse_agent(content: bytes) -> tuple[str | None, list[str]]:
@@ -46,8 +69,18 @@ def _parse_agent(content: bytes) -> tuple[str | None, list[str]]:
     return node, [os.path.join(agent.get("WorkingDirectory", "/"), path) for path in outputs if path]
 
 
-def _read_files(paths: list[str]) -> LocalLog:
-    files, written_at, error = {}, {}, None
+def _read_in_time(paths: t.Sequence[str]) -> LocalLog:
+    results: queue.SimpleQueue[LocalLog] = queue.SimpleQueue()
+    threading.Thread(target=lambda: results.put(_read_files(paths)), daemon=True).start()
+    try:
+        return results.get(timeout=READ_TIMEOUT)
+    except queue.Empty:
+        return LocalLog(time.time(), error=f"cannot read its log within {READ_TIMEOUT:g} s: {', '.join(paths)}")
+
+
+def _read_files(paths: t.Sequence[str]) -> LocalLog:
+    files, written_at = {}, {}
+    error = None if any(map(os.path.exists, paths)) else f"its log does not exist: {', '.join(paths)}"
     for path in paths:
         try:
             modified = os.stat(path).st_mtime

@@ -9,6 +9,7 @@ import json
 import os
 import plistlib
 import subprocess
+import threading
 import time
 
 import pytest
@@ -42,8 +43,10 @@ class Mac:
                 stamp = time.strftime("%F %T", time.localtime(time.time() - age))
                 print(f"{stamp},000 - p2p - {level} - {message}", file=stream)
 
-    def findings(self, uptime=3000, after=None):
-        self.cluster[WORKER]["self_reports"] = {MAC: self_report.summarize({"uptime_seconds": uptime}, {}, None)}
+    def findings(self, uptime=3000, after=None, **health):
+        self.cluster[WORKER]["self_reports"] = {
+            MAC: self_report.summarize({"uptime_seconds": uptime, **health}, {}, None)
+        }
         self.cluster.check(after or time.time() - self.cluster.now, local_logs=_local_logs.read(str(self.home)))
         findings = self.cluster.report["after"]["findings"]
         return [item for item in findings if item["node"] == MAC and item["severity"] != "info"]
@@ -137,6 +140,7 @@ def test_crashes_are_told_from_requested_restarts(mac, is_requested, uptime, is_
 
 
 def test_without_a_log_the_checks_count_the_new_processes(mac):
+    mac.agent.unlink()
     severities = []
     for _check in range(3):
         mac.cluster.leader_started = mac.cluster.now + 1700
@@ -178,6 +182,43 @@ def test_slow_crashes_stay_a_loop_and_updates_are_none(mac, last_line, is_loop):
 
 
 def test_one_restart_a_day_is_no_loop(mac):
+    mac.agent.unlink()
     for _day in range(4):
         mac.cluster.leader_started = mac.cluster.now + 6400
         assert not mac.findings(80000, after=86400)
+
+
+def test_a_log_that_has_disappeared_resolves_nothing(mac):
+    mac.log(BUG, 90, 30)
+    assert mac.findings()
+    mac.stdout.unlink()
+    (finding,) = mac.findings()
+    assert finding["code"] == "PROBE_FAILED" and str(mac.stdout) in finding["evidence"][0]
+    assert not is_resolved(mac)
+
+
+def test_an_unreadable_agent_is_a_failed_probe_unless_another_one_starts_the_leader(mac):
+    mac.log(START, 3000, level="INFO")
+    unreadable = mac.agent.with_name("com.ringrift.p2p-old.plist")
+    unreadable.symlink_to(unreadable)
+    assert not mac.findings()
+    mac.agent.unlink()
+    (finding,) = mac.findings()
+    assert finding["code"] == "PROBE_FAILED" and str(unreadable) in finding["evidence"][0]
+
+
+def test_a_log_that_hangs_does_not_block_the_check(mac, monkeypatch):
+    mac.log(BUG, 90, 30)
+    released = threading.Event()
+    monkeypatch.setattr(_local_logs, "READ_TIMEOUT", 0.05)
+    monkeypatch.setattr(_local_logs, "_last_lines", lambda _path: released.wait(60) and [])
+    findings = mac.findings()
+    released.set()
+    assert [(item["code"], "within 0.05 s" in item["evidence"][0]) for item in findings] == [("PROBE_FAILED", True)]
+
+
+def test_a_slow_check_keeps_the_errors_of_the_leaders_start(mac):
+    mac.log("LoopManager: loop registration failed", 595)
+    earlier, now = (time.strftime("%FT%T", time.gmtime(time.time() - age)) for age in (100, 0))
+    assert not mac.findings(500, timestamp=now)
+    assert [item["code"] for item in mac.findings(500, timestamp=earlier)] == ["RECURRING_ERROR"]
