@@ -18,11 +18,26 @@ from .._base import _text
 from .._findings import _findings
 from .._findings._findings import Finding
 from . import _machine
+from ._log_messages import (
+    BUG,
+    BUSY,
+    EXPECTED,
+    GIVEN_UP,
+    IMPAIRED,
+    LOST_WORK,
+    NO_FAULT,
+    REFUSED_JOB,
+    WORK,
+    Cause,
+    cause_of,
+)
 
 # An error with a known cause recurs if it was logged this often, within no less than MIN_SECONDS.
 MIN_COUNT, MIN_SECONDS = 2, 20.0
 # A healthy orchestrator logs an odd error every few minutes. So any other must be this frequent, on average.
 MIN_UNKNOWN_COUNT, MAX_UNKNOWN_INTERVAL = 5, 120.0
+# Trainings and exports are rarely tried that often. A rarer error about work is minor from this many times.
+MIN_WORK_COUNT = 3
 # A loop keeps failing after this many runs in a row, or after MIN_COUNT with a known cause.
 MIN_FAILED_RUNS = 3
 # It is over once it has been absent for this many seconds, and for this multiple of its usual interval.
@@ -35,99 +50,22 @@ SINGLE_BUG_SECONDS = 1800.0
 SHOWN_ERRORS = 3
 
 
-class Cause(t.NamedTuple):
-    """A kind of error that does not occur in a healthy orchestrator, whatever level it is logged with."""
-
-    pattern: str
-    summary: str
-    remedy: str
-
-
-BUG = Cause(
-    r"has no attribute|is not defined|cannot access local variable|referenced before assignment|cannot import name"
-    r"|unexpected keyword argument|positional argument|is not (subscriptable|callable|iterable|JSON serializable)"
-    r"|unsupported operand|not supported between|can't be used in 'await'|unrecognized arguments|invalid choice"
-    r"|cannot unpack|values to unpack|index out of range|object (is not|has no)|invalid literal|unhashable type"
-    r"|\b(Attribute|Name|Type|Key|Index|Syntax|Import|UnboundLocal|ZeroDivision)Error\b",
-    "A bug in the orchestrator's code keeps a part of it from working",
-    "Fix the code and update the nodes, or add `-e orchestrator_revision=<commit>` to return to an earlier one.",
-)
-CAUSES = (
-    Cause(
-        r"database is locked|database disk image|is not a database|no such (table|column)|has no column named"
-        r"|unable to open database|readonly database|disk I/O error",
-        "The orchestrator cannot use one of its databases",
-        "If the database is locked, stop the process that holds it. If it is damaged, restore it or move it aside.",
-    ),
-    Cause(
-        r"No space left|quota exceeded|Read-only file system|Errno 13\]|Too many open files|can't start new thread"
-        r"|Cannot allocate memory|out of memory|MemoryError",
-        "The orchestrator or its jobs lack a resource or a permission",
-        "Free the resource that the error names, raise its limit, or correct the permissions.",
-    ),
-    Cause(
-        r"No module named",
-        "The orchestrator or its jobs cannot import a module",
-        "Install the package. If the module is RingRift's own, update the code, or correct PYTHONPATH.",
-    ),
-    Cause(
-        r"Rejected claim from unknown node",
-        "The leader refuses work to a node that was not in its hosts file when it started",
-        "Add the node to the leader's hosts file and restart the leader, or stop the node's orchestrator.",
-    ),
-    BUG,
-)
-# A healthy leader logs the first two: it lacks Prometheus, and gets no lease unless it is a voter. The others belong to
-# elections or to the cleanup of jobs that have already ended, or have findings of their own, on this node or on the one
-# that it cannot reach or that refuses its jobs.
-_EXPECTED = re.compile(
-    r"Failed to start monitoring services|Failed to acquire voter lease quorum|Event loop blocked|SplitBrain|[Qq]uorum"
-    r"|No leader for|coverage below threshold|/coordinator failed with status 400|No such process"
-    r"|Cannot connect to host|Connect call failed|Server disconnected|Connection reset|Cannot write to closing"
-    r"|\[RemoteP2PRecovery\]|Failed to start remote job on \S+: http_500"
-)
-# A node that is busy or halted responds like this. It logs an exception during the start separately.
-_REFUSED_JOB = "/start_job failed with status 500"
-# These also occur while a busy cluster does its work.
-_BUSY = re.compile(rf"{_REFUSED_JOB}|Selfplay job \S+ timed out|Queue hard limit hit|due to backpressure")
-# The first is logged for every claimed self-play job that ends, even if it succeeds. With the next two, the leader
-# repeats the error of a worker, which `_queue` evaluates. The last is routine cleanup.
-_NO_FAULT = re.compile(
-    r"^Selfplay \S+ failed: None$|^Work \S+ (permanently )?failed|\[P2PEventBridge\] Work failed"
-    r"|^Selfplay job \S+ failed \(exit code -(9|15)\)"
-)
-# These are only logged as warnings, although a job has failed or work was not created. A job without an exit code
-# or an error in its output was probably killed.
-_LOST_WORK = re.compile(
-    r"job \S+ failed \(exit code [1-9]|(Selfplay|selfplay|export) job \S+ failed \S"
-    r"|script not found|Skipping selfplay job|Selfplay job \S+ timed out|claim retries exhausted"
-    r"|, skipping population|cannot populate|Work queue not available|Queue hard limit hit|rejected due to backpressure"
-)
-# The orchestrator logs these once, and then runs without that part until it restarts.
-_GIVEN_UP = re.compile(
-    r"LoopManager: loop registration failed|task 'loop_\w+' failed|Task '.*' exceeded max restarts"
-    r"|Failed to restart task|Loop registration FAILED"
-)
-# Errors in these parts keep work from being created, handed out or done.
-WORK = re.compile(r"(?<![a-z])(work|worker|queue|jobs?|claim|dispatch|selfplay|training)(?![a-z])", re.IGNORECASE)
-
-
 class _Error(t.NamedTuple):
     # The words that say where it occurs and what it is.
     text: str
     evidence: str
-    is_single: bool = False
+    is_rare: bool = False
 
     @property
     def cause(self) -> Cause | None:
-        return _cause_of(self.text)
+        return cause_of(self.text)
 
 
 def find(node: str, observation: Observation) -> list[Finding]:
     """Return a finding about the running orchestrator of a managed node."""
     entries = observation["journal"]["errors"]
     if observation["halted"]:
-        entries = [entry for entry in entries if _REFUSED_JOB not in entry["message"]]
+        entries = [entry for entry in entries if REFUSED_JOB not in entry["message"]]
     show_log = _machine.log_command(observation, only_errors=True)
     return evaluate(node, entries, observation["time"], observation["self_reports"].get(node), show_log)
 
@@ -149,17 +87,17 @@ def evaluate(
         groups = _text.join_names(report["failed_events"])
         errors.append(_Error(groups, f"it could not subscribe to {groups} when it started, so it ignores those events"))
     for loop in filter(_keeps_failing, loops):
-        if not any(f"[{loop['name']}]" in error.text and not error.is_single for error in logged):
+        if not any(f"[{loop['name']}]" in error.text and not error.is_rare for error in logged):
             evidence = f"the background loop {loop['name']} has failed {loop['failures']} times in a row"
             errors.append(_Error(f"{loop['name']} {loop['error']}", f"{evidence}: {loop['error'] or 'no message'}"))
     if not errors:
         return []
-    errors.sort(key=lambda error: (error.is_single, error.cause is None, not WORK.search(error.text)))
+    errors.sort(key=lambda error: (error.is_rare, error.cause is None, not WORK.search(error.text)))
     cause = errors[0].cause
     shown = [error.evidence for error in errors[:SHOWN_ERRORS]]
     shown += [f"and {len(errors) - SHOWN_ERRORS} more"] * (len(errors) > SHOWN_ERRORS)
-    lasting = [error.text for error in errors if not error.is_single]
-    stops_work = any(WORK.search(text) and not _BUSY.search(text) for text in lasting)
+    lasting = [error.text for error in errors if not error.is_rare]
+    stops_work = any(WORK.search(text) and not (BUSY.search(text) or IMPAIRED.search(text)) for text in lasting)
     finding = _findings.make(
         "RECURRING_ERROR",
         node,
@@ -179,7 +117,7 @@ def related_entry(observation: Observation, topic: str) -> list[str]:
         for logged in observation["journal"]["errors"]
         if re.search(topic, logged["message"], re.IGNORECASE)
         and _is_current(logged, observation["time"])
-        and not _NO_FAULT.search(logged["message"])
+        and not NO_FAULT.search(logged["message"])
     ]
     most_frequent = max(entries, key=lambda logged: logged["count"], default=None)
     return [f"logged {most_frequent['count']} times: {most_frequent['message']}"] if most_frequent else []
@@ -198,7 +136,7 @@ def last_training_error(nodes: t.Mapping[str, Observation]) -> list[str]:
 
 def is_final(logged: LoggedError) -> bool:
     """Return whether an entry says that the orchestrator runs without one of its parts until it restarts."""
-    return bool(_GIVEN_UP.search(logged["message"]))
+    return bool(GIVEN_UP.search(logged["message"]))
 
 
 def _is_current(logged: LoggedError, now: float) -> bool:
@@ -208,14 +146,10 @@ def _is_current(logged: LoggedError, now: float) -> bool:
     return now - logged["last"] <= max(QUIET_SECONDS, QUIET_INTERVALS * seconds / max(1, logged["count"] - 1))
 
 
-def _cause_of(text: str) -> Cause | None:
-    return next((cause for cause in CAUSES if re.search(cause.pattern, text)), None)
-
-
 def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]:
     errors = []
     for logged in entries:
-        if _NO_FAULT.search(logged["message"]):
+        if NO_FAULT.search(logged["message"]):
             continue
         exception = logged["exception"] or ""
         is_quoted = exception.partition(": ")[2] in logged["message"] and ": " in exception
@@ -223,13 +157,14 @@ def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]
         text = f"{logged['logger']} {logged['message']} {exception} {logged['place'] or ''}"
         where = f", in {logged['place']}" if logged["place"] else ""
         is_single = logged["last"] - logged["first"] < MIN_SECONDS and now - logged["last"] <= SINGLE_BUG_SECONDS
-        if is_final(logged) or (is_single and logged["level"] == "error" and _cause_of(text) is BUG):
+        if is_final(logged) or (is_single and logged["level"] == "error" and cause_of(text) is BUG):
             ago = _text.format_duration(max(0.0, now - logged["last"]))
-            errors.append(_Error(text, f"{ago} ago{where}: {what}", is_single=not is_final(logged)))
+            errors.append(_Error(text, f"{ago} ago{where}: {what}", is_rare=not is_final(logged)))
         elif _recurs(logged, text, now):
             duration = _text.format_duration(logged["last"] - logged["first"])
-            warning = "" if _cause_of(text) else _companion(logged, entries)
-            errors.append(_Error(f"{text} {warning}", f"{logged['count']} times in {duration}{where}: {what}{warning}"))
+            warning = "" if cause_of(text) else _companion(logged, entries)
+            evidence = f"{logged['count']} times in {duration}{where}: {what}{warning}"
+            errors.append(_Error(f"{text} {warning}", evidence, is_rare=not (cause_of(text) or _is_frequent(logged))))
     return errors
 
 
@@ -244,16 +179,25 @@ def _companion(error: LoggedError, entries: t.Iterable[LoggedError]) -> str:
 
 
 def _recurs(logged: LoggedError, text: str, now: float) -> bool:
+    if not _is_current(logged, now):
+        return False
+    if cause_of(text):
+        return logged["count"] >= MIN_COUNT
+    if EXPECTED.search(text):
+        return False
+    is_error = logged["level"] != "warning" or bool(LOST_WORK.search(text))
+    if _is_frequent(logged):
+        return is_error or bool(IMPAIRED.search(text))
+    return is_error and logged["count"] >= MIN_WORK_COUNT and bool(WORK.search(text)) and not BUSY.search(text)
+
+
+def _is_frequent(logged: LoggedError) -> bool:
     count, seconds = logged["count"], logged["last"] - logged["first"]
-    if _cause_of(text):
-        return count >= MIN_COUNT and _is_current(logged, now)
-    is_frequent = count >= MIN_UNKNOWN_COUNT and seconds <= MAX_UNKNOWN_INTERVAL * (count - 1)
-    is_error = logged["level"] != "warning" or bool(_LOST_WORK.search(text))
-    return is_frequent and is_error and not _EXPECTED.search(text) and _is_current(logged, now)
+    return count >= MIN_UNKNOWN_COUNT and seconds <= MAX_UNKNOWN_INTERVAL * (count - 1)
 
 
 def _keeps_failing(loop: FailingLoop) -> bool:
     error = loop["error"] or ""
-    if _cause_of(error):
+    if cause_of(error):
         return loop["failures"] >= MIN_COUNT
-    return loop["failures"] >= MIN_FAILED_RUNS and not _EXPECTED.search(error)
+    return loop["failures"] >= MIN_FAILED_RUNS and not EXPECTED.search(error)

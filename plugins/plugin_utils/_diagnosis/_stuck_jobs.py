@@ -13,7 +13,7 @@ from .._base import _text
 from .._findings import _findings
 from .._findings._catalogue import Severity
 from .._findings._findings import Finding
-from . import _machine, _recurring_errors, _stalls
+from . import _log_messages, _machine, _recurring_errors, _stalls
 from ._activity import Period
 
 HUNG = "A job hangs"
@@ -87,7 +87,7 @@ def unused_gpus(name: str, observation: Observation, seconds: float, severity: S
         "Read the end of the node's log for jobs that fall back to the CPU or fail at once. If it is meant to run CPU "
         "jobs only, mute this finding for the node."
     )
-    logged = _recurring_errors.related_entry(observation, _recurring_errors.WORK.pattern)
+    logged = _recurring_errors.related_entry(observation, _log_messages.WORK.pattern)
     show_log = _machine.log_command(observation)
     return _findings.make(
         "NO_WORK", name, [evidence, *logged], severity=severity, summary=UNUSED, remedy=remedy, first=show_log

@@ -23,6 +23,7 @@ from . import (
     _activity,
     _gpus,
     _leader_condition,
+    _log_messages,
     _mac_commands,
     _machine,
     _misjudged_cluster,
@@ -370,5 +371,5 @@ def _idle(name: str, observation: Observation, seconds: float, limit: float, que
             "NO_WORK", name, evidence, severity=severity, summary=NOTHING_WAITS, remedy=remedy, first=show_log
         )
     evidence += [f"{_text.pluralize(waiting, 'item')} waiting on the leader"] if waiting else []
-    evidence += _recurring_errors.related_entry(observation, _recurring_errors.WORK.pattern)
+    evidence += _recurring_errors.related_entry(observation, _log_messages.WORK.pattern)
     return _findings.make("NO_WORK", name, evidence, first=show_log)

@@ -1,0 +1,101 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the messages in the log of RingRift's orchestrator mean. Its log levels say little about that. Pure."""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+
+class Cause(t.NamedTuple):
+    """A kind of error that does not occur in a healthy orchestrator, whatever level it is logged with."""
+
+    pattern: str
+    summary: str
+    remedy: str
+
+
+BUG = Cause(
+    r"has no attribute|is not defined|cannot access local variable|referenced before assignment|cannot import name"
+    r"|unexpected keyword argument|positional argument|is not (subscriptable|callable|iterable|JSON serializable)"
+    r"|unsupported operand|not supported between|can't be used in 'await'|unrecognized arguments|invalid choice"
+    r"|cannot unpack|values to unpack|index out of range|object (is not|has no)|invalid literal|unhashable type"
+    r"|\b(Attribute|Name|Type|Key|Index|Syntax|Import|UnboundLocal|ZeroDivision)Error\b",
+    "A bug in the orchestrator's code keeps a part of it from working",
+    "Fix the code and update the nodes, or add `-e orchestrator_revision=<commit>` to return to an earlier one.",
+)
+CAUSES = (
+    Cause(
+        r"database is locked|database disk image|is not a database|no such (table|column)|has no column named"
+        r"|unable to open database|readonly database|disk I/O error",
+        "The orchestrator cannot use one of its databases",
+        "If the database is locked, stop the process that holds it. If it is damaged, restore it or move it aside.",
+    ),
+    Cause(
+        r"No space left|quota exceeded|Read-only file system|Errno 13\]|Too many open files|can't start new thread"
+        r"|Cannot allocate memory|out of memory|MemoryError",
+        "The orchestrator or its jobs lack a resource or a permission",
+        "Free the resource that the error names, raise its limit, or correct the permissions.",
+    ),
+    Cause(
+        r"No module named",
+        "The orchestrator or its jobs cannot import a module",
+        "Install the package. If the module is RingRift's own, update the code, or correct PYTHONPATH.",
+    ),
+    Cause(
+        r"Rejected claim from unknown node",
+        "The leader refuses work to a node that was not in its hosts file when it started",
+        "Add the node to the leader's hosts file and restart the leader, or stop the node's orchestrator.",
+    ),
+    BUG,
+)
+# A healthy leader logs the first two: it lacks Prometheus, and gets no lease unless it is a voter. The others belong to
+# elections or to the cleanup of jobs that have already ended, or have findings of their own, on this node or on the one
+# that it cannot reach or that refuses its jobs.
+EXPECTED = re.compile(
+    r"Failed to start monitoring services|Failed to acquire voter lease quorum|Event loop blocked|SplitBrain|[Qq]uorum"
+    r"|No leader for|coverage below threshold|/coordinator failed with status 400|No such process"
+    r"|Cannot connect to host|Connect call failed|Server disconnected|Connection reset|Cannot write to closing"
+    r"|\[RemoteP2PRecovery\]|Failed to start remote job on \S+: http_500"
+)
+# A node that is busy or halted responds like this. It logs an exception during the start separately.
+REFUSED_JOB = "/start_job failed with status 500"
+# These also occur while a busy cluster does its work.
+BUSY = re.compile(rf"{REFUSED_JOB}|Selfplay job \S+ timed out|Queue hard limit hit|due to backpressure")
+# The first is logged for every claimed self-play job that ends, even if it succeeds. With the next two, the leader
+# repeats the error of a worker, which `_queue` evaluates. The last is routine cleanup.
+NO_FAULT = re.compile(
+    r"^Selfplay \S+ failed: None$|^Work \S+ (permanently )?failed|\[P2PEventBridge\] Work failed"
+    r"|^Selfplay job \S+ failed \(exit code -(9|15)\)"
+)
+# These are only logged as warnings, although a job has failed or work was not created. A job without an exit code
+# or an error in its output was probably killed.
+LOST_WORK = re.compile(
+    r"job \S+ failed \(exit code [1-9]|(Selfplay|selfplay|export) job \S+ failed \S"
+    r"|script not found|Skipping selfplay job|Selfplay job \S+ timed out|claim retries exhausted"
+    r"|, skipping population|cannot populate|Work queue not available|Queue hard limit hit|rejected due to backpressure"
+    r"|Unknown (work|job) type|Skipping (local selfplay|export) job|Local (selfplay|training) (failed|timed out)"
+    r"|Training data (not found|export failed|export timed out)|NPZ export (failed|error|timed out)"
+    r"|Gauntlet work \S+ (0 games|Model not found|No model_path)|Rejecting gauntlet work|Failed to add work"
+    r"|Deferring TRAINING_COMPLETED|Failed to report training completion"
+)
+# With these warnings, a step was cancelled or done in a worse way. Work may still get done, so they are minor.
+IMPAIRED = re.compile(
+    r"\[JobMgmt\] \w+ timed out|\[LeaderOps\] (Cycle|Batch) hit|Memory CRITICAL|PyTorch not available for GPU check"
+    r"|Failed to dispatch work to|failed (preflight|GPU health) check|\[ForwardToLeader\] (Failed|No URL|Leader)"
+    r"|\[heartbeat\] (Missing required field|Validation error|JSON parse error)|HTTP server restart attempt"
+)
+# The orchestrator logs these once, and then runs without that part until it restarts.
+GIVEN_UP = re.compile(
+    r"LoopManager: loop registration failed|task 'loop_\w+' failed|Task '.*' exceeded max restarts"
+    r"|Failed to restart task|Loop registration FAILED"
+)
+# Errors in these parts keep work from being created, handed out or done.
+WORK = re.compile(r"(?<![a-z])(work|worker|queue|jobs?|claim|dispatch|selfplay|training)(?![a-z])", re.IGNORECASE)
+
+
+def cause_of(text: str) -> Cause | None:
+    """Return the first known cause that an error matches."""
+    return next((cause for cause in CAUSES if re.search(cause.pattern, text)), None)
