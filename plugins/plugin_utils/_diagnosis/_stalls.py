@@ -103,7 +103,7 @@ def find(node: str, observation: Observation, settings: Settings, check_times: t
 
 
 def _lost_since_start(node: str, observation: Observation) -> list[str]:
-    """Return evidence of stalls that the keeper's probes miss, because both recur at multiples of 15 seconds."""
+    """Return evidence of stalls that fall between the keeper's probes."""
     delay = leaders_delay(node, observation["self_reports"].get(node), {node: observation})
     if delay is None or delay["lost_seconds"] < LOOPS_START_SECONDS + RECURRING_LOST_SHARE * delay["uptime"]:
         return []

@@ -41,7 +41,10 @@ SIGNALS = (signal.SIGHUP, signal.SIGTERM, signal.SIGCHLD)
 PAUSE = 10
 # Seconds between two checks by the keeper, and between two searches of the adopter for the pipes of new jobs.
 TICK, PIPE_TICK = 5.0, 1.0
-# Seconds between two health probes, and how long each waits for its response.
+# One check in this many seconds is early. RingRift's loops run at multiples of TICK, so probes at a fixed rate would
+# keep missing a stall that recurs.
+SHIFT_PERIOD = 49.0
+# The least seconds between two health probes, and how long each waits for its response.
 PROBE_INTERVAL, PROBE_TIMEOUT = 15.0, 50.0
 # This many probes stay open after their timeout, because a late response still counts.
 LATE_PROBES = 8
@@ -410,6 +413,11 @@ class HealthWatch:
         if self._probe:
             self._probe.close()
         self._probe = None
+
+
+def until_next_check() -> float:
+    """Return the seconds to wait before the next check of the orchestrator."""
+    return min(TICK, SHIFT_PERIOD - time.monotonic() % SHIFT_PERIOD)
 
 
 def response_seconds(probe: socket.socket) -> float:
@@ -836,7 +844,7 @@ class Keeper:
 
     def wait_for_signal(self) -> None:
         """Wait for the next check, and pass a stop or a restart on to the orchestrator."""
-        received = signal.sigtimedwait(SIGNALS, TICK if self.child else min(1.0, PAUSE))
+        received = signal.sigtimedwait(SIGNALS, until_next_check() if self.child else min(1.0, PAUSE))
         reap(None)
         if self.in_container:
             shorten_log()
@@ -910,7 +918,7 @@ def watch(start_script: str, *takeover: str) -> int:
             next_takeover = time.monotonic() + 6 * PAUSE
             spawn(takeover)
         reap(None)
-        time.sleep(TICK)
+        time.sleep(until_next_check() if pid else TICK)
     return 0
 
 

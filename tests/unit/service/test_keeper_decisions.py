@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import socket
+import types
 
 import pytest
 from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
@@ -243,3 +244,15 @@ def test_a_slow_start_does_not_count_against_an_orchestrator_on_an_unknown_addre
         detector.failed(refused=True, cannot_serve=second < 100 or not listens)
         verdicts.append(detector.is_hung(float(second), 180.0, excused=False))
     assert any(verdicts) is not listens
+
+
+@pytest.mark.parametrize("period", [15, 30, 60])
+def test_probes_meet_a_stall_that_recurs_in_step_with_the_orchestrators_loops(monkeypatch, period):
+    now, probes = 0.0, [0.0]
+    monkeypatch.setattr(keeper, "time", types.SimpleNamespace(monotonic=lambda: now))
+    while now < 600:
+        now += keeper.until_next_check()
+        if now - probes[-1] >= keeper.PROBE_INTERVAL:
+            probes.append(now)
+    for start in range(period):
+        assert any((probe - start) % period <= 6 - keeper.STALL_SECONDS for probe in probes), start
