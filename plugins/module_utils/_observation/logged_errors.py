@@ -37,6 +37,10 @@ _JOB_CRASH = re.compile(r"^Traceback|\.py: error:|python[\d.]*: ")
 _JOB_ERROR = re.compile(r"\b(ERROR|CRITICAL|FATAL)\b|[Ee]rror:|Exception:")
 # The job has exited by itself, so its last line may say why.
 _EXIT_STATUS = re.compile(r"(exit code |returncode=)[1-9]")
+# RingRift may cut off the start of that output, and with it the name of a secret. So a word like this one is masked.
+_CUT_SECRET = re.compile(
+    r"^(?!\d{4}-\d\d-|\S*(?:Error|Exception):)(\S{0,40}?[ =:\"']+)??(?=[\w+-]*\d)[\w+-]{8,}(?=$|[\s=,\"']|\.\.\.)"
+)
 # The orchestrator prints some lines itself, with this prefix.
 _PRINTED = "[P2P]"
 # This selects the lines of systemd's journal that `_entries` can use.
@@ -101,7 +105,7 @@ def _entries(lines: t.Iterable[str]) -> list[LoggedError]:
             job_failed_at = line[: match.start()] if job else ""
             if current and job:
                 current["message"] = job["job"]
-                _add_line(current, job["output"], is_job_output=True)
+                _add_line(current, _CUT_SECRET.sub(rf"\1{secrets.MASK}", job["output"]), is_job_output=True)
         elif line.startswith(_PRINTED):
             job_failed_at = ""
         elif current:

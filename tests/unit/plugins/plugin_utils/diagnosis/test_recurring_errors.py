@@ -318,3 +318,18 @@ def test_lost_time_shows_that_a_recorded_stall_is_one_of_many(cluster, runs, sta
     seen["running"]["started_at"] = seen["time"] - 1000
     seen["journal"]["stalls"] = [{"time": seen["time"] - 100, "seconds": 5.6, "overloaded": False}] * stalls
     assert [finding["severity"] for finding in found(cluster, "LOOP_BLOCKED")] == ["medium"] * reported
+
+
+@pytest.mark.parametrize(
+    ("output", "quoted"),
+    [
+        ("ken 4f9a0c7e11b2 was refused", "ken ******** was refused"),
+        ("EN='4f9a0c7e11b2'", "EN='********'"),
+        ("9a0c7e11b2 --board hex8", "******** --board hex8"),
+        ("KeyError: 'square19_2p'", "KeyError: 'square19_2p'"),
+        ("/usr/bin/python3: can't open file", "/usr/bin/python3: can't open file"),
+    ],
+)
+def test_a_secret_whose_name_is_cut_off_is_masked(cluster, output, quoted):
+    (finding,) = with_log(cluster, lines(cluster, "WARNING", f"Selfplay job a1 failed (exit code 1): {output}", OFTEN))
+    assert finding["evidence"][0].endswith(f"({quoted})")
