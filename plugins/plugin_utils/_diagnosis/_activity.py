@@ -85,9 +85,10 @@ def empty() -> Activity:
 
 
 def parse(stored: object) -> Activity:
-    """Return the activity in an earlier report, or an empty one if it is invalid. A missing part is empty."""
-    complete = {**empty(), **stored} if isinstance(stored, dict) else None
-    return _validation.checked(complete, Activity) or empty()
+    """Return the activity in an earlier report. A part that is missing or invalid is empty."""
+    parts = stored.items() if isinstance(stored, dict) else ()
+    valid = {name: part for name, part in parts if _validation.checked({**empty(), name: part}, Activity)}
+    return _validation.checked({**empty(), **valid}, Activity) or empty()
 
 
 def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:

@@ -110,9 +110,10 @@ def test_a_failed_probe_does_not_restart_the_clock(cluster, is_idle, probe):
     assert cluster.check(60)
 
 
-def test_an_activity_that_lacks_a_part_keeps_the_others():
+@pytest.mark.parametrize("damaged", [{}, {"leaders_list": {"leader": 1}}])
+def test_an_activity_with_a_missing_or_damaged_part_keeps_the_others(damaged):
     idle = {"a": {"since": 1.0, "seen": 2.0}}
-    assert _activity.parse({"idle": idle}) == {**_activity.empty(), "idle": idle}
+    assert _activity.parse({"idle": idle, **damaged}) == {**_activity.empty(), "idle": idle}
 
 
 def test_the_cpu_time_of_a_job_includes_its_children():
