@@ -59,6 +59,8 @@ class SelfReport(t.TypedDict):
     # It only looks for a GPU when it starts.
     found_no_gpu: bool
     loops: Loops | None
+    # As leader, it creates work for this many board configurations. 0 if that is disabled or not reported.
+    unmet_targets: int
     # It could not subscribe to these groups of events when it started, so it does not react to them.
     failed_events: list[str]
     # It counts too few of its peers, or too few voters, as alive.
@@ -132,6 +134,7 @@ def summarize(
         "selfplay_jobs": _recorded_selfplay(status),
         "found_no_gpu": as_mapping(status.get("self")).get("has_gpu") is False,
         "loops": loops,
+        "unmet_targets": _unmet_targets(status),
         "failed_events": [group for group in EVENT_GROUPS if events.get(group) is False],
         "is_partitioned": as_mapping(status.get("partition")).get("partition_status") in ("minority", "isolated"),
         "lacks_quorum": status.get("voter_quorum_ok") is False,
@@ -152,6 +155,13 @@ def percentage(value: object) -> float | None:
 
 def _count(value: object) -> float:
     return min(max(as_number(value) or 0.0, 0.0), _MAX_NUMBER)
+
+
+def _unmet_targets(status: Json) -> int:
+    loop = as_mapping(as_mapping(status.get("background_loops")).get("queue_populator"))
+    populator = as_mapping(loop.get("populator"))
+    is_enabled = loop.get("enabled") is True and populator.get("enabled") is True
+    return int(_count(populator.get("configs_unmet"))) if is_enabled else 0
 
 
 def _training_start(status: Json) -> float | None:

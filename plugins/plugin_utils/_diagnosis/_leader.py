@@ -34,6 +34,7 @@ from . import _cluster_state, _machine, _unmanaged_leader
 
 # A node that was forced to lead this often in the last minutes is a second leader, even if it follows right now.
 MIN_FORCED = 3
+LEADER_NOT_NAMED = "One node leads, but some voters name no leader"
 KEEPS_LEADING = "Something keeps forcing the node to lead"
 
 
@@ -184,7 +185,17 @@ def check_agreement(
     has_leader = any(view["role"] == "leader" for view in responses.values())
     awaited = None if preferred in responses or has_leader else preferred
     remedy, first = _remedy(awaited, raft_may_elect)
-    return [_findings.requiring_operator(_findings.make("LEADER_DISAGREEMENT", None, evidence, remedy=remedy), first)]
+    finding = _findings.make("LEADER_DISAGREEMENT", None, evidence, remedy=remedy)
+    if leaderless and not raft_may_elect and _has_undisputed_leader(state, responses, observations):
+        finding.update({"severity": "high", "summary": LEADER_NOT_NAMED})
+        finding["remedy"] = "Check again, because a stall has this effect. Otherwise, check that they reach the leader."
+    return [_findings.requiring_operator(finding, first)]
+
+
+def _has_undisputed_leader(state: ClusterState, responses: t.Mapping[str, View], observations: Observations) -> bool:
+    """Return whether one node responds as leader, and no other is named. RingRift's leader works on without votes."""
+    claiming = [name for name, view in responses.items() if view["role"] == "leader"]
+    return len(claiming) == 1 and state["leaders_seen"] == claiming and all(map(is_upstream, observations.values()))
 
 
 def _remedy(awaited: str | None, with_raft: bool) -> tuple[str, str]:

@@ -43,7 +43,7 @@ RUN_AS_PROCESS = ("selfplay", "training")
 KEEPS_FAILING = "A type of work keeps failing"
 QUEUE_FAILS = "The leader's work queue fails"
 QUEUE_HANGS = "The leader responds, but its work queue does not, so requests for work probably time out"
-RESERVED = "Work is reserved for a node that is not in the cluster"
+RESERVED = "Work is reserved for a node that cannot take it"
 LOST_TRAINING = "The leader waits for a training on this node, but no job runs there"
 
 LeadersQueue = tuple[str, WorkQueue]
@@ -176,16 +176,23 @@ def _history_command(leader: Host | None, status: str, limit: int = 5) -> str | 
 def _reserved_items(queue: WorkQueue, cluster: Cluster, command: str | None) -> list[Finding]:
     """Return a minor finding about items that no member may claim. Other items of their type may still be done."""
     evidence = [
-        f"{_text.pluralize(count, f'{work_type} item')} waiting for {name}, which is not active in the hosts file"
+        f"{_text.pluralize(count, f'{work_type} item')} waiting for {name}, {obstacle}"
         for work_type, items in queue["types"].items()
         for name, count in items["reserved_for"].items()
-        if not (name in cluster["hosts"] and cluster["hosts"][name]["belongs"])
+        if (obstacle := _why_unable(cluster["hosts"].get(name), work_type))
     ]
     remedy = "Cancel these items with `POST /work/cancel`, and correct what gives them that `target_node`."
     finding = _findings.make(
         "WORK_STUCK", None, evidence[:3], severity="medium", summary=RESERVED, remedy=remedy, first=command
     )
     return [finding] if evidence else []
+
+
+def _why_unable(host: Host | None, work_type: str) -> str | None:
+    if not (host and host["belongs"]):
+        return "which is not active in the hosts file"
+    enabled = {"training": host["training_enabled"], "selfplay": host["selfplay_enabled"]}
+    return f"whose entry has `{work_type}_enabled: false`" if enabled.get(work_type) is False else None
 
 
 def _lost_trainings(queue: WorkQueue, nodes: Observations) -> list[Finding]:

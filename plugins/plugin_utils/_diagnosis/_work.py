@@ -9,6 +9,7 @@ import math
 import statistics
 import typing as t
 
+from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._cluster.work_queue import ABANDONED_SECONDS, WorkQueue
 from ...module_utils._observation.schema import Observation, ProbeName
 from .._base import _text
@@ -43,6 +44,7 @@ WRONG_MEMORY_POINTS = 30.0
 UNHEALTHY = "The node tells the leader that it is unhealthy, so the leader sends it no jobs"
 REFUSED = "The leader refuses the node's requests for work until the leader restarts"
 NOTHING_WAITS = "A ready GPU has no job, and no work is waiting"
+CREATES_NONE = "A ready GPU has no job, because the leader fails to create work"
 LEADERLESS = "The node mostly knows no leader, and only asks for work while it knows one"
 WRONG_LEADER = "The node follows the wrong leader, so it gets no work"
 DEAD_TRAINING = "The node asks for no work, because it counts a training that no longer runs"
@@ -115,7 +117,7 @@ def find(
             obstacle = obstacle or _misjudged_cluster.find_on_worker(name, observation, queue[0], leaders_report)
             obstacle = _wrong_work.unseen_gpu(name, observation, cluster["hosts"][name]) or obstacle
         if not finding and 0 < idle_limit <= idle_for:
-            finding = _idle(name, observation, idle_for, idle_limit, queue)
+            finding = _idle(name, observation, idle_for, idle_limit, queue, leaders_report)
             if obstacle and finding["severity"] == "high":
                 finding = {**obstacle, "severity": "high"}
             elif obstacle and obstacle["severity"] == "medium":
@@ -355,7 +357,14 @@ def _refused(name: str, cluster: Cluster, known: LeadersList | None, nodes: Obse
     )
 
 
-def _idle(name: str, observation: Observation, seconds: float, limit: float, queue: LeadersQueue | None) -> Finding:
+def _idle(
+    name: str,
+    observation: Observation,
+    seconds: float,
+    limit: float,
+    queue: LeadersQueue | None,
+    leaders_report: SelfReport | None,
+) -> Finding:
     evidence = [f"it had no job at any check in the last {_text.format_duration(seconds)}"]
     health, show_log = observation["health"], _machine.log_command(observation)
     report = observation["self_reports"].get(name)
@@ -364,6 +373,13 @@ def _idle(name: str, observation: Observation, seconds: float, limit: float, que
         evidence.append("it tells the leader that it is unhealthy, probably because of its load")
     elif counted := report["jobs"] if report else 0:
         evidence.append(f"it looks busy to the leader, because it counts {_text.pluralize(counted, 'job')}")
+    elif queue and waiting == 0 and leaders_report and leaders_report["unmet_targets"]:
+        targets = _text.pluralize(leaders_report["unmet_targets"], "Elo target")
+        evidence.append(
+            f"no work is waiting, although the leader's queue populator is enabled and has {targets} to meet"
+        )
+        remedy = f"Search the orchestrator's log on {queue[0]} for `QueuePopulator`, and fix the reason that it gives."
+        return _findings.make("NO_WORK", name, evidence, summary=CREATES_NONE, remedy=remedy, first=_catalogue.DIAGNOSE)
     elif waiting == 0:
         remedy = "Find out why the leader creates no work. If that is intended, set `p2p_idle_limit` to 0."
         severity: _catalogue.Severity = "high" if seconds >= LONG_IDLE_FACTOR * limit else "low"

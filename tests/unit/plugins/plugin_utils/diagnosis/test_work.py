@@ -752,3 +752,21 @@ def test_a_voter_that_names_no_leader_does_not_hide_the_queue(cluster):
     cluster[VOTERS[0]]["view"].update(leader_id=None, leaders_seen=[])
     assert [item["code"] for item in cluster.check()] == ["WORK_STUCK"]
     assert f"voters that name no leader: {VOTERS[0]}" in json.dumps(cluster.report)
+
+
+def test_a_voter_that_names_no_leader_is_no_dispute(cluster):
+    cluster[VOTERS[0]]["view"].update(leader_id=None, leaders_seen=[])
+    cluster.check()
+    assert _headline.lines(cluster.report) == ["The voters have not agreed on a leader."]
+    (finding,) = (item for item in cluster.report["after"]["findings"] if item["code"] == "LEADER_DISAGREEMENT")
+    assert (finding["severity"], finding["summary"]) == ("high", "One node leads, but some voters name no leader")
+
+
+@pytest.mark.parametrize(
+    ("is_enabled", "unmet", "severity"), [(True, 12, "high"), (True, 0, "low"), (False, 12, "low")]
+)
+def test_an_empty_queue_is_a_fault_if_the_leader_means_to_fill_it(cluster, is_enabled, unmet, severity):
+    loop = {"enabled": True, "populator": {"enabled": is_enabled, "configs_unmet": unmet}}
+    report = self_report.summarize({}, {"background_loops": {"queue_populator": loop}}, None)
+    cluster[WORKER]["self_reports"] = {MAC: report}
+    assert idle_checks(cluster, 3) == [[], [], [severity]]

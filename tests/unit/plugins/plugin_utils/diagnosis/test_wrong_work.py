@@ -50,3 +50,16 @@ def test_selfplay_on_a_node_whose_entry_disables_it(monkeypatch, name, is_enable
 
 def test_selfplay_that_only_pgrep_has_found_does_not_count():
     assert cluster_in_which(MAC, records=0, selfplay_jobs=5)[WORKER]["self_reports"][MAC]["selfplay_jobs"] == 0
+
+
+@pytest.mark.parametrize(("work_type", "reported"), [("training", True), ("selfplay", False)])
+def test_work_that_is_reserved_for_a_node_whose_entry_disables_it(monkeypatch, work_type, reported):
+    content = yaml.safe_load(test_failover.hosts(MAC))
+    content["hosts"][WORKER]["training_enabled"] = False
+    cluster = WorkingCluster()
+    cluster.add(work_type, "completed", 10)
+    cluster.add(work_type, "pending", 3000)
+    cluster.items[-1]["config"] = {"target_node": WORKER}
+    monkeypatch.setattr(test_failover, "hosts", lambda *arguments: yaml.safe_dump(content))
+    expected = [f"1 training item waiting for {WORKER}, whose entry has `training_enabled: false`"]
+    assert [finding["evidence"] for finding in cluster.check()] == [expected] * reported
