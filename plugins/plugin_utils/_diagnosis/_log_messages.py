@@ -76,14 +76,16 @@ LOST_WORK = re.compile(
     r"job \S+ failed \(exit code [1-9]|(Selfplay|selfplay|export) job \S+ failed \S"
     r"|script not found|Skipping selfplay job|Selfplay job \S+ timed out|claim retries exhausted"
     r"|, skipping population|cannot populate|Work queue not available|Queue hard limit hit|rejected due to backpressure"
-    r"|Unknown (work|job) type|Skipping (local selfplay|export) job|Local (selfplay|training) (failed|timed out)"
+    r"|Unknown work type|Skipping (local selfplay|export) job|Local (selfplay|training) (failed|timed out)"
     r"|Training data (not found|export failed|export timed out)|NPZ export (failed|error|timed out)"
     r"|Gauntlet work \S+ (0 games|Model not found|No model_path)|Rejecting gauntlet work|Failed to add work"
     r"|Deferring TRAINING_COMPLETED|Failed to report training completion"
 )
 # With these warnings, a step was cancelled or done in a worse way. Work may still get done, so they are minor.
+# Of the steps that manage jobs, only the schedulers count: those that copy or merge data time out on healthy nodes too.
 IMPAIRED = re.compile(
-    r"\[JobMgmt\] \w+ timed out|\[LeaderOps\] (Cycle|Batch) hit|Memory CRITICAL|PyTorch not available for GPU check"
+    r"\[JobMgmt\] (manage_|auto_|check_and_trigger_)\w+ timed out"
+    r"|\[LeaderOps\] (Cycle|Batch) hit|Memory CRITICAL|PyTorch not available for GPU check"
     r"|Failed to dispatch work to|failed (preflight|GPU health) check|\[ForwardToLeader\] (Failed|No URL|Leader)"
     r"|\[heartbeat\] (Missing required field|Validation error|JSON parse error)|HTTP server restart attempt"
 )

@@ -93,6 +93,8 @@ def found(cluster, code="RECURRING_ERROR"):
         ("ERROR", "Training failed: no data", (700, 10), None),
         ("WARNING", "Deferring TRAINING_COMPLETED for hex8_2p", (1400, 700, 10), ("medium", GENERAL)),
         ("WARNING", "Work rejected due to backpressure: full", (1400, 700, 10), None),
+        ("WARNING", "Unknown job type: GUMBEL_SELFPLAY", OFTEN, None),
+        ("WARNING", "[JobMgmt] consolidate_selfplay_data timed out after 15.0s, skipping", OFTEN, None),
         ("WARNING", "Unknown work type: sweep", OFTEN, ("high", GENERAL)),
         ("WARNING", "[JobMgmt] manage_cluster_jobs timed out after 15.0s, skipping", OFTEN, ("medium", GENERAL)),
         ("WARNING", "[JobMgmt] manage_cluster_jobs timed out after 15.0s, skipping", (1400, 700, 10), None),
