@@ -327,7 +327,7 @@ class HealthWatch:
         limit = re.search(rb"(?m)^KEEPER_HANG_SECONDS=([\d.]+)$", script)
         return port_in(script), float(limit[1]) if limit else 0.0
 
-    def check(self, pid: int) -> bool:
+    def check(self, pid: int, is_stopping: bool = False) -> bool:
         """Advance the probe of an orchestrator. Kill it, but not its jobs, if it is hung. Return whether it was."""
         now, detector = time.monotonic(), self._detector
         port, hang_seconds = self.settings()
@@ -346,7 +346,13 @@ class HealthWatch:
         # Load does not explain a stopped process. State t means that a debugger is attached.
         excused = in_maintenance(self._start_script) or state == "t" or (state != "T" and is_overloaded())
         if not detector.is_hung(now, hang_seconds, excused):
-            return False
+            # A grace period or a doubled limit can't save one that is being stopped, and SIGKILL would leave no trace.
+            timeouts = min(detector.failures, len(self._late_probes))
+            if excused or not (
+                is_stopping and timeouts >= MIN_FAILURES and 0 < hang_seconds <= timeouts * PROBE_TIMEOUT
+            ):
+                return False
+            detector.silent_seconds = timeouts * PROBE_TIMEOUT
         log(f"killing orchestrator {pid}: no response for {detector.silent_seconds:.0f} s (state {state})")
         with contextlib.suppress(OSError):
             save_incident(pid, state, detector.silent_seconds)
@@ -805,7 +811,7 @@ class Keeper:
             if self.child is None and (self.request == signal.SIGTERM or self.is_removed()):
                 return 0
             watched = self.child.pid if self.child else self.other
-            if watched and self.health.check(watched):
+            if watched and self.health.check(watched, is_stopping=bool(self.child and self.request)):
                 # The keeper stays, because it knows how often it has restarted the orchestrator.
                 self.request = max(self.request, signal.SIGHUP)
 

@@ -136,14 +136,14 @@ class Watched:
         monkeypatch.setattr(keeper, "save_incident", lambda *arguments: self.killed.append(arguments))
         monkeypatch.setattr(keeper, "state_and_parent", lambda pid: (self.state, 1) if pid == 7 else None)
         monkeypatch.setattr(keeper, "is_overloaded", lambda: self.overloaded)
-        self.watch = keeper.HealthWatch(str(self.script))
+        self.watch, self.is_stopping = keeper.HealthWatch(str(self.script)), False
 
     def run(self, seconds, delay=None, response=b"HTTP/1.0 500 Error\r\n\r\n"):
         """Respond to each probe after `delay` seconds. Return when the orchestrator was killed, or None."""
         began = self.now
         while self.now < began + seconds:
             self.now += keeper.TICK
-            if self.watch.check(7):
+            if self.watch.check(7, self.is_stopping):
                 return self.now - began
             try:
                 self.waiting.append((self.server.accept()[0], self.now))
@@ -256,3 +256,24 @@ def test_probes_meet_a_stall_that_recurs_in_step_with_the_orchestrators_loops(mo
             probes.append(now)
     for start in range(period):
         assert any((probe - start) % period <= 6 - keeper.STALL_SECONDS for probe in probes), start
+
+
+def test_a_stop_does_not_hide_a_hang_in_the_grace_period(watched):
+    watched.run(3600)
+    watched.killed.clear()
+    assert watched.run(240) is None
+    watched.is_stopping = True
+    assert watched.run(90) == keeper.TICK and watched.killed == [(7, "S", 200), (7, keeper.signal.SIGKILL)]
+
+
+@pytest.mark.parametrize(
+    ("silence", "overloaded", "is_closed"), [(60, False, False), (240, True, False), (240, False, True)]
+)
+def test_a_stop_is_not_cut_short_for_a_stall_overload_or_a_closed_port(watched, silence, overloaded, is_closed):
+    watched.run(3600)
+    watched.overloaded = overloaded
+    if is_closed:
+        watched.server.close()
+    assert watched.run(silence) is None
+    watched.is_stopping = True
+    assert watched.run(90) is None

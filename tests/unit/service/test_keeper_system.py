@@ -684,7 +684,8 @@ class Scenario:
     def settings(self):
         return 9000, 180.0
 
-    def check(self, pid):
+    def check(self, pid, is_stopping=False):
+        assert not is_stopping or self.history[-1][1] != "start" or self.hung
         self.checked.append((self.elapsed, pid))
         hung, self.hung = self.hung, False
         if hung:
