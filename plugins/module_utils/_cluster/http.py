@@ -200,6 +200,9 @@ def _request(
             sock.close()
     if not isinstance(decoded, dict):
         return status, None, f"{address}: responded with status {status}, but not with a JSON object", clock
+    if status >= 500 and isinstance(decoded.get("error"), str):
+        reason = secrets.mask_text(decoded["error"])[:300]
+        return status, decoded, f"{address}: responded with status {status}: {reason}", clock
     return status, decoded, f"{address}: responded with status {status}" if status >= 400 else None, clock
 
 

@@ -35,7 +35,7 @@ class LeadersList(t.TypedDict):
 
 
 class LeadersDelay(t.TypedDict):
-    """How much time the leader's process had lost in stalls when it was last checked."""
+    """How much time the leader's process had lost in stalls at one check."""
 
     leader: str
     started_at: float
@@ -62,7 +62,7 @@ class Activity(t.TypedDict):
     import_errors: t.Annotated[dict[str, str], "for each node, why PyTorch could not be imported when last tried"]
     process_errors: dict[str, ProcessErrors]
     leaders_list: LeadersList | None
-    leaders_delay: LeadersDelay | None
+    leaders_delays: t.Annotated[list[LeadersDelay], "from the latest checks of the leader's process, oldest first"]
     leaderless: t.Annotated[dict[str, list[bool]], "for the latest checks of a node, whether it named no leader"]
     check_times: t.Annotated[list[float], "when the checks of the last hour began, because these may cause stalls"]
 
@@ -78,7 +78,7 @@ def empty() -> Activity:
         "import_errors": {},
         "process_errors": {},
         "leaders_list": None,
-        "leaders_delay": None,
+        "leaders_delays": [],
         "leaderless": {},
         "check_times": [],
     }

@@ -208,9 +208,10 @@ class _Diagnosis:
         findings = [_leader_log.with_refusals(finding, log) for finding in findings]
         report = _leader_condition.report_of(leader, observed)
         delay = _stalls.leaders_delay(leader, report, observed)
+        delays = _stalls.with_delay(earlier["leaders_delays"], delay)
         check_times = _stalls.with_this_check(earlier["check_times"], observed)
         lost_time = (
-            _stalls.between_checks(delay, earlier["leaders_delay"]),
+            _stalls.between_checks(delays) if delay else None,
             _stalls.logged_by_leader(log, check_times, settings),
         )
         findings += _stalls.find_on_leader(leader, cluster, observed, settings, list(filter(None, lost_time)))
@@ -219,7 +220,7 @@ class _Diagnosis:
             findings += _queue.unreadable_queue(leader, report, queue)
             if leader and report and leader == self.state["leader"]:
                 findings += _misjudged_cluster.find_on_leader(leader, report, self.state["quorum"]["ok"])
-        return findings, {**activity, "leaders_delay": delay or earlier["leaders_delay"], "check_times": check_times}
+        return findings, {**activity, "leaders_delays": delays, "check_times": check_times}
 
     def _node(self, name: str, codes: list[Code]) -> NodeDiagnosis:
         state = self.state["nodes"][name]

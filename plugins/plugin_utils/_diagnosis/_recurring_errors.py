@@ -40,6 +40,8 @@ MIN_UNKNOWN_COUNT, MAX_UNKNOWN_INTERVAL = 5, 120.0
 MIN_WORK_COUNT = 3
 # A loop keeps failing after this many runs in a row, or after MIN_COUNT with a known cause.
 MIN_FAILED_RUNS = 3
+# A single timeout of this loop means that the leader has created no work for minutes.
+POPULATOR = "queue_populator"
 # It is over once it has been absent for this many seconds, and for this multiple of its usual interval.
 QUIET_SECONDS, QUIET_INTERVALS = 120.0, 2.5
 # The orchestrator has started all its loops after this many seconds.
@@ -88,8 +90,10 @@ def evaluate(
         errors.append(_Error(groups, f"it could not subscribe to {groups} when it started, so it ignores those events"))
     for loop in filter(_keeps_failing, loops):
         if not any(f"[{loop['name']}]" in error.text and not error.is_rare for error in logged):
-            evidence = f"the background loop {loop['name']} has failed {loop['failures']} times in a row"
-            errors.append(_Error(f"{loop['name']} {loop['error']}", f"{evidence}: {loop['error'] or 'no message'}"))
+            is_single = loop["failures"] == 1
+            count = "in its last run" if is_single else f"{loop['failures']} times in a row"
+            evidence = f"the background loop {loop['name']} has failed {count}: {loop['error'] or 'no message'}"
+            errors.append(_Error(f"{loop['name']} {loop['error']}", evidence, is_rare=is_single))
     if not errors:
         return []
     errors.sort(key=lambda error: (error.is_rare, error.cause is None, not WORK.search(error.text)))
@@ -200,4 +204,6 @@ def _keeps_failing(loop: FailingLoop) -> bool:
     error = loop["error"] or ""
     if cause_of(error):
         return loop["failures"] >= MIN_COUNT
+    if loop["name"] == POPULATOR and error.startswith("Timeout after"):
+        return loop["failures"] > 0
     return loop["failures"] >= MIN_FAILED_RUNS and not EXPECTED.search(error)

@@ -46,6 +46,8 @@ LOOPS_START_SECONDS = 20.0
 # Unreachable peers can delay that start by this many seconds, which is not severe.
 SLOW_START_SECONDS = 300.0
 MIN_LOST_SECONDS, MIN_LOST_SHARE, SEVERE_LOST_SHARE = 30.0, 0.1, 0.25
+# A loss is measured over at least this many seconds, so that frequent checks do not split it into negligible parts.
+MEASURED_SECONDS = MIN_LOST_SECONDS / MIN_LOST_SHARE
 # If they have lost this share, a single recorded stall is one of many.
 RECURRING_LOST_SHARE = 0.06
 # An event loop that has used this share of a core since its start, at least this many seconds ago, is saturated.
@@ -145,17 +147,39 @@ def leaders_delay(leader: str | None, report: SelfReport | None, observations: O
     return {"leader": leader, "started_at": started_at, "uptime": uptime, "lost_seconds": uptime - accounted}
 
 
-def between_checks(delay: LeadersDelay | None, earlier: LeadersDelay | None) -> LostTime | None:
-    """Return the time that the leader has lost since the last check, or else since it started, if that is much."""
+def with_delay(earlier: t.Sequence[LeadersDelay], delay: LeadersDelay | None) -> list[LeadersDelay]:
+    """Add this check's delay to those of the same process, and keep as many as span MEASURED_SECONDS."""
     if delay is None:
-        return None
-    lost, period, since = delay["lost_seconds"] - LOOPS_START_SECONDS, delay["uptime"], "it started"
-    excused = SLOW_START_SECONDS
-    if earlier and earlier["leader"] == delay["leader"] and earlier["uptime"] < delay["uptime"]:
-        is_same_process = abs(earlier["started_at"] - delay["started_at"]) <= earlier["uptime"] / 2
-        if is_same_process:
-            lost, period = delay["lost_seconds"] - earlier["lost_seconds"], delay["uptime"] - earlier["uptime"]
-            since, excused = "the last check", 0.0
+        return list(earlier)
+    same_process = [
+        other
+        for other in earlier
+        if other["leader"] == delay["leader"]
+        and other["uptime"] < delay["uptime"]
+        and abs(other["started_at"] - delay["started_at"]) <= other["uptime"] / 2
+    ]
+    old_count = sum(delay["uptime"] - other["uptime"] >= MEASURED_SECONDS for other in same_process)
+    return [*same_process[max(0, old_count - 1) :], delay]
+
+
+def between_checks(delays: t.Sequence[LeadersDelay]) -> LostTime | None:
+    """Return the time that the leader has lost lately, if that is much. `delays` is the result of `with_delay`."""
+    *earlier, delay = delays
+    losses = [
+        _lost_time(
+            delay["lost_seconds"] - other["lost_seconds"],
+            delay["uptime"] - other["uptime"],
+            "the last check" if other is earlier[-1] else "an earlier check",
+        )
+        for other in reversed(earlier)
+    ]
+    if delay["uptime"] - delays[0]["uptime"] < MEASURED_SECONDS:
+        lost = delay["lost_seconds"] - LOOPS_START_SECONDS
+        losses.append(_lost_time(lost, delay["uptime"], "it started", excused=SLOW_START_SECONDS))
+    return max(filter(None, losses), key=lambda loss: loss.is_severe, default=None)
+
+
+def _lost_time(lost: float, period: float, since: str, excused: float = 0.0) -> LostTime | None:
     if lost < max(MIN_LOST_SECONDS, MIN_LOST_SHARE * period):
         return None
     lost_text, period_text = _text.format_duration(lost), _text.format_duration(period)

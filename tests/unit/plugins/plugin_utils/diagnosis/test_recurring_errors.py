@@ -335,3 +335,15 @@ def test_lost_time_shows_that_a_recorded_stall_is_one_of_many(cluster, runs, sta
 def test_a_secret_whose_name_is_cut_off_is_masked(cluster, output, quoted):
     (finding,) = with_log(cluster, lines(cluster, "WARNING", f"Selfplay job a1 failed (exit code 1): {output}", OFTEN))
     assert finding["evidence"][0].endswith(f"({quoted})")
+
+
+@pytest.mark.parametrize(
+    ("loop", "timeouts", "severities"),
+    [("queue_populator", 1, ["medium"]), ("queue_populator", 2, ["high"]), ("worker_pull", 2, [])],
+)
+def test_each_timeout_of_the_populator_counts_unlike_that_of_a_loop_that_awaits_a_job(
+    cluster, loop, timeouts, severities
+):
+    statistics = {"consecutive_timeouts": timeouts, "last_error_message": "Timeout after 300.0s"}
+    with_report(cluster, MAC, [(loop, {"stats": statistics})])
+    assert [finding["severity"] for finding in found(cluster)] == severities

@@ -461,8 +461,20 @@ def test_work_that_has_waited_for_an_hour_is_reported_with_the_leaders_reason(cl
         ([(90000, 87500)], None),
         ([(90000, 87500), (91800, 89000)], "5 min of the 30 min since the last check"),
         ([(300, 100), (2100, 1850)], None),
+        ([(9000, 8900), (9120, 9000), (9240, 9100)], "40 s of the 4 min since an earlier check"),
+        ([(120, 95), (240, 200), (360, 315)], None),
+        ([(9000, 8900), (9100, 8900), (9300, 9100), (9400, 9200)], None),
     ],
-    ids=["since its start", "normal start", "normal drift", "since the last check", "over"],
+    ids=[
+        "since its start",
+        "normal start",
+        "normal drift",
+        "since the last check",
+        "over",
+        "frequent checks",
+        "small losses",
+        "over for five minutes",
+    ],
 )
 def test_stalls_of_the_unmanaged_leader_between_checks_show_in_its_loops(cluster, checks, evidence):
     previous = checks[0][0]
@@ -477,6 +489,7 @@ def test_stalls_of_the_unmanaged_leader_between_checks_show_in_its_loops(cluster
         )
         cluster[WORKER]["self_reports"] = {MAC: report}
         cluster.check(uptime - previous)
+        previous = uptime
     found = [item["evidence"] for item in cluster.report["after"]["findings"] if item["code"] == "LOOP_BLOCKED"]
     assert found == [[f"its background loops stood still for at least {evidence}"]] * bool(evidence)
 
