@@ -370,6 +370,10 @@ def sample_view(
     condition = None
     if health and is_upstream and view["answers"]:
         condition = self_report.summarize(health, status, loops, status_error, queue_error, stalls.slow_statuses)
+    elif health is None and view["answers"] and "background_loops" in status:
+        # Its uptime, disk and memory are unknown, and so is the clock for the ages in its queue.
+        condition = self_report.summarize({}, status, loops, slow_statuses=stalls.slow_statuses)
+        condition["health_error"] = health_error
     return NodeReport(
         view, health, health_error, forced, unexpected, status_error, requires_token, stalls.seconds, queue, condition
     )

@@ -72,7 +72,8 @@ class SelfReport(t.TypedDict):
     leads_raft: bool
     # For each peer that a leader knows, `dead`, `retired` or an empty string. None for other nodes.
     peer_faults: dict[str, str] | None
-    # Why its status and its work queue could not be read.
+    # Why its health, its status and its work queue could not be read.
+    health_error: str | None
     status_error: str | None
     queue_error: str | None
     # The response times of slow requests for its status. Other nodes may have measured these as stalls.
@@ -141,6 +142,7 @@ def summarize(
         "denies_lead": leadership.get("role_is_leader") is True and leadership.get("is_leader_call") is False,
         "leads_raft": as_mapping(as_mapping(status.get("swim_raft")).get("raft")).get("is_leader") is True,
         "peer_faults": _peer_faults(status) if leadership.get("role_is_leader") is True else None,
+        "health_error": None,
         "status_error": status_error,
         "queue_error": queue_error,
         "slow_statuses": list(slow_statuses),

@@ -11,7 +11,7 @@ from ...module_utils._observation.schema import Observation
 from .._findings import _catalogue, _findings
 from .._findings._catalogue import Trait
 from .._findings._findings import Finding
-from .._observation._facts import NOT_REPORTED, Observations
+from .._observation._facts import NOT_REPORTED, Observations, health_route_fails
 
 UNREADABLE_STORAGE = "The orchestrator's storage does not respond"
 STORAGE_REMEDY = "Mount the folder in the evidence again, or repair its server. Until then, the orchestrator may hang."
@@ -21,6 +21,8 @@ UNKNOWN_CAUSE = "Check again first. The software of a voter could not be inspect
 def find(node: str, observation: Observation) -> list[Finding]:
     """Return a finding that lists the node's failed probes."""
     errors = {name: error for name, error in observation["errors"].items() if error != NOT_REPORTED}
+    if health_route_fails(observation):
+        errors.setdefault("view", f"/health of {observation['health_error']}")
     evidence = [
         f"{name}: {error}" for name, error in sorted(errors.items(), key=lambda item: (item[0] != "disk", item))
     ]

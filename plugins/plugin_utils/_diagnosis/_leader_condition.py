@@ -23,13 +23,14 @@ RESTARTS = "The leader keeps restarting"
 
 
 def report_of(leader: str | None, observations: Observations) -> SelfReport | None:
-    """Return what the leader has reported about itself. Of several reports, one with its loops is preferred."""
+    """Return what the leader has reported about itself. Of several reports, the most complete is preferred."""
     reports = [report for item in observations.values() if (report := item["self_reports"].get(leader or ""))]
     return max(reports, key=_completeness, default=None)
 
 
-def _completeness(report: SelfReport) -> tuple[bool, bool]:
-    return report["loops"] is not None, bool(report["loops"] and report["loops"]["accounted_seconds"])
+def _completeness(report: SelfReport) -> tuple[bool, bool, bool]:
+    loops = report["loops"]
+    return not report["health_error"], loops is not None, bool(loops and loops["accounted_seconds"])
 
 
 def find(
@@ -47,6 +48,8 @@ def find(
     if log.read_error:
         remedy = "Let the user who runs the checks read that file. If the agent is no longer used, remove it."
         findings.append(_findings.make("PROBE_FAILED", leader, [log.read_error], remedy=remedy))
+    elif report["health_error"]:
+        findings.append(_findings.make("PROBE_FAILED", leader, [f"/health of {report['health_error']}"]))
     if report["status_error"]:
         remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
         findings.append(_findings.make("STATUS_UNREADABLE", leader, [report["status_error"]], remedy=remedy))
@@ -75,7 +78,9 @@ def _restarts(
     leader: str, report: SelfReport, log: LeaderLog, known: LeadersList | None, show_log: str
 ) -> list[Finding]:
     """Return a finding if the leader's processes don't last. Only its log tells a crash from a requested restart."""
-    uptime = report["uptime_seconds"] or 0.0
+    uptime = report["uptime_seconds"]
+    if uptime is None:
+        return []
     crashes = len(log.crashed_after)
     if crashes >= _crashes.LOOP_CRASHES and uptime < max(_crashes.LOOP_SECONDS, 2 * log.crashed_after[-1]):
         evidence = f"it has restarted {crashes} times in the last hour without a clean shutdown"

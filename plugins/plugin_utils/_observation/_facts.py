@@ -151,3 +151,8 @@ def was_stopped(observation: Observation) -> bool:
 def has_no_job(observation: Observation) -> bool:
     """Return whether the node is known to run no job."""
     return all(count == 0 for count in observation["jobs"].values())
+
+
+def health_route_fails(observation: Observation) -> bool:
+    """Return whether the orchestrator has a status, but only a server error for its health."""
+    return responds(observation) and "responded with status 500" in (observation["health_error"] or "")

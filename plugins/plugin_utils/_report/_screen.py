@@ -121,6 +121,13 @@ def _forecast(report: Report) -> list[str]:
     if not (report["run"]["diagnose_only"] and work["restart"]):
         return []
     steps = [f"{verb} {len(nodes)}" for verb, nodes in (("starts", work["down"]), ("restarts", restarted)) if nodes]
+    broken = {
+        item["node"]
+        for item in report["after"]["findings"]
+        if item["code"] == "IMPORTS_BROKEN" and not item["repairable"]
+    }
+    if broken.issuperset(work["restart"]):
+        return []
     nodes = "node" if len(restarted or work["down"]) == 1 else "nodes"
     jobs = _text.compact_names(work.get("jobs", ()))
     risk = f"A restart would kill jobs on {jobs}." if jobs else "No training is at risk."

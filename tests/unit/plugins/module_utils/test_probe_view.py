@@ -230,3 +230,15 @@ def test_a_second_leader_shows_although_the_observer_has_stored_it_as_a_follower
     peers = {"c": {"last_heartbeat": 999.0, "role": "follower", "leader_id": its_leader}}
     watch.add(view.reduce_sample({"time": 0.0, "clock": 1000.0, "status": {"leader_id": "b", "peers": peers}}))
     assert watch.peers()["c"]["claims_lead"] is claims_lead
+
+
+def test_a_health_route_that_fails_is_reported_with_its_masked_reason():
+    def respond(request):
+        if request.path == "/health":
+            return 500, {"error": "no attribute 'timeout', token=hunter2hunter2"}
+        return 200, {"node_id": "a", "background_loops": {}}
+
+    with web.serving(respond) as server:
+        report = probe.sample_view(server.address, probe.ObserverWatch("a", ["a", "b"], 0.1))
+    assert report.condition["health_error"] == report.health_error
+    assert report.health_error.endswith("responded with status 500: no attribute 'timeout', token=********")

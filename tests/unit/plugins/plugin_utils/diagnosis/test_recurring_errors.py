@@ -204,6 +204,7 @@ def test_the_unmanaged_leader_reports_its_own_disk_and_memory(cluster, health, c
 @pytest.mark.parametrize(
     ("field", "error", "code"),
     [
+        ("health_error", "192.0.2.90:8770: responded with status 500", "PROBE_FAILED"),
         ("status_error", "/status failed with status 500", "STATUS_UNREADABLE"),
         ("queue_error", "/work/history failed with status 500: no reason given", "WORK_STUCK"),
         ("queue_error", "/work/history of 192.0.2.90:8770: timed out", "PROBE_FAILED"),
@@ -347,3 +348,13 @@ def test_each_timeout_of_the_populator_counts_unlike_that_of_a_loop_that_awaits_
     statistics = {"consecutive_timeouts": timeouts, "last_error_message": "Timeout after 300.0s"}
     with_report(cluster, MAC, [(loop, {"stats": statistics})])
     assert [finding["severity"] for finding in found(cluster)] == severities
+
+
+@pytest.mark.parametrize(
+    ("error", "is_reported"), [("responded with status 500: no timeout", True), ("timed out", False)]
+)
+def test_a_health_route_that_fails_is_a_failed_probe_unlike_one_late_response(cluster, error, is_reported):
+    cluster[WORKER].update(health=None, health_error=error)
+    assert [item["evidence"] for item in found(cluster, "PROBE_FAILED")] == [
+        [f"view: /health of {error}"]
+    ] * is_reported
