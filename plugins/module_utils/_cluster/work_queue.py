@@ -27,6 +27,8 @@ ATTEMPTS_PER_ITEM = 3
 ABANDONED_SECONDS = 12 * 3600.0
 # If an item has waited for this many seconds while none of its type runs, the reasons for refused claims are read.
 LONG_WAIT_SECONDS = 900.0
+# A training or a gauntlet cannot even load its model within this many seconds.
+INSTANT_SECONDS = 2.0
 _REFUSAL_PREFIX = "rejected_by_"
 _Status = t.Literal["pending", "claimed", "running", "completed", "failed", "timeout"]
 
@@ -46,6 +48,8 @@ class WorkType(t.TypedDict):
     # Of a queue that is too long to read, this is a lower bound, or None if that says little.
     oldest_waiting_age: float | None
     last_completed_age: float | None
+    # This many of the last items to complete have done so within INSTANT_SECONDS of being claimed.
+    completed_at_once: int
     # These have failed or timed out since the last one completed.
     failed: int
     # An item only fails after several attempts. This also counts those of items that are being tried again.
@@ -156,11 +160,26 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
         if waiting and (has_all_waiting or waiting[-1][0] >= LONG_WAIT_SECONDS)
         else None,
         "last_completed_age": completed[0][0] if completed else None,
+        "completed_at_once": _completed_at_once(items),
         "failed": len(failed),
         "failed_attempts": ATTEMPTS_PER_ITEM * len(failed) + attempts,
         "last_failed_age": failed[0][0] if failed else None,
         "last_error": next((secrets.mask_text(error)[:300] for _age, error in failed if error), None),
     }
+
+
+def _completed_at_once(items: t.Iterable[Json]) -> int:
+    times = [
+        (epoch_seconds(item.get("completed_at")) or 0.0, epoch_seconds(item.get("claimed_at")) or 0.0)
+        for item in items
+        if item["status"] == "completed"
+    ]
+    count = 0
+    for completed_at, claimed_at in sorted(times, reverse=True):
+        if not (claimed_at and 0 <= completed_at - claimed_at < INSTANT_SECONDS):
+            break
+        count += 1
+    return count
 
 
 def _attempts(item: Json) -> int:

@@ -8,7 +8,14 @@ from __future__ import annotations
 import shlex
 
 from ...module_utils._cluster.self_report import SelfReport
-from ...module_utils._cluster.work_queue import ABANDONED_SECONDS, LONG_WAIT_SECONDS, MAX_WAITING, WorkQueue, WorkType
+from ...module_utils._cluster.work_queue import (
+    ABANDONED_SECONDS,
+    INSTANT_SECONDS,
+    LONG_WAIT_SECONDS,
+    MAX_WAITING,
+    WorkQueue,
+    WorkType,
+)
 from ...module_utils._observation.schema import Observation
 from .._base import _text
 from .._base._host import Host
@@ -40,6 +47,9 @@ MIN_FAILED_ATTEMPTS = 5
 LOST_TRAINING_SECONDS = 1800.0
 # Other types of work may run inside the orchestrator's own process.
 RUN_AS_PROCESS = ("selfplay", "training")
+# Self-play counts as completed when it is launched, but these types only when they have ended.
+AWAITED = ("training", "gauntlet")
+NOT_DONE = "Work is reported as completed without being done"
 KEEPS_FAILING = "A type of work keeps failing"
 QUEUE_FAILS = "The leader's work queue fails"
 QUEUE_HANGS = "The leader responds, but its work queue does not, so requests for work probably time out"
@@ -58,7 +68,7 @@ def find(queue: LeadersQueue, activity: Activity, now: float, cluster: Cluster, 
         stuck = _stuck(work_type, items, activity, now, show_failures)
         if stuck and work_type == "training" and ":rc=" in (items["types"][work_type]["last_error"] or ""):
             stuck[0]["evidence"] += _recurring_errors.last_training_error(nodes)
-        findings += stuck
+        findings += stuck or _not_done(work_type, items["types"][work_type], nodes, cluster["hosts"].get(leader))
     findings += _reserved_items(items, cluster, _history_command(cluster["hosts"].get(leader), "pending", MAX_WAITING))
     return findings + _lost_trainings(items, nodes)
 
@@ -171,6 +181,25 @@ def _history_command(leader: Host | None, status: str, limit: int = 5) -> str | 
         if address
         else None
     )
+
+
+def _not_done(work_type: str, items: WorkType, nodes: Observations, leader: Host | None) -> list[Finding]:
+    """Return a finding if the last items have completed too soon. Older revisions report a training when it starts."""
+    count, is_recent = items["completed_at_once"], (items["last_completed_age"] or 0.0) <= STUCK_SECONDS
+    is_running = any(node["jobs"].get(work_type) for node in nodes.values())
+    if work_type not in AWAITED or not (count and is_recent) or is_running:
+        return []
+    last = f"{work_type} item" if count == 1 else f"{count} {work_type} items"
+    finding = _findings.make(
+        "WORK_STUCK",
+        None,
+        [f"the last {last} completed within {INSTANT_SECONDS:g} s of being claimed"],
+        severity="high" if count >= MIN_FAILURES else "medium",
+        summary=NOT_DONE,
+        remedy="The command shows which nodes claimed them. Read in their logs why they skip the work.",
+        first=_history_command(leader, "completed", 50),
+    )
+    return [finding]
 
 
 def _reserved_items(queue: WorkQueue, cluster: Cluster, command: str | None) -> list[Finding]:

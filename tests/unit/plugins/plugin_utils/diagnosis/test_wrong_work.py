@@ -63,3 +63,22 @@ def test_work_that_is_reserved_for_a_node_whose_entry_disables_it(monkeypatch, w
     monkeypatch.setattr(test_failover, "hosts", lambda *arguments: yaml.safe_dump(content))
     expected = [f"1 training item waiting for {WORKER}, whose entry has `training_enabled: false`"]
     assert [finding["evidence"] for finding in cluster.check()] == [expected] * reported
+
+
+@pytest.mark.parametrize(
+    ("work_type", "durations", "trainings", "severities"),
+    [
+        ("training", [0.01], 0, ["medium"]),
+        ("gauntlet", [900, 0.2, 0.2, 0.2], 0, ["high"]),
+        ("training", [0.2, 0.2, 0.2, 900], 0, []),
+        ("training", [0.2, 0.2, 0.2], 1, []),
+        ("selfplay", [0.2, 0.2, 0.2], 0, []),
+    ],
+)
+def test_work_that_completes_as_soon_as_it_is_claimed(work_type, durations, trainings, severities):
+    cluster = WorkingCluster()
+    cluster[WORKER]["jobs"] = {"selfplay": 1, "training": trainings}
+    for number, seconds in enumerate(durations):
+        cluster.add(work_type, "completed", 100 - number)
+        cluster.items[-1]["claimed_at"] = cluster.items[-1]["completed_at"] - seconds
+    assert [finding["severity"] for finding in cluster.check()] == severities
