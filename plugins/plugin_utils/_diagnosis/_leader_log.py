@@ -21,6 +21,10 @@ from . import _crashes
 # The orchestrator logs these when it starts, and when it stops for a signal or for an update.
 START_MESSAGE = "Initializing P2P orchestrator"
 STOP_MESSAGES = ("Shutdown requested", "Restarting orchestrator to apply updates")
+# The event loop logs each request. Besides those of its peers, it gets one from itself after this many seconds.
+REQUEST_LOGGER, REQUEST_INTERVAL = " - aiohttp.access - ", 10.0
+# A longer time without any request is a stall.
+SILENCE_SECONDS = 25.0
 # An exception may explain an exit if it is among this many lines before it.
 LAST_LINES = 20
 # The orchestrator's own watchdog exits without an exception.
@@ -77,14 +81,13 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
     log = logs.get(leader or UNKNOWN_NODE) or logs.get(UNKNOWN_NODE, LocalLog())
     # The leader has the same clock as its log, but may have responded minutes before the log was read.
     started_at = ((report["reported_at"] if report else None) or log.read_at) - (uptime or 0.0)
-    stall_lines = _lines_with(journal.STALL_MESSAGE, log, max(started_at, log.read_at - journal.MAX_STALL_AGE))
     return LeaderLog(
         read_at=log.read_at,
         started_at=started_at,
         paths=list(log.files),
         read_error=log.error,
         errors=[logged_errors.masked(error) for error in logged_errors.summarize(log.files.values(), started_at)],
-        stalls=journal.parse_stalls(stall_lines.items()),
+        stalls=_stalls(log, started_at),
         crashed_after=_lifetimes(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
         refusals=_refusals(log),
@@ -126,6 +129,20 @@ def _lines_with(text: str, log: LocalLog, oldest: float) -> dict[float, str]:
     """Return the lines by their time, because several files have the same entries."""
     matching = (line for lines in log.files.values() for line in lines if text in line)
     return {moment: line for line in matching if (moment := orchestrator_log.time_of(line)) and moment >= oldest}
+
+
+def _stalls(log: LocalLog, started_at: float) -> list[Stall]:
+    """Return the logged stalls, and the gaps between requests. The orchestrator itself misses most stalls."""
+    oldest = max(started_at, log.read_at - journal.MAX_STALL_AGE)
+    logged = journal.parse_stalls(_lines_with(journal.STALL_MESSAGE, log, oldest).items())
+    gaps: list[Stall] = []
+    for began, ended in itertools.pairwise(sorted(_lines_with(REQUEST_LOGGER, log, started_at))):
+        if ended >= oldest and ended - began >= SILENCE_SECONDS:
+            same = [stall for stall in logged if began < stall["time"] <= ended + REQUEST_INTERVAL]
+            logged = [stall for stall in logged if stall not in same]
+            seconds = max([ended - began - REQUEST_INTERVAL, *(stall["seconds"] for stall in same)])
+            gaps.append({"time": ended, "seconds": seconds, "overloaded": None})
+    return [*logged, *gaps]
 
 
 def _lifetimes(log: LocalLog) -> list[float]:

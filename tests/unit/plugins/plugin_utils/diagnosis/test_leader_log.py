@@ -37,11 +37,11 @@ class Mac:
         agent = {"ProgramArguments": arguments, "WorkingDirectory": str(self.home), **outputs, **more}
         self.agent.write_bytes(plistlib.dumps(agent))
 
-    def log(self, message, *ages, level="ERROR"):
+    def log(self, message, *ages, level="ERROR", logger="p2p"):
         with self.stdout.open("a") as stream:
             for age in ages:
                 stamp = time.strftime("%F %T", time.localtime(time.time() - age))
-                print(f"{stamp},000 - p2p - {level} - {message}", file=stream)
+                print(f"{stamp},000 - {logger} - {level} - {message}", file=stream)
 
     def findings(self, uptime=3000, after=None, **health):
         self.cluster[WORKER]["self_reports"] = {
@@ -222,3 +222,17 @@ def test_a_slow_check_keeps_the_errors_of_the_leaders_start(mac):
     earlier, now = (time.strftime("%FT%T", time.gmtime(time.time() - age)) for age in (100, 0))
     assert not mac.findings(500, timestamp=now)
     assert [item["code"] for item in mac.findings(500, timestamp=earlier)] == ["RECURRING_ERROR"]
+
+
+@pytest.mark.parametrize(
+    ("gap", "uptime", "is_logged", "severities"),
+    [(90, 3000, False, ["high"]), (40, 3000, True, ["medium"]), (20, 3000, False, []), (90, 610, False, [])],
+    ids=["long", "also logged", "short", "restart"],
+)
+def test_a_gap_between_requests_is_a_stall(mac, gap, uptime, is_logged, severities):
+    ages = [*range(900, 600 + gap - 1, -10), *range(600, 0, -10)]
+    mac.log('127.0.0.1 "GET /health HTTP/1.1" 200 9', *ages, level="INFO", logger="aiohttp.access")
+    mac.log(f"Event loop blocked for {gap - 2}.00s", *[600] * is_logged)
+    findings = mac.findings(uptime)
+    assert [(item["code"], item["severity"]) for item in findings] == [("LOOP_BLOCKED", one) for one in severities]
+    assert all(item["evidence"][0].startswith("at least 1 stall ") for item in findings)
