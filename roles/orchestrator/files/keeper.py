@@ -282,10 +282,13 @@ class HangDetector:
         """Begin to watch a new process."""
         self.started = self.last_check = now
         self.has_responded, self.silent_seconds, self.failures = False, 0.0, 0
+        # Unlike `silent_seconds`, this includes the grace period.
+        self.unexcused_seconds = 0.0
 
     def responded(self) -> None:
         """Note a response. One is enough to start counting again."""
         self.has_responded, self.silent_seconds, self.failures = True, 0.0, 0
+        self.unexcused_seconds = 0.0
 
     def failed(self, refused: bool, cannot_serve: bool) -> None:
         """Note a failed probe. An orchestrator that has never accepted one may listen on another address."""
@@ -299,8 +302,10 @@ class HangDetector:
         """Return whether to restart it. Time in which it is `excused` does not count, nor time that the keeper lost."""
         elapsed, self.last_check = now - self.last_check, now
         in_grace = not self.has_responded and now - self.started < START_GRACE
-        if not excused and not in_grace:
-            self.silent_seconds += min(elapsed, 2 * TICK)
+        counted = 0.0 if excused else min(elapsed, 2 * TICK)
+        self.unexcused_seconds += counted
+        if not in_grace:
+            self.silent_seconds += counted
         if now - self.last_restart > MAX_HANG_SECONDS + self.silent_seconds:
             self.restarts = 0
         limit = min(hang_seconds * 2**self.restarts, max(hang_seconds, MAX_HANG_SECONDS))
@@ -346,13 +351,12 @@ class HealthWatch:
         # Load does not explain a stopped process. State t means that a debugger is attached.
         excused = in_maintenance(self._start_script) or state == "t" or (state != "T" and is_overloaded())
         if not detector.is_hung(now, hang_seconds, excused):
-            # A grace period or a doubled limit can't save one that is being stopped, and SIGKILL would leave no trace.
+            # A stop ends with SIGKILL, which leaves no traceback. So the grace period and the doubling don't apply.
             timeouts = min(detector.failures, len(self._late_probes))
-            if excused or not (
-                is_stopping and timeouts >= MIN_FAILURES and 0 < hang_seconds <= timeouts * PROBE_TIMEOUT
-            ):
+            silence = min(detector.unexcused_seconds, timeouts * PROBE_TIMEOUT)
+            if excused or not (is_stopping and timeouts >= MIN_FAILURES and 0 < hang_seconds <= silence):
                 return False
-            detector.silent_seconds = timeouts * PROBE_TIMEOUT
+            detector.silent_seconds = silence
         log(f"killing orchestrator {pid}: no response for {detector.silent_seconds:.0f} s (state {state})")
         with contextlib.suppress(OSError):
             save_incident(pid, state, detector.silent_seconds)

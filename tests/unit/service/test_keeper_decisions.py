@@ -275,5 +275,5 @@ def test_a_stop_is_not_cut_short_for_a_stall_overload_or_a_closed_port(watched, 
     if is_closed:
         watched.server.close()
     assert watched.run(silence) is None
-    watched.is_stopping = True
+    watched.is_stopping, watched.overloaded = True, False
     assert watched.run(90) is None
