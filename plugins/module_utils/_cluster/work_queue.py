@@ -48,8 +48,8 @@ class WorkType(t.TypedDict):
     # Of a queue that is too long to read, this is a lower bound, or None if that says little.
     oldest_waiting_age: float | None
     last_completed_age: float | None
-    # This many of the last items to complete have done so within INSTANT_SECONDS of being claimed.
-    completed_at_once: int
+    # For each node, this many of its last items have completed within INSTANT_SECONDS of being claimed.
+    completed_at_once: dict[str, int]
     # These have failed or timed out since the last one completed.
     failed: int
     # An item only fails after several attempts. This also counts those of items that are being tried again.
@@ -168,18 +168,16 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
     }
 
 
-def _completed_at_once(items: t.Iterable[Json]) -> int:
-    times = [
-        (epoch_seconds(item.get("completed_at")) or 0.0, epoch_seconds(item.get("claimed_at")) or 0.0)
-        for item in items
-        if item["status"] == "completed"
+def _completed_at_once(items: t.Iterable[Json]) -> dict[str, int]:
+    counts: dict[str, int] = {}
+    completed = [
+        (epoch_seconds(item.get("completed_at")) or 0.0, item) for item in items if item["status"] == "completed"
     ]
-    count = 0
-    for completed_at, claimed_at in sorted(times, reverse=True):
-        if not (claimed_at and 0 <= completed_at - claimed_at < INSTANT_SECONDS):
-            break
-        count += 1
-    return count
+    for completed_at, item in sorted(completed, key=lambda pair: pair[0]):
+        node, claimed_at = str(item.get("claimed_by") or "")[:80], epoch_seconds(item.get("claimed_at"))
+        is_instant = claimed_at and 0 <= completed_at - claimed_at < INSTANT_SECONDS
+        counts[node] = counts.get(node, 0) + 1 if is_instant else 0
+    return {node: count for node, count in counts.items() if node and count}
 
 
 def _attempts(item: Json) -> int:

@@ -39,7 +39,9 @@ _JOB_ERROR = re.compile(r"\b(ERROR|CRITICAL|FATAL)\b|[Ee]rror:|Exception:")
 _EXIT_STATUS = re.compile(r"(exit code |returncode=)[1-9]")
 # RingRift may cut off the start of that output, and with it the name of a secret. So a word like this one is masked.
 _CUT_SECRET = re.compile(
-    r"^(?!\d{4}-\d\d-|\S*(?:Error|Exception):)(\S{0,40}?[ =:\"']+)??(?=[\w+-]*\d)[\w+-]{8,}(?=$|[\s=,\"']|\.\.\.)"
+    r"^(?!\d{4}-\d\d-|\S*(?:Error|Exception):)(\S{0,40}?[ =:\"']+)??"
+    # The name of a board configuration is no secret.
+    r"(?!\w+_[234]p\b)(?=[\w+-]*\d)[\w+-]{8,}(?=$|[\s=,\"']|\.\.\.)"
 )
 # The orchestrator prints some lines itself, with this prefix.
 _PRINTED = "[P2P]"

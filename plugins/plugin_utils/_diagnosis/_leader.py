@@ -34,7 +34,7 @@ from . import _cluster_state, _machine, _unmanaged_leader
 
 # A node that was forced to lead this often in the last minutes is a second leader, even if it follows right now.
 MIN_FORCED = 3
-LEADER_NOT_NAMED = "One node leads, but some voters name no leader"
+LEADER_NOT_NAMED = "One node leads, but some voters report no leader"
 KEEPS_LEADING = "Something keeps forcing the node to lead"
 
 
@@ -188,7 +188,7 @@ def check_agreement(
     finding = _findings.make("LEADER_DISAGREEMENT", None, evidence, remedy=remedy)
     if leaderless and not raft_may_elect and _has_undisputed_leader(state, responses, observations):
         finding.update({"severity": "high", "summary": LEADER_NOT_NAMED})
-        finding["remedy"] = "Check again, because a stall has this effect. Otherwise, check that they reach the leader."
+        finding["remedy"] = "A stall can cause this, so check again. If it persists, check that they reach the leader."
     return [_findings.requiring_operator(finding, first)]
 
 

@@ -45,11 +45,13 @@ def find(
     if not (leader and report) or _providers.is_managed(cluster["hosts"].get(leader)):
         return []
     findings = []
-    if log.read_error:
-        remedy = "Let the user who runs the checks read that file. If the agent is no longer used, remove it."
-        findings.append(_findings.make("PROBE_FAILED", leader, [log.read_error], remedy=remedy))
-    elif report["health_error"]:
-        findings.append(_findings.make("PROBE_FAILED", leader, [f"/health of {report['health_error']}"]))
+    errors = [
+        error for error in (report["health_error"] and f"/health of {report['health_error']}", log.read_error) if error
+    ]
+    if errors:
+        remedy = "Fix the cause in the evidence, and check again."
+        remedy += " If its launchd agent is no longer used, remove that." if log.read_error else ""
+        findings.append(_findings.make("PROBE_FAILED", leader, errors, remedy=remedy))
     if report["status_error"]:
         remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
         findings.append(_findings.make("STATUS_UNREADABLE", leader, [report["status_error"]], remedy=remedy))

@@ -78,7 +78,7 @@ LOST_WORK = re.compile(
     r"|, skipping population|cannot populate|Work queue not available|Queue hard limit hit|rejected due to backpressure"
     r"|Unknown work type|Skipping (local selfplay|export) job|Local (selfplay|training) (failed|timed out)"
     r"|Training data (not found|export failed|export timed out)|NPZ export (failed|error|timed out)"
-    r"|Gauntlet work \S+ (0 games|Model not found|No model_path)|Rejecting gauntlet work|Failed to add work"
+    r"|Gauntlet work \S+ (0 games|Model not found|No model_path)|Failed to add work"
     r"|Deferring TRAINING_COMPLETED|Failed to report training completion"
 )
 # With these warnings, a step was cancelled or done in a worse way. Work may still get done, so they are minor.
@@ -86,7 +86,7 @@ LOST_WORK = re.compile(
 IMPAIRED = re.compile(
     r"\[JobMgmt\] (manage_|auto_|check_and_trigger_)\w+ timed out"
     r"|\[LeaderOps\] (Cycle|Batch) hit|Memory CRITICAL|PyTorch not available for GPU check"
-    r"|Failed to dispatch work to|failed (preflight|GPU health) check|\[ForwardToLeader\] (Failed|No URL|Leader)"
+    r"|failed (preflight|GPU health) check|\[ForwardToLeader\] (Failed|No URL|Leader)"
     r"|\[heartbeat\] (Missing required field|Validation error|JSON parse error)|HTTP server restart attempt"
 )
 # The orchestrator logs these once, and then runs without that part until it restarts.

@@ -185,18 +185,19 @@ def _history_command(leader: Host | None, status: str, limit: int = 5) -> str | 
 
 def _not_done(work_type: str, items: WorkType, nodes: Observations, leader: Host | None) -> list[Finding]:
     """Return a finding if the last items have completed too soon. Older revisions report a training when it starts."""
-    count, is_recent = items["completed_at_once"], (items["last_completed_age"] or 0.0) <= STUCK_SECONDS
-    is_running = any(node["jobs"].get(work_type) for node in nodes.values())
-    if work_type not in AWAITED or not (count and is_recent) or is_running:
+    running = {name for name, node in nodes.items() if node["jobs"].get(work_type)}
+    counts = {name: count for name, count in items["completed_at_once"].items() if name not in running}
+    if work_type not in AWAITED or not counts or (items["last_completed_age"] or 0.0) > STUCK_SECONDS:
         return []
+    count, names = sum(counts.values()), _text.join_names(sorted(counts), 3)
     last = f"{work_type} item" if count == 1 else f"{count} {work_type} items"
     finding = _findings.make(
         "WORK_STUCK",
         None,
-        [f"the last {last} completed within {INSTANT_SECONDS:g} s of being claimed"],
+        [f"the last {last} of {names} completed within {INSTANT_SECONDS:g} s of being claimed"],
         severity="high" if count >= MIN_FAILURES else "medium",
         summary=NOT_DONE,
-        remedy="The command shows which nodes claimed them. Read in their logs why they skip the work.",
+        remedy="Read in the logs of these nodes why they skip the work. The command shows the results.",
         first=_history_command(leader, "completed", 50),
     )
     return [finding]

@@ -173,7 +173,7 @@ def between_checks(delays: t.Sequence[LeadersDelay]) -> LostTime | None:
         )
         for other in reversed(earlier)
     ]
-    if delay["uptime"] - delays[0]["uptime"] < MEASURED_SECONDS:
+    if not earlier or delay["uptime"] <= MEASURED_SECONDS:
         lost = delay["lost_seconds"] - LOOPS_START_SECONDS
         losses.append(_lost_time(lost, delay["uptime"], "it started", excused=SLOW_START_SECONDS))
     return max(filter(None, losses), key=lambda loss: loss.is_severe, default=None)

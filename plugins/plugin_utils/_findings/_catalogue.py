@@ -193,6 +193,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         repair="restart",
         traits=Trait.CONSEQUENCE | Trait.NO_SINGLE_LEADER | Trait.LEADERSHIP,
         first=STABILIZE,
+        other_severity="high if RingRift's orchestrator has one leader, and some voters merely report none",
     ),
     "LEADER_DOWN": CatalogueEntry(
         "critical",
@@ -825,8 +826,9 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         traits=Trait.WORKLOAD | Trait.NEEDS_CONNECTION | Trait.NEEDS_QUEUE,
         probes=("view", "gpus", "jobs", "orchestrator", "torch", "halted", "processes", "journal"),
         first=SHOW_LOG,
-        other_severity="low at first if the only cause is an empty queue, medium at first if its jobs only use the "
-        "CPU, and low or medium if one of several jobs hangs, if a training runs twice, if the node merely has no "
+        other_severity="low at first if the only cause is an empty queue that the leader is not meant to fill, "
+        "medium at first if its jobs only use the CPU, "
+        "and low or medium if one of several jobs hangs, if a training runs twice, if the node merely has no "
         "leader or the wrong one, or if the leader leaves it out or waits for a training that no longer runs there; "
         "medium for a GPU that its orchestrator has not found, and for self-play that its entry disables",
     ),
@@ -835,15 +837,16 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "A type of work waits on the leader, but no node does it",
         "Fix the error in the evidence. Without one, check that a connected node may do this type of work. The "
         "command lists the latest failures, except timeouts.",
-        "It is resolved when such an item runs or none waits. Repeated failures stay reported for up to three hours "
+        "Waiting work is resolved when such an item runs or none waits. "
+        "Repeated failures stay reported for up to three hours "
         "after the last one. It is also reported while the leader responds to requests for its queue with a server "
-        "error, or doubts its own role, quorum or connections.",
+        "error, or doubts its own role, quorum or connections, and for work that completes without being done.",
         traits=Trait.WORKLOAD | Trait.NEEDS_QUEUE,
         probes=("view",),
         first="curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'",
         other_severity="medium for waiting or failing items until none has completed for three hours, or three items "
-        "in a row have failed, for items that are reserved for an unknown node, and for a leader that only doubts "
-        "its quorum or connections",
+        "in a row have failed or completed at once, for items that are reserved for a node that cannot take them, "
+        "and for a leader that only doubts its quorum or connections",
     ),
     "RECURRING_ERROR": CatalogueEntry(
         "medium",

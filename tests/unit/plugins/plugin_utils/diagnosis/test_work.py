@@ -772,7 +772,7 @@ def test_a_voter_that_names_no_leader_is_no_dispute(cluster):
     cluster.check()
     assert _headline.lines(cluster.report) == ["The voters have not agreed on a leader."]
     (finding,) = (item for item in cluster.report["after"]["findings"] if item["code"] == "LEADER_DISAGREEMENT")
-    assert (finding["severity"], finding["summary"]) == ("high", "One node leads, but some voters name no leader")
+    assert (finding["severity"], finding["summary"]) == ("high", "One node leads, but some voters report no leader")
 
 
 @pytest.mark.parametrize(

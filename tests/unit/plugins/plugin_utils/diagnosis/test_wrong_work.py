@@ -81,4 +81,9 @@ def test_work_that_completes_as_soon_as_it_is_claimed(work_type, durations, trai
     for number, seconds in enumerate(durations):
         cluster.add(work_type, "completed", 100 - number)
         cluster.items[-1]["claimed_at"] = cluster.items[-1]["completed_at"] - seconds
+        cluster.items[-1]["claimed_by"] = WORKER
+    # Real work on another node hides nothing.
+    cluster[test_failover.OTHER]["jobs"] = {work_type: 1}
+    cluster.add(work_type, "completed", 1)
+    cluster.items[-1].update(claimed_by=test_failover.OTHER, claimed_at=cluster.now - 900)
     assert [finding["severity"] for finding in cluster.check()] == severities
