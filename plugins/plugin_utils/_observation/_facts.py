@@ -155,4 +155,4 @@ def has_no_job(observation: Observation) -> bool:
 
 def health_route_fails(observation: Observation) -> bool:
     """Return whether the orchestrator has a status, but only a server error for its health."""
-    return responds(observation) and "responded with status 500" in (observation["health_error"] or "")
+    return responds(observation) and "responded with status 5" in (observation["health_error"] or "")

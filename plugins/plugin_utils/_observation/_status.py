@@ -14,7 +14,7 @@ import typing as t
 from ...module_utils._cluster.view import ClusterState, abstains
 from ...module_utils._observation.schema import Observation, ProbeName
 from . import _failure_detector
-from ._facts import Observations, Views, health_route_fails, responds
+from ._facts import Observations, Views, responds
 
 # These are stored in reports, so they are plain strings.
 HealthStatus = t.Literal["ok", "failed", "unknown"]
@@ -57,7 +57,7 @@ def quorum_status(state: ClusterState, spare: int) -> HealthStatus:
 def failed_probes(observation: Observation) -> list[ProbeName]:
     """Return the names of the probes that gave no result. `view` is the probe of the orchestrator itself."""
     failed = set(observation["errors"])
-    if not responds(observation) or observation["status_error"] or health_route_fails(observation):
+    if not responds(observation) or observation["status_error"] or observation["health_error"]:
         failed.add("view")
     if observation["gpus"] and observation["gpus"]["timed_out"]:
         failed.add("gpus")

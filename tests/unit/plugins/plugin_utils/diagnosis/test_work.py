@@ -783,3 +783,13 @@ def test_an_empty_queue_is_a_fault_if_the_leader_means_to_fill_it(cluster, is_en
     report = self_report.summarize({}, {"background_loops": {"queue_populator": loop}}, None)
     cluster[WORKER]["self_reports"] = {MAC: report}
     assert idle_checks(cluster, 3) == [[], [], [severity]]
+
+
+@pytest.mark.parametrize("error", ["timed out", "responded with status 500", "responded with status 504"])
+def test_an_unhealthy_node_stays_reported_while_its_health_is_unknown(cluster, error):
+    cluster[WORKER]["health"].update(healthy=False, disk_percent=78)
+    assert cluster.check()
+    cluster[WORKER].update(health=None, health_error=error)
+    cluster.check(60)
+    assert not _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
+    assert ("PROBE_FAILED" in cluster.report["after"]["nodes"][WORKER]["findings"]) is (error != "timed out")
