@@ -68,7 +68,7 @@ def find(queue: LeadersQueue, activity: Activity, now: float, cluster: Cluster, 
         stuck = _stuck(work_type, items, activity, now, show_failures)
         if stuck and work_type == "training" and ":rc=" in (items["types"][work_type]["last_error"] or ""):
             stuck[0]["evidence"] += _recurring_errors.last_training_error(nodes)
-        findings += stuck or _not_done(work_type, items["types"][work_type], nodes, cluster["hosts"].get(leader))
+        findings += stuck + _not_done(work_type, items["types"][work_type], nodes, cluster["hosts"].get(leader))
     findings += _reserved_items(items, cluster, _history_command(cluster["hosts"].get(leader), "pending", MAX_WAITING))
     return findings + _lost_trainings(items, nodes)
 

@@ -87,3 +87,13 @@ def test_work_that_completes_as_soon_as_it_is_claimed(work_type, durations, trai
     cluster.add(work_type, "completed", 1)
     cluster.items[-1].update(claimed_by=test_failover.OTHER, claimed_at=cluster.now - 900)
     assert [finding["severity"] for finding in cluster.check()] == severities
+
+
+def test_a_few_failures_do_not_hide_work_that_is_not_done():
+    cluster = WorkingCluster()
+    for age in (300, 200, 100):
+        cluster.add("gauntlet", "completed", age)
+        cluster.items[-1].update(claimed_by=WORKER, claimed_at=cluster.now - age)
+    for age in (20, 10):
+        cluster.add("gauntlet", "failed", age, "no model")
+    assert [finding["severity"] for finding in cluster.check()] == ["high", "medium"]
