@@ -637,6 +637,7 @@ class Scenario:
 
     def __init__(self, system):
         self.system, self.events, self.history, self.checked = system, {}, [], []
+        self.stopping = []
         self.pid, self.result, self.hung, self.stop_result = 99, None, False, (0, False)
         system.responses.update(sigtimedwait=self.wait, sleep=lambda seconds: self.wait(keeper.SIGNALS, seconds))
         system.replace(Child=self.start, HealthWatch={SCRIPT: self}.get, enter_container=None, shorten_log=None)
@@ -686,6 +687,7 @@ class Scenario:
 
     def check(self, pid, is_stopping=False):
         assert not is_stopping or self.history[-1][1] != "start" or self.hung
+        self.stopping.append(is_stopping)
         self.checked.append((self.elapsed, pid))
         hung, self.hung = self.hung, False
         if hung:
@@ -734,6 +736,12 @@ def test_a_reload_restarts_at_once_and_does_not_outlive_its_restart(scenario):
 def test_signals_end_the_pause_between_two_orchestrators(scenario):
     scenario.events = {2: scenario.crash(has_jobs=True), 4: SIGHUP, 5: scenario.crash(has_jobs=True), 7: SIGTERM}
     assert keeper.keep(SCRIPT) == 0 and scenario.history == [(0, "start"), (4, "start")] and scenario.elapsed == 7
+
+
+def test_the_health_check_learns_of_a_stop_that_the_orchestrator_ignores(scenario):
+    scenario.stop_result = None
+    scenario.events = {7: SIGTERM, 9: scenario.crash()}
+    assert keeper.keep(SCRIPT) == 0 and scenario.stopping == [False, True]
 
 
 def test_a_pending_stop_wins_over_a_reload_and_a_hang(scenario):
