@@ -79,6 +79,7 @@ class _Context(jinja2.runtime.Context):
 
 JINJA = jinja2.Environment(undefined=type("Undefined", (jinja2.ChainableUndefined, jinja2.StrictUndefined), {}))
 JINJA.context_class = _Context
+JINJA.tests["unreachable"] = lambda result: bool(result.get("unreachable"))
 JINJA.tests["failed"] = lambda result: bool(result.get("failed"))
 JINJA.filters.update(
     mandatory=lambda value, _message: value,

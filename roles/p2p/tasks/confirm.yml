@@ -9,10 +9,15 @@
   run_once: true
   register: __p2p_confirmation
 
-- name: Check the restarted nodes
-  ansible.builtin.include_tasks: confirm_node.yml
+- name: Confirm that the restarted nodes stay up
+  ringrift.p2p.confirm_node:
+  become: true
+  ignore_unreachable: true
+  ignore_errors: true  # the next decision stops the run
+  register: __p2p_confirmed
   when: inventory_hostname in __p2p_confirmation.nodes
 
-- name: Go on waiting before a voter gets the change
-  ansible.builtin.include_tasks: confirm.yml
-  when: __p2p_confirmation.repeat
+# One include for both, because even a skipped task costs a process for each host.
+- name: Record a failure, or go on waiting
+  ansible.builtin.include_tasks: confirm_again.yml
+  when: __p2p_confirmation.repeat or __p2p_confirmed is failed or __p2p_confirmed is unreachable

@@ -2,16 +2,13 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Confirm that the restarted nodes stay up
-  ringrift.p2p.confirm_node:
-  become: true
-  ignore_unreachable: true
-  ignore_errors: true  # the next decision stops the run
-  register: __p2p_confirmed
-
 - name: Set a variable for the result of each step
   ansible.builtin.set_fact:
     "{{ item.key }}": "{{ item.value }}"
   loop: "{{ __p2p_confirmed.returned | default({}) | dict2items }}"
   loop_control:
     label: "{{ item.key }}"
+
+- name: Go on waiting before a voter gets the change
+  ansible.builtin.include_tasks: confirm.yml
+  when: __p2p_confirmation.repeat
