@@ -86,6 +86,8 @@ class ActionModule(DirectAction):
                 if earlier_rounds:
                     watch = health_wait.continued_watch(parameters, earlier_rounds, answer["rounds"][0]["time"])
                     earlier_rounds = []
+                if not watch.samples:
+                    health_wait.resume(watch, parameters, answer["rounds"][0])
                 for sampled in answer["rounds"]:
                     state = check_stability(watch.add(sampled), stable_for)
                     if state["reached"]:
@@ -95,4 +97,5 @@ class ActionModule(DirectAction):
             display.display(progress_line(host, state, stable_for))
             if state["reached"] or time.monotonic() >= end:
                 return {"changed": False, **state}
+            arguments = {**arguments, "stable_before": 0}
             wanted = min(SLICE, stable_for - state["stable_for"] + interval) if state["healthy"] else SLICE

@@ -160,6 +160,7 @@ class ActionModule(_task_context.RunAction):
             "awaited": awaited,
             "min_connected": min(1, len(awaited)) if state.rolls_back else len(awaited),
             "wait": waits and _finalize.may_have_unsettled_cluster(state),
+            "stable_before": _finalize.observed_stability(state, awaited, time.time()),
             "followers": followers,
             "sampler": [state.plan["asked"]] if followers else [],
             "hosts_file": _finalize.nodes_to_get_hosts_file(state),

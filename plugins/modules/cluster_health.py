@@ -76,6 +76,14 @@ options:
     description: Seconds after which the task ends in any case. It doesn't fail then; check RV(reached).
     type: float
     default: 120
+  stable_before:
+    description:
+      - For how many seconds the cluster was seen healthy under O(leader) just before this task.
+      - They count towards O(stable_for), unless a sample shows a problem or another leader. New heartbeats are still
+        required. Without O(leader), this option is ignored.
+    type: float
+    default: 0
+    version_added: 1.5.0
   earlier_rounds:
     description:
       - Samples that M(ringrift.p2p.follow_leader) has just taken on the same node. Their format is internal.
@@ -216,6 +224,7 @@ ARGUMENTS = {
     "interval": {"type": "float", "default": 1},
     "window": {"type": "float", "default": 30},
     "timeout": {"type": "float", "default": 120},
+    "stable_before": {"type": "float", "default": 0},
     "earlier_rounds": {"type": "list", "elements": "dict", "default": []},
     "request_timeout": {"type": "float", "default": 4},
     "port": {"type": "int", "default": 8770},
@@ -228,9 +237,8 @@ def parameter_faults(parameters: t.Mapping[str, t.Any]) -> list[str]:
     faults = validate_endpoints(parameters["endpoints"])
     positive = ("interval", "request_timeout", "window", "timeout")
     faults += [f"{name} must be above 0" for name in positive if parameters[name] <= 0]
-    faults += [
-        f"{name} must not be negative" for name in ("stable_for", "min_connected") if (parameters[name] or 0) < 0
-    ]
+    not_negative = ("stable_for", "stable_before", "min_connected")
+    faults += [f"{name} must not be negative" for name in not_negative if (parameters[name] or 0) < 0]
     return faults
 
 

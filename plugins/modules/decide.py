@@ -154,6 +154,11 @@ followers:
   type: list
   elements: str
   returned: with O(what=end)
+stable_before:
+  description: How many seconds of the stable period the last restart has already observed.
+  type: float
+  returned: with O(what=end)
+  version_added: 1.5.0
 sampler:
   description: The node that samples the cluster while the followers adopt their leader, if there are any.
   type: list

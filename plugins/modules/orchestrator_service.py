@@ -421,6 +421,11 @@ joined_after:
   description: Seconds from then until another voter saw the node again; V(none) if the task didn't wait for that.
   returned: always
   type: float
+stable_for:
+  description: For how many of these seconds all voters had been connected under RV(leader); V(none) without that wait.
+  returned: always
+  type: float
+  version_added: 1.5.0
 leader:
   description:
     - The leader that the voters agreed on when they were last asked; V(none) if they were not asked or didn't agree.

@@ -29,6 +29,12 @@ def watch_of(parameters: t.Mapping[str, t.Any]) -> ClusterMonitor:
     )
 
 
+def resume(watch: ClusterMonitor, parameters: t.Mapping[str, t.Any], first_round: SampleRound) -> None:
+    """Count the part of the stable period that was observed before this wait. The time in between does not count."""
+    if parameters["stable_before"] and parameters["leader"]:
+        watch.resume(parameters["leader"], first_round["time"] - parameters["stable_before"])
+
+
 def continued_watch(parameters: t.Mapping[str, t.Any], rounds: t.Sequence[SampleRound], now: float) -> ClusterMonitor:
     """Return a monitor with the earlier `rounds` if they are recent and end in a whole stable period, or a new one.
 
@@ -46,11 +52,13 @@ def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, objec
     endpoints = http.with_port(parameters["endpoints"], parameters["port"])
     watch = watch_of(parameters)
     end = time.monotonic() + parameters["timeout"]
-    rounds = []
+    rounds: list[SampleRound] = []
     while True:
         started = time.monotonic()
         sampled = http.sample_round(endpoints, parameters["request_timeout"])
         sampled["nodes"] = {name: reduce_sample(sample) for name, sample in sampled["nodes"].items()}
+        if not rounds:
+            resume(watch, parameters, sampled)
         rounds.append(sampled)
         state = check_stability(watch.add(sampled), parameters["stable_for"])
         now = time.monotonic()

@@ -574,11 +574,16 @@ class ClusterMonitor:
         self.window = window
         self.listed = listed
         self.samples = 0
+        self.stable_for = 0.0
         self._rounds: list[tuple[float, dict[str, Sample]]] = []
         self._healthy_since: float | None = None
         self._leader: str | None = None
         # The leader that each node reported last, and when.
         self._last_reported_leader: dict[str, tuple[str, float]] = {}
+
+    def resume(self, leader: str, healthy_since: float) -> None:
+        """Continue a stable period that another monitor has observed. It ends if the next round contradicts it."""
+        self._leader, self._healthy_since = leader, healthy_since
 
     def add(self, this_round: SampleRound) -> MonitoredState:
         """Add a round, and return the state over the window."""
@@ -597,10 +602,11 @@ class ClusterMonitor:
         self._leader = likely["leader"]
         if not likely_problems and self._healthy_since is None:
             self._healthy_since = now
+        self.stable_for = 0.0 if problems or self._healthy_since is None else now - self._healthy_since
         return {
             **state,
             "samples": self.samples,
-            "stable_for": 0.0 if problems or self._healthy_since is None else now - self._healthy_since,
+            "stable_for": self.stable_for,
             "healthy": not problems,
             "reason": "; ".join(problems) or None,
         }

@@ -195,6 +195,7 @@ class ServiceResult(t.TypedDict, total=False):
     killed: bool
     started_after: float | None
     joined_after: float | None
+    stable_for: float | None
     leader: str | None
     before: OrchestratorStatus | None
     after: OrchestratorStatus | None

@@ -271,6 +271,7 @@ class Voters:
             if verdict["joined"]:
                 self.result["leader"] = verdict["leader"]
                 self.result["joined_after"] = round(elapsed, 3)
+                self.result["stable_for"] = round(watch.stable_for, 3)
                 return
             if elapsed > parameters["join_timeout"]:
                 raise StepFailure(

@@ -16,6 +16,8 @@ from .._report._run_types import RunPlan
 from . import _soak, _waves
 from ._state import RunState
 
+# The samples of the last restart only count if verification begins within this many seconds.
+MAX_RESTART_AGE = 5.0
 # What remains wrong if a step at the end of a run fails.
 CLEANUP_PROBLEMS: dict[StepName, str] = {
     "withdrawn": "its unused new files could not be rolled back",
@@ -50,8 +52,7 @@ def may_have_unsettled_cluster(state: RunState) -> bool:
     code and settings are watched for longer.
     """
     run_plan = state.plan
-    changes_roles = run_plan["moves_leader"] or run_plan["leader_needs"] or run_plan["former_voters"]
-    if run_plan["is_degraded"] or changes_roles or state.rolls_back or run_plan.get("recovering"):
+    if _may_change_roles(state):
         return True
     essential = {*run_plan["voters"], run_plan["before"]["state"]["leader"]}
     for name in nodes_to_restart(run_plan):
@@ -59,6 +60,30 @@ def may_have_unsettled_cluster(state: RunState) -> bool:
         if name in essential or work["changes"] or work["reset_leader"] or not has_joined:
             return True
     return False
+
+
+def _may_change_roles(state: RunState) -> bool:
+    """Return whether the run may have changed who leads or votes."""
+    run_plan = state.plan
+    changes_roles = run_plan["moves_leader"] or run_plan["leader_needs"] or run_plan["former_voters"]
+    return bool(run_plan["is_degraded"] or changes_roles or state.rolls_back or run_plan.get("recovering"))
+
+
+def observed_stability(state: RunState, awaited: t.Collection[str], now: float) -> float:
+    """Return how many seconds of the stable period the last restart has just observed while its node rejoined.
+
+    A restart only watches the voters. At least half of the period remains for the wait.
+    """
+    names = state.last_wave["nodes"] if state.last_wave else []
+    only_voters = {*names, *awaited} <= set(state.plan["voters"])
+    if len(names) != 1 or not only_voters or _may_change_roles(state) or _waves.failed_nodes(state):
+        return 0.0
+    process, restart = state.outcome(names[0]).process, state.outcome(names[0]).restart
+    if not process or restart.get("leader") != state.plan["leader"]:
+        return 0.0
+    if now - process["running_since"] - (restart.get("joined_after") or 0.0) > MAX_RESTART_AGE:
+        return 0.0
+    return min(restart.get("stable_for") or 0.0, state.setup["settings"]["p2p_stable_for"] / 2)
 
 
 def leader_unresolved(state: RunState) -> bool:

@@ -295,6 +295,16 @@ def test_a_node_has_rejoined_when_its_heartbeat_moves():
     assert retries == [1] and voters.result["joined_after"] == 0.522 and voters.result["leader"] == "b"
 
 
+def test_a_rejoin_only_reports_stable_seconds_if_all_voters_are_connected():
+    for refusing, expected in [((), 0.5), ("c", 0.0)]:
+        cluster = Cluster(refusing=refusing)
+        cluster.voter_list = ["b", "c"]
+        cluster.events = {1.0: lambda cluster=cluster: setattr(cluster, "voter_list", THREE)}
+        voters = cluster.voters()
+        voters.wait_until_joined(list)
+        assert (voters.result["joined_after"], voters.result["stable_for"]) == (1.0, expected)
+
+
 def test_a_node_that_nobody_sees_fails_at_the_timeout():
     cluster = Cluster()
     cluster.unseen = {"a"}

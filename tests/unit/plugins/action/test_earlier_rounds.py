@@ -63,3 +63,41 @@ def test_a_node_samples_while_it_follows_and_is_only_reset_on_request(monkeypatc
     health = cluster_health.validate(OPTIONS)[0]
     result = follow_request.run({"leader": leader, "port": 1, "token_file": "", "timeout": 1, "health": health}, False)
     assert (result["changed"], result["rounds"]) == (bool(leader), [round_at(0)] if reached else [])
+
+
+def upstream_round(second, leader="a", heartbeat=None):
+    """Return a round of RingRift's orchestrators, which also report their clocks and timeouts."""
+    sampled = round_at(second, leader)
+    for node in sampled["nodes"].values():
+        node["clock"] = 1000.0 + second
+        for peer in node["status"]["peers"].values():
+            peer.update(effective_timeout=90, last_heartbeat=1000.0 + (second if heartbeat is None else heartbeat))
+    return sampled
+
+
+@pytest.mark.parametrize("on_node", [False, True], ids=["action", "module"])
+@pytest.mark.parametrize(
+    ("leader", "first_rounds", "last_second"),
+    [
+        ("a", [], 4),
+        (None, [], 10),
+        ("a", [upstream_round(0, "b")], 11),
+        ("a", [upstream_round(0), upstream_round(1, "b")], 12),
+        ("a", [upstream_round(second, heartbeat=0) for second in range(8)], 8),
+    ],
+    ids=["still healthy", "no leader given", "another leader at once", "another leader later", "no new heartbeats"],
+)
+def test_earlier_seconds_only_count_while_the_cluster_stays_healthy(
+    monkeypatch, on_node, leader, first_rounds, last_second
+):
+    rounds = iter([*first_rounds, *map(upstream_round, range(len(first_rounds), 30))])
+    options = {**OPTIONS, "leader": leader, "stable_before": 6, "interval": 0.001}
+    monkeypatch.setattr(cluster_health.DirectAction, "run_module", lambda *_arguments: {"rounds": [next(rounds)]})
+    monkeypatch.setattr(cluster_health.health_wait.http, "sample_round", lambda *_arguments: {**next(rounds)})
+    action = object.__new__(cluster_health.ActionModule)
+    action._play_context = types.SimpleNamespace(remote_addr="a")
+    if on_node:
+        result = cluster_health.health_wait.run(cluster_health.validate(options)[0], False)
+    else:
+        result = action.run_module(options, {})
+    assert result["reached"] and next(rounds)["time"] == last_second + 1
