@@ -80,6 +80,11 @@ def _changed(before: dict[str, t.Any]) -> list[str]:
     ]
 
 
+def _nodes_with_bytecode() -> set[str]:
+    command = ("ls", "/var/lib/ringrift-p2p/bytecode.cache")
+    return {name for name in NODES if containers.execute(name, *command, check=False)}
+
+
 def _commands() -> dict[str, str]:
     """The command line of each node's orchestrator, once all run: cron begins within a minute."""
     words = ("pgrep", "-af", "^[^ ]*python3 scripts/p2p_orchestrator.py")
@@ -159,6 +164,7 @@ def test_the_diagnosis_names_what_is_wrong_and_changes_nothing(before: dict[str,
     assert "of 3 GPUs working, 1 unusable, 1 unknown" in " ".join(said) and " gpus=1/3 report=" in said[-1]
     page = Path(REPORTS, "latest", "report.html").read_text(encoding="utf-8")
     assert all(f"<td>{words}</td>" in page for words in ("0 of 1 ready", "0 of 1 ready, 1 unknown", "1 of 1 ready"))
+    assert not _nodes_with_bytecode()
     changed = _changed(before)
     assert not changed, changed
 
@@ -168,6 +174,7 @@ def test_one_run_makes_the_cluster_whole(commands: dict[str, str], unit: dict[st
     assert after["connected"] == len(NODES) and after["leader"] in VOTERS and after["quorum"]["ok"]
     assert not {code for code, _node in _found(after)} & {"LEADER_DISAGREEMENT", "SEEDS_OVERLAY_ONLY", "NOT_CONNECTED"}
     assert _commands() != commands
+    assert RENTED in _nodes_with_bytecode() <= _report()["changes"].keys()
 
 
 def test_the_operators_unit_stays(unit: dict[str, list[str]]) -> None:

@@ -20,6 +20,7 @@ import zlib
 
 from . import _node_code
 
+_NEEDED_BY_BOOTSTRAP = "_observation.bytecode"
 _TRIPLE_QUOTED = r'"""[^"\\]*(?:(?:\\.|"(?!""))[^"\\]*)*"""'
 _OTHER_STRINGS = r"""'''.*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'"""
 # All strings are matched, because a `#` inside one does not start a comment.
@@ -40,7 +41,7 @@ def sources(entry_point: str) -> dict[str, str]:
     """Return `{path: code}` for a module, such as `_cluster.lease`, and all that it may import. Raises OSError."""
     available = _node_code.all_sources()
     needed: dict[str, str] = {}
-    pending = [f"{_node_code.PACKAGE}/{entry_point.replace('.', '/')}.py"]
+    pending = [f"{_node_code.PACKAGE}/{name.replace('.', '/')}.py" for name in (entry_point, _NEEDED_BY_BOOTSTRAP)]
     while pending:
         path = pending.pop()
         if path in available and path not in needed:

@@ -52,7 +52,7 @@ def test_check_mode_reaches_the_entry_point(tmp_path, check_mode):
 
 def test_code_can_read_the_source_of_its_own_package():
     source = "import pkgutil\ndef run(*_): return pkgutil.get_data(__package__, 'other.py').decode()"
-    sources = {"ringrift_node/__init__.py": "", "ringrift_node/entry.py": source, "ringrift_node/other.py": "x = 1"}
+    sources = {**_packed_code.sources("entry"), "ringrift_node/entry.py": source, "ringrift_node/other.py": "x = 1"}
     assert called("entry", base64.b64encode(zlib.compress(json.dumps(sources).encode())).decode(), {}) == "x = 1"
 
 
