@@ -6,14 +6,12 @@
 from __future__ import annotations
 
 from ..plugin_utils._base._module_action import Variables
-from ..plugin_utils._node_files import _packed_code
 from ..plugin_utils._run._confirm_node import NodeConfirmation
 from ..plugin_utils._run._node_action import NodeAction
 from ..plugin_utils._run._state import RunState
 from . import orchestrator_alive
 
-# Ansible loads this plugin once, before it forks a process for each node. These then share the packed code.
-_packed_code.packed(orchestrator_alive.ActionModule.ENTRY_POINT)
+orchestrator_alive.ActionModule.preload()
 
 
 class ActionModule(NodeAction):

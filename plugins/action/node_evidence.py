@@ -73,3 +73,6 @@ class ActionModule(DirectAction):
                 "stdout": json.dumps({"failed": True, "msg": f"its response is too large: {size} characters"}),
             }
         return super()._parse_returned_data(res, *profile)
+
+
+ActionModule.preload()

@@ -51,3 +51,6 @@ class ActionModule(DirectAction):
         if not is_controller or self._connection.become or validated.error_messages:
             return super().run_module(arguments, task_vars)
         return self.filter_result(lease_request.run(validated.validated_parameters, self._task.check_mode))
+
+
+ActionModule.preload()

@@ -133,8 +133,9 @@ def _remaining_seconds(deadline: float) -> float:
 
 def _resolve(host: str, port: int, deadline: float) -> list[t.Any]:
     """Resolve a host to socket addresses. Names are looked up in a thread, because the resolver has no timeout."""
-    with contextlib.suppress(OSError):
-        return socket.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST)
+    with contextlib.suppress(OSError, UnicodeError):
+        # For a string, Python would load its codec for international names.
+        return socket.getaddrinfo(host.encode("ascii"), port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST)
     results: list[t.Any] = []
 
     def look_up() -> None:

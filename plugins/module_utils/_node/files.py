@@ -79,6 +79,18 @@ def read(path: str, limit: int = TEXT_LIMIT) -> bytes:
         return stream.read(limit)
 
 
+def _read_and_close(descriptor: int, limit: int) -> bytes:
+    """Read the first `limit` bytes of a file. For thousands of small files, a buffered stream is much slower."""
+    try:
+        # Python allocates as much as it is asked to read.
+        size, content = min(limit, os.fstat(descriptor).st_size or limit), b""
+        while len(content) < size and (block := os.read(descriptor, size - len(content))):
+            content += block
+        return content
+    finally:
+        os.close(descriptor)
+
+
 def tail_in(folder: Folder, name: str, limit: int) -> bytes:
     """Read the complete lines in the last `limit` bytes of a regular file. Does not follow links. Raises OSError."""
     with os.fdopen(open_in(folder, name), "rb") as stream:
@@ -384,9 +396,7 @@ class Files:
             with contextlib.suppress(OSError, ValueError), open_folder(self.real(parent)) as folder:
                 for path in group:
                     try:
-                        with os.fdopen(open_in(folder, os.path.basename(path)), "rb") as stream:
-                            # Python allocates as much as it is asked to read.
-                            content: bytes | None = stream.read(min(limit, os.fstat(stream.fileno()).st_size or limit))
+                        content: bytes | None = _read_and_close(open_in(folder, os.path.basename(path)), limit)
                     except OSError:
                         # The path may be a link, which `open_in` does not follow.
                         content = self.bytes(path, limit)
@@ -454,7 +464,8 @@ class Files:
                 folders[:] = [name for name in folders if name not in skip]
                 listings.append((subfolder[2:], names))
         for subfolder, names in listings:
-            yield from (os.path.join(self.expand(path), subfolder, name) for name in sorted(names))
+            prefix = os.path.join(self.expand(path), subfolder, "")
+            yield from (prefix + name for name in sorted(names))
 
     def digests(self, path: str, names: t.Container[str], seconds: float) -> dict[str, str | None]:
         """Return `{name: SHA-256}` for the regular files below a folder whose relative paths are in `names`.

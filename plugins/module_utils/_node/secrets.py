@@ -84,6 +84,8 @@ _ENVIRONMENT_NAMES = ("env", "environ", "environment")
 _MIN_SECRET_LENGTH = 8
 
 
+# Logs and responses repeat the same few names thousands of times.
+@functools.lru_cache(maxsize=1024)
 def is_secret_name(name: str) -> bool:
     """Return whether a name indicates a secret value. A name for the path of a secret does not."""
     return bool(_SECRET_NAME.search(name)) and not _PATH_NAME.search(name)
@@ -123,7 +125,7 @@ def mask_text(content: str) -> str:
 
 def mask_tail(content: str) -> str:
     """Mask the secrets in the end of a text, such as the last lines of a log, which may start inside a PEM block."""
-    partial_pem = _PARTIAL_PEM.match(content)
+    partial_pem = _PARTIAL_PEM.match(content) if "-----END " in content else None
     return mask_text(MASK + content[partial_pem.end() :] if partial_pem else content)
 
 
@@ -132,10 +134,13 @@ def mask_data(value: t.Any) -> t.Any:
     if isinstance(value, str):
         return mask_text(value)
     if isinstance(value, dict):
-        return {mask_text(str(name)): _mask_entry(str(name), element) for name, element in value.items()}
+        return {_mask_key(str(name)): _mask_entry(str(name), element) for name, element in value.items()}
     if isinstance(value, (list, tuple)):
         return [mask_data(element) for element in value]
     return value
+
+
+_mask_key = functools.lru_cache(maxsize=1024)(mask_text)
 
 
 def _mask_entry(name: str, value: t.Any) -> t.Any:
@@ -146,7 +151,6 @@ def _mask_entry(name: str, value: t.Any) -> t.Any:
     return mask_data(value)
 
 
-# A log repeats the same few names thousands of times.
 @functools.lru_cache(maxsize=1024)
 def _ends_with_secret_name(prefix: str) -> bool:
     return is_secret_name(prefix.split()[-1].strip("-'\"").replace("-", "_")) if prefix.strip() else False

@@ -13,7 +13,7 @@ from .._cluster import self_report
 from .._node import address
 from .._release import installed
 from .._service import job_processes
-from . import host, job_times, journal, port_owner, process
+from . import host, job_times, journal, process
 from .observed_node import ObservedNode
 from .schema import Health, ProbeName
 
@@ -110,6 +110,8 @@ def collect_results(node: ObservedNode) -> None:
             observation["health"] = _health_fields(report.health) if report.health else None
             observation["status_error"], observation["forced_leader"] = report.status_error, report.forced_leader
         if not (observation["health"] and observation["health"]["node_id"]):
+            from . import port_owner
+
             observation["port_owner"] = node.run_with_timeout("port_owner", lambda: port_owner.find(node), None)
         others = node.parameters.get("others") or {}
         other_reports: dict[str, NodeReport | None] = {name: results.get(("others", name)) for name in others}

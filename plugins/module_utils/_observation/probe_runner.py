@@ -85,8 +85,6 @@ _REQUESTED_AS: dict[ProbeName, ProbeName] = {
 # `gpus`, `view` and `candidates` run in the background. `imports` is part of `orchestrator`, but has its own name
 # because it needs the service's log.
 _OTHER_PROBE_NAMES: set[ProbeName] = {"gpus", "view", "candidates", "imports"}
-# If one of these probes fails, it is unknown how the orchestrator runs or which files the node has.
-STARTUP_PROBES: tuple[ProbeName, ...] = ("daemons", "processes", "starts", "service", "running", "files", "written")
 PROBE_NAMES = tuple(
     sorted({_REQUESTED_AS.get(probe.name, probe.name) for probe in PROBES + LAST_PROBES} | _OTHER_PROBE_NAMES)
 )

@@ -34,6 +34,8 @@ ProbeName = t.Literal[
     "overlay", "pause", "port_owner", "processes", "protection", "resources", "rivals", "running", "seeds", "service",
     "start_mechanisms", "starts", "token", "tools", "torch", "view", "written",
 ]  # fmt: skip
+# If one of these probes fails, it is unknown how the orchestrator runs or which files the node has.
+STARTUP_PROBES: tuple[ProbeName, ...] = ("daemons", "processes", "starts", "service", "running", "files", "written")
 if t.TYPE_CHECKING:
     TailscaleState = t.Literal["NoState", "NeedsLogin", "NeedsMachineAuth", "Stopped", "Starting", "Running"]
     GpuAction = t.Literal["Reset", "Reboot", "Drain P2P", "Drain and Reset"]

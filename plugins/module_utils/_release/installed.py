@@ -43,7 +43,7 @@ _NOTIFYING_PACKAGE = re.compile(rb"^\s*(?:from|import)\s+(\w*(?:sd_?notify|syste
 # from which the orchestrator imports. The folders in `ImportPaths` may belong to another user, so they are read, but
 # nothing in them is executed.
 _PROGRAM_PREAMBLE = """
-import importlib.machinery, importlib.metadata, importlib.util, json, re, site, sys, sysconfig
+import importlib.machinery, importlib.util, json, os, re, site, sys, sysconfig
 first, user_base = json.loads(sys.argv.pop(1))
 user_site = []
 if user_base and site.ENABLE_USER_SITE:
@@ -62,6 +62,7 @@ _IMPORT_TORCH_PROGRAM = _PROGRAM_PREAMBLE + "sys.path[:] = search\nimport torch"
 _FOLDERS_PROGRAM = (
     _PROGRAM_PREAMBLE
     + """
+import importlib.metadata
 has_user_packages = any(importlib.metadata.distributions(path=user_site))
 print(json.dumps({"search": search, "uses_user_site": has_user_packages and sys.prefix == sys.base_prefix}))
 """
@@ -73,10 +74,25 @@ _VERSIONS_PROGRAM = (
     + r"""
 found = {"user_site": user_site[0] if user_site else None}
 found.update(prefix=sys.prefix, **{name: "yes" for name in ("pip", "ensurepip") if find_spec(name)})
+def listing(folder):
+    try:
+        return os.listdir(folder or ".")
+    except OSError:
+        return []
+entries = [entry for folder in search for entry in (os.path.basename(folder), *listing(folder))]
+has_archives = any(map(os.path.isfile, search))
 for name in sys.argv[1:]:
-    for spelling in (name, name.replace("-", "_")):
-        for distribution in importlib.metadata.distributions(name=spelling, path=search):
-            found.setdefault(name, distribution.version)
+    pattern = re.compile(name.replace("-", "[-_.]") + r"(?:-([0-9.]+)\.dist-info$|.*\.(?:dist-info|egg))", re.I)
+    match = next(filter(None, map(pattern.match, entries)), None)
+    is_complete = match and any(os.path.isfile(os.path.join(folder, match.string, "METADATA")) for folder in search)
+    if is_complete and match.group(1) and not has_archives:
+        found[name] = match.group(1)
+    elif match or has_archives:
+        # This import takes longer than the rest of the program.
+        import importlib.metadata
+        for spelling in (name, name.replace("-", "_")):
+            for distribution in importlib.metadata.distributions(name=spelling, path=search):
+                found.setdefault(name, distribution.version)
 try:
     folder = find_spec("torch").submodule_search_locations[0]
     with open(folder + "/version.py") as stream:

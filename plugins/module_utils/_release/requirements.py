@@ -151,6 +151,9 @@ def check_update(
     current_lines = list(current.lines.values()) if current else []
     try:
         folders = installed.package_folders(Files("/"), path, interpreter.executable, interpreter.paths)
+        # The interpreter works, and unchanged lines block nothing. Only a release reports those that can't be checked.
+        if revision and set(new.lines.values()) <= set(current_lines):
+            return {"checked": new.files, "unread": new.unread}
         statuses = _statuses(path, interpreter.executable, folders.search, [*current_lines, *new.lines.values()])
         new_statuses = dict(zip(new.lines, statuses[len(current_lines) :]))
         blocking = blocking_packages(filter(None, statuses[: len(current_lines)]), filter(None, new_statuses.values()))

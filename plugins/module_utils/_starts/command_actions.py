@@ -40,6 +40,8 @@ _KIND_BY_SCRIPT_NAME = (
 )
 # This text is in the first lines of every file that the role writes.
 MANAGED_HEADER = "Managed by ringrift.p2p"
+# It only starts the command that follows it, so its long source is not analyzed.
+_KEEPER = "/etc/ringrift/keeper"
 _KILLERS = ("kill", "pkill", "killall", "fuser", "skill")
 # A `pkill` pattern is tested against this sample. The pattern may also be the name of a user or a group.
 _SAMPLE_COMMAND = "python3 ringrift/ai-service/scripts/p2p_orchestrator.py --port 8770"
@@ -194,7 +196,7 @@ class _CommandAnalyzer:
                 return self._of_python(text) if command.is_python(word) else self.of_text(text)
             elif is_inner_script(words, index) and re.search(r"\s", word):
                 return self._as_user(self.of_text(word), index)
-            else:
+            elif word != _KEEPER:
                 script_action = self._of_script(
                     word, index, match_name=not index or "/" in word or name.endswith((".sh", ".py"))
                 )

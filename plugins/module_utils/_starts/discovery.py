@@ -182,22 +182,22 @@ class _MechanismReader:
         )
         self._record_self_updates([*paths, *self.called_scripts])
 
-    def _lines(self, paths: t.Iterable[str]) -> t.Iterator[tuple[str, int, str]]:
-        """Yield the path, number and text of each line in these files that is not a comment."""
+    def _lines(self, paths: t.Iterable[str], word: str) -> t.Iterator[tuple[str, int, str]]:
+        """Yield the path, number and text of each line in these files that contains `word`, except comments."""
         for path in dict.fromkeys(paths):
             for number, line in enumerate((self.files.text(path, _MAX_FILE_SIZE) or "").split("\n"), 1):
-                if line.lstrip()[:1] not in ("#", ";"):
+                if word in line and line.lstrip()[:1] not in ("#", ";"):
                     yield path, number, line
 
     def record_coordinator_lines(self, paths: t.Iterable[str], scope: str | None, active: bool) -> None:
         """Record the lines in these files that set the coordinator variable."""
-        for path, number, line in self._lines(paths):
+        for path, number, line in self._lines(paths, COORDINATOR_VARIABLE):
             match = _COORDINATOR_ASSIGNMENT.search(line)
             if match:
                 self.startup.coordinator.append(CoordinatorEntry(path, number, match.group(1), scope, active))
 
     def _record_self_updates(self, paths: t.Iterable[str]) -> None:
-        for path, number, line in self._lines(paths):
+        for path, number, line in self._lines(paths, "git"):
             update: SelfUpdate = {"location": path, "line": number, "command": line.strip()}
             if updates_source(line) and update not in self.startup.self_updates:
                 self.startup.self_updates.append(update)

@@ -25,9 +25,11 @@ _NESTED = "(?!)"
 for _depth in range(4):
     _QUOTED = rf'"(?:[^"\\$]|\\.|\$(?!\()|\${_NESTED})*"'
     _NESTED = rf"\((?:[^()\"'\\]|\\.|'[^']*'|{_QUOTED}|{_NESTED})*\)"
-_FLAT_QUOTED = r'"(?:[^"\\]|\\.)*"'
+# These match the same as long as no parentheses contain others, or a backslash.
+_FLAT = r"""\((?:[^()"'\\]|'[^'()]*'|"[^"()\\]*")*\)"""
+_FLAT_QUOTED = rf'"(?:[^"\\$]|\\.|\$(?!\()|\${_FLAT})*"'
 _INNER = rf"[$<>]{_NESTED}|`[^`]*`"
-_OPENS_NESTING = re.compile(r"[$<>=]\(")
+_OPENS_NESTING = re.compile(rf"[$<>=](?=\()(?!{_FLAT})")
 _TOKEN = (
     r"(?s)(?P<blank>(?:[ \t\r]|\\\n)+|(?<![^\s;&|()])#[^\n]*)"
     r"|(?P<redirection>(?:(?<![^\s;&|()])\d|&)?(?:>>|>\||[<>]&|<<<|<<-?|[<>](?!\()))|(?P<operator>&&|\|\||\|&|;;|[;&|()\n])"
@@ -76,7 +78,7 @@ def _compiled_for(text: str, pattern: str) -> re.Pattern[str]:
 
 @functools.lru_cache(maxsize=None)
 def _compiled(pattern: str, with_nesting: bool) -> re.Pattern[str]:
-    return re.compile(pattern if with_nesting else pattern.replace(_NESTED, "(?!)").replace(_QUOTED, _FLAT_QUOTED))
+    return re.compile(pattern if with_nesting else pattern.replace(_NESTED, _FLAT).replace(_QUOTED, _FLAT_QUOTED))
 
 
 def inner_scripts(word: str) -> list[str]:

@@ -19,6 +19,7 @@ from .._generation.entries import GenerationError
 from .._generation.managed_files import STATE_FOLDER
 from .._node import files
 from .._observation import probe_runner
+from .._observation.schema import STARTUP_PROBES
 from .._service import job_processes, on_start, options
 from .._service.local_node import NODE_ERRORS, LocalNode, local_node
 from .._service.operation import ServiceParameters
@@ -55,7 +56,7 @@ def main(arguments: t.Sequence[str] | None = None) -> int:
         _print(f"If this is interrupted, continue with: {sys.executable} -I {COPY} --now")
         os.execv(sys.executable, [sys.executable, "-I", COPY, "--now"])
     observation = probe_runner.observe({"node_id": "", "probes": ["service", "start_mechanisms", "processes"]})
-    errors = {name: error for name, error in observation["errors"].items() if name in probe_runner.STARTUP_PROBES}
+    errors = {name: error for name, error in observation["errors"].items() if name in STARTUP_PROBES}
     if errors:
         _print(f"Nothing was changed, because it is unknown how the orchestrator runs: {errors}. Try again")
         return 2

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import functools
 import importlib
 import json
 import typing as t
@@ -39,6 +40,12 @@ def warn_about_deprecated_options(action: str, arguments: Arguments) -> None:
             Display().deprecated(text, version="2.0.0", collection_name="ringrift.p2p")
 
 
+@functools.cache
+def documented_keys(module: str) -> tuple[str, ...]:
+    """Return the keys in the `RETURN` of one of the collection's modules."""
+    return tuple(yaml_load(importlib.import_module(f"{_MODULES}.{module}").RETURN))
+
+
 class ModuleAction(ActionBase):
     """An action that runs the module of the same name, and returns only the keys in the module's `RETURN`.
 
@@ -57,8 +64,7 @@ class ModuleAction(ActionBase):
 
     def filter_result(self, result: object) -> ActionResult:
         """Return the part of a module's result that may be passed on."""
-        module = importlib.import_module(f"{_MODULES}.{self._task.action.rpartition('.')[2]}")
-        return _module_output.filter_result(result, yaml_load(module.RETURN))
+        return _module_output.filter_result(result, documented_keys(self._task.action.rpartition(".")[2]))
 
     def _parse_returned_data(self, res: ActionResult, *profile: str) -> object:
         output = str(res.get("stdout") or "")

@@ -20,8 +20,7 @@ from ...module_utils._node import firewall, hosts_digest
 from ...module_utils._node import secrets as _secrets
 from ...module_utils._node.command import SERVICE_NAME
 from ...module_utils._observation import process
-from ...module_utils._observation.probe_runner import STARTUP_PROBES
-from ...module_utils._observation.schema import Observation
+from ...module_utils._observation.schema import STARTUP_PROBES, Observation
 from ...module_utils._service import job_processes
 from ...module_utils._service.operation import ServiceControl
 from ...module_utils._starts import managed_options

@@ -20,7 +20,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.plugins.action import ActionBase
 
 from ...module_utils._observation import bootstrap
-from .._base._module_action import ActionResult, Arguments, ModuleAction, Variables
+from .._base._module_action import ActionResult, Arguments, ModuleAction, Variables, documented_keys
 from . import _packed_code
 
 # Ansible replaces the first with the configured or discovered interpreter, and leaves the second as it is.
@@ -77,6 +77,12 @@ class DirectAction(ModuleAction):
     OPTIONS: t.Mapping[str, t.Any]
     # The module's `required_if`.
     REQUIRED_OPTIONS: t.Sequence[t.Sequence[object]] = ()
+
+    @classmethod
+    def preload(cls) -> None:
+        """Prepare the calls while Ansible loads a plugin. Otherwise, each node's process of each task repeats that."""
+        _packed_code.packed(cls.ENTRY_POINT)
+        documented_keys(cls.__module__.rpartition(".")[2])
 
     def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
         validated = ArgumentSpecValidator(self.OPTIONS, required_if=self.REQUIRED_OPTIONS).validate(dict(arguments))

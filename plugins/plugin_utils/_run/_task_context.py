@@ -167,6 +167,11 @@ def _node_options() -> OptionSpecs:
     return {name: option for role in roles for name, option in _role_options.options(role).items()}
 
 
+# Ansible forks for each task after it has imported this module. Each process would have to parse the files again.
+_role_options.options("p2p")
+_node_options()
+
+
 def webhook_url(action: ActionBase, task_vars: Variables) -> str | None:
     """Return the webhook URL from `p2p_notify`, or None if notifications are off. Raises ValueError."""
     return parsed_secret(action, task_vars, "p2p_notify", _webhook.resolve_url)

@@ -36,11 +36,7 @@ def machine(monkeypatch):
     machine.geteuid.return_value, machine.execv.side_effect = 0, Replaced
     machine.observe.return_value = OBSERVATION
     machine.Undo.return_value.preview.return_value, machine.Undo.return_value.apply.return_value = 10, 11
-    machine.path, machine.SIGHUP, machine.STARTUP_PROBES = (
-        program.os.path,
-        signal.SIGHUP,
-        program.probe_runner.STARTUP_PROBES,
-    )
+    machine.path, machine.SIGHUP = program.os.path, signal.SIGHUP
     for name in ("os", "files", "probe_runner", "signal"):
         monkeypatch.setattr(program, name, machine)
     for name in ("Undo", "local_node"):

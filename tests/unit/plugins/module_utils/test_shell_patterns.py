@@ -12,7 +12,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._starts import shell_
 from hypothesis import given
 from hypothesis import strategies as st
 
-PIECES = [*"a $<>=()`'\"\\\n;{}", "$(a)", "<(a)", ">(a)", "=(a)", '"$(a "b")"', '"$a"']
+PIECES = [*"a $<>=()`'\"\\\n;{}", "$(a)", "<(a)", ">(a)", "=(a)", '"$(a "b")"', '"$a"', "$(", "')'", '"("']
 
 
 @pytest.mark.parametrize("name", ["_TOKEN", "_IN_QUOTES", "_PART", "_INNER"])

@@ -224,6 +224,8 @@ def test_only_requirements_that_differ_from_the_checked_out_revision_are_checked
 
     comment = commit(remote, SOURCE + "# only a comment\n")
     assert "1 commits forward" in fetch(node, comment, requirements=["requirements.txt"], check=check)
+    with pytest.raises(ReleaseError, match="can't be checked with /bin/false"):
+        service(node).fetch(comment, "refs/heads/main", "/bin/false", ["requirements.txt"], check)
     added = commit(remote, "\n\nnever-installed==2\nnew-one\n", "shared.txt")
     with pytest.raises(ReleaseError, match=r"not met: new-one is missing \(linked\.txt:4: new-one\)\. "):
         fetch(node, added, requirements=["requirements.txt"], check=check)

@@ -13,6 +13,7 @@ import subprocess
 import sys
 import time
 import typing as t
+import venv
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import files as _node_files
@@ -318,3 +319,20 @@ def test_a_check_reads_the_folders_of_pythonpath_and_runs_nothing_from_them(tmp_
     (library / f"{module}.py").write_text(f"open({str(marker)!r}, 'w')\n")
     packages = installed.engine_versions(_node_files.Files("/"), str(tmp_path), sys.executable, str(library))
     assert not marker.exists() and packages["pysyncobj"] == "0.3.14"
+
+
+@pytest.mark.parametrize(
+    ("file", "expected"),
+    [
+        ("Swim_P2P-1.2.dist-info/METADATA", "1.2"),
+        ("swim_p2p.egg-info/PKG-INFO", "1.2"),
+        ("swim_p2p-1.2-py3.11.egg-info", "1.2"),
+        ("swim_p2p-9.9.dist-info/RECORD", None),
+        ("swim_p2p_extras-1.2.dist-info/METADATA", None),
+    ],
+)
+def test_an_engine_is_found_however_it_was_installed(tmp_path, file, expected):
+    tree(tmp_path, {f"lib/{file}": "Name: swim-p2p\nVersion: 1.2\n"})
+    venv.create(tmp_path / "venv", symlinks=True)
+    python, folder = str(tmp_path / "venv/bin/python"), str(tmp_path / "lib")
+    assert installed.engine_versions(_node_files.Files("/"), str(tmp_path), python, folder).get("swim-p2p") == expected
