@@ -136,7 +136,7 @@ def test_only_a_node_that_was_checked_with_the_system_python_needs_no_discovery(
 @pytest.mark.parametrize(("setting", "skips_discovery"), [("auto_silent", True), ("/opt/bin/python", False)])
 def test_a_check_does_not_override_the_interpreter_in_the_configuration(monkeypatch, setting, skips_discovery):
     monkeypatch.setenv("ANSIBLE_PYTHON_INTERPRETER", setting)
-    monkeypatch.setattr(observe.RunState, "load", lambda _variables: types.SimpleNamespace(setup={"scope": ["a"]}))
     monkeypatch.setattr(node_info.ActionModule, "run", lambda *_arguments: {"observation": {}})
-    result = object.__new__(observe.ActionModule).run(task_vars={"inventory_hostname": "a"})
+    variables = {"inventory_hostname": "a", "p2p_begun": {"scope": ["a"]}}
+    result = object.__new__(observe.ActionModule).run(task_vars=variables)
     assert ("ansible_facts" in result) is skips_discovery
