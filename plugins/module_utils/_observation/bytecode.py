@@ -13,12 +13,15 @@ import marshal
 import os
 import stat
 import sys
+import threading
 import types
+import typing as t
 import zlib
 
 from .._generation.managed_files import RECORDS_FOLDER
 
 FILE, FORMAT = "bytecode.cache", 1
+TIMEOUT = 2.0
 
 
 def _header(content: bytes) -> bytes:
@@ -31,6 +34,20 @@ def _is_private(metadata: os.stat_result) -> bool:
     return metadata.st_uid == os.geteuid() and not metadata.st_mode & (stat.S_IWGRP | stat.S_IWOTH)
 
 
+def _attempt(access: t.Callable[[], None]) -> None:
+    """Access the file, and give up after an error or TIMEOUT. A check must still report if the folder hangs."""
+
+    def run() -> None:
+        with contextlib.suppress(OSError):
+            access()
+
+    thread = threading.Thread(target=run, daemon=True)
+    # A node may have run out of threads.
+    with contextlib.suppress(RuntimeError):
+        thread.start()
+        thread.join(TIMEOUT)
+
+
 class Cache:
     """Compiles modules. Any problem with the file only costs time."""
 
@@ -38,8 +55,7 @@ class Cache:
         self._folder, self._path = folder, f"{folder}/{FILE}"
         self._stored: dict[tuple[str, str], bytes] = {}
         self._used: dict[tuple[str, str], types.CodeType] = {}
-        with contextlib.suppress(OSError):
-            self._load()
+        _attempt(self._load)
 
     def _load(self) -> None:
         # Only this user can replace a file in a private folder, so the file can't change after these checks.
@@ -60,15 +76,17 @@ class Cache:
 
     def save(self) -> None:
         """Replace the file with the modules that this process has used, if any is new. Never create the folder."""
+        _attempt(self._write)
+
+    def _write(self) -> None:
         # A probe that has timed out may still import a module.
         used, temporary = dict(self._used), f"{self._path}.new"
-        with contextlib.suppress(OSError):
-            if used.keys() <= self._stored.keys() or not _is_private(os.lstat(self._folder)):
-                return
-            content = marshal.dumps({key: marshal.dumps(code) for key, code in used.items()})
-            try:
-                with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as stream:
-                    stream.write(_header(content) + b"\n" + content)
-                os.replace(temporary, self._path)
-            except OSError:
-                os.unlink(temporary)
+        if used.keys() <= self._stored.keys() or not _is_private(os.lstat(self._folder)):
+            return
+        content = marshal.dumps({key: marshal.dumps(code) for key, code in used.items()})
+        try:
+            with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as stream:
+                stream.write(_header(content) + b"\n" + content)
+            os.replace(temporary, self._path)
+        except OSError:
+            os.unlink(temporary)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import sys
+import threading
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import bytecode
@@ -86,3 +87,12 @@ def test_a_failed_write_leaves_no_temporary_file(tmp_path):
     (tmp_path / bytecode.FILE).mkdir()
     save(tmp_path)
     assert os.listdir(tmp_path) == [bytecode.FILE]
+
+
+def test_a_folder_that_hangs_blocks_neither_loading_nor_saving(tmp_path, monkeypatch):
+    released, finished = threading.Event(), []
+    monkeypatch.setattr(bytecode, "TIMEOUT", 0.01)
+    monkeypatch.setattr(bytecode, "_is_private", lambda _metadata: finished.append(released.wait(20)))
+    save(tmp_path)
+    assert not finished
+    released.set()
