@@ -48,6 +48,10 @@ options:
     description: The HTTP port of the orchestrator.
     type: int
     default: 8770
+  check_response:
+    description: Whether to also request C(/health), which makes RingRift's orchestrator scan its machine.
+    type: bool
+    default: true
 """
 
 EXAMPLES = r"""
@@ -65,7 +69,7 @@ running:
   type: bool
 responds:
   description: Whether it runs and responds on its port.
-  returned: success
+  returned: unless it runs and O(check_response=false)
   type: bool
 last_error:
   description: If it does not respond, the last error in its log, without secrets. Otherwise V(none).
@@ -79,6 +83,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import alive
 ARGUMENTS = {
     **{name: options.ARGUMENTS[name] for name in ("name", "manager", "supervisor_command", "port")},
     **{name: {"type": "int", "required": True} for name in ("pid", "start_ticks")},
+    "check_response": {"type": "bool", "default": True},
 }
 
 

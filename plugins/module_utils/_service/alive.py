@@ -8,9 +8,7 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from .._cluster import http
-from .._node import address, command, procfs
-from .._starts import processes
+from .._node import procfs
 
 RESPONSE_SECONDS = 10.0
 
@@ -18,13 +16,25 @@ RESPONSE_SECONDS = 10.0
 def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, object]:
     """Return the result of the module `orchestrator_alive`."""
     running = procfs.start_ticks(parameters["pid"]) == parameters["start_ticks"]
-    responds = False
-    for process in processes.on_port(parameters["port"], parameters["name"]) if running else ():
-        if process["pid"] == parameters["pid"]:
-            own_address = address.join_host_port(command.local_host(process["argv"]), parameters["port"])
-            responds = not http.get_json(own_address, "/health", RESPONSE_SECONDS)[2]
+    if running and not parameters["check_response"]:
+        return {"changed": False, "running": True, "last_error": None}
+    responds = running and _responds(parameters)
     error = None if responds else _last_error(parameters)
     return {"changed": False, "running": running, "responds": responds, "last_error": error}
+
+
+def _responds(parameters: t.Mapping[str, t.Any]) -> bool:
+    """Return whether the process responds on its port."""
+    # These take longer to import than the rest of a check takes.
+    from .._cluster import http
+    from .._node import address, command
+    from .._starts import processes
+
+    for process in processes.on_port(parameters["port"], parameters["name"]):
+        if process["pid"] == parameters["pid"]:
+            own_address = address.join_host_port(command.local_host(process["argv"]), parameters["port"])
+            return not http.get_json(own_address, "/health", RESPONSE_SECONDS)[2]
+    return False
 
 
 def _last_error(parameters: t.Mapping[str, t.Any]) -> str | None:

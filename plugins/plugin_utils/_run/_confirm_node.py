@@ -58,7 +58,7 @@ class NodeConfirmation(NodeSteps):
                 uptime = _text.format_duration(clock.time() - process["running_since"])
                 self._fail("exit", f"did not stay up: it exited within {uptime} of its start", result.get("last_error"))
                 return
-            if result["responds"] or not self.work["changes"]:
+            if not self.work["changes"] or result["responds"]:
                 return
             if clock.time() >= deadline:
                 silence = _text.format_duration(self.response_timeout)
@@ -67,7 +67,14 @@ class NodeConfirmation(NodeSteps):
             clock.sleep(RETRY_DELAY)
 
     def _probe(self, pid: int, start_ticks: int) -> AliveResult:
-        probe = orchestrator_alive({**self.service_location(), "pid": pid, "start_ticks": start_ticks})
+        probe = orchestrator_alive(
+            {
+                **self.service_location(),
+                "pid": pid,
+                "start_ticks": start_ticks,
+                "check_response": bool(self.work["changes"]),
+            }
+        )
         for _attempt in range(ATTEMPTS - 1):
             result = self.call(probe)
             if "running" in result:

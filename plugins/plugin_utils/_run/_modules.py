@@ -57,6 +57,8 @@ class ServiceArguments(operation.ServiceOptions, ServiceOperation):
 class AliveArguments(operation.ServiceLocation, operation.ProcessIdentity):
     """The service, and the process to check."""
 
+    check_response: bool
+
 
 class MaintenanceArguments(t.TypedDict, total=False):
     maintenance: t.Literal["present", "absent"]

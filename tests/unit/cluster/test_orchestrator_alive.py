@@ -35,3 +35,14 @@ def test_a_process_is_recognized_by_its_start_time_and_its_response(cluster, run
         os.kill(pid, signal.SIGCONT)
     nodes.stop("a")
     assert check() == (False, False)
+
+
+def test_without_a_request_an_exit_is_still_noticed(cluster, run_module):
+    nodes = cluster("a")
+    pid = nodes.processes["a"].pid
+    options = {"manager": "on_start", "port": nodes.ports["a"], "pid": pid, "start_ticks": procfs.start_ticks(pid)}
+
+    result = run_module(orchestrator_alive, check_response=False, **options)
+    assert result["running"] and "responds" not in result
+    nodes.stop("a")
+    assert not run_module(orchestrator_alive, check_response=False, **options)["running"]

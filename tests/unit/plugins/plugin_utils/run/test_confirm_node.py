@@ -32,6 +32,7 @@ def confirm(responses, changes=("code",), wait=0.0):
     steps.node, steps.outcome = "a", NodeOutcome(process={"pid": 7, "start_ticks": 70, "running_since": 0.0})
     steps.run()
     assert {(given["pid"], given["start_ticks"]) for given in node.given} == {(7, 70)}
+    assert {given["check_response"] for given in node.given} == {bool(changes)}
     failure = steps.outcome.failure
     assert (steps.outcome.status is OutcomeStatus.DONE) == (not failure)
     return failure.get("msg"), clock.now
