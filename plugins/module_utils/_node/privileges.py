@@ -95,4 +95,5 @@ def command_as_user(argv: t.Sequence[str], actor: Actor) -> list[str]:
     """Return a command line that runs `argv` as `actor`. Without root, `argv` is returned unchanged."""
     if os.geteuid() != 0 or actor.uid == 0:
         return list(argv)
-    return [sys.executable or "/usr/bin/python3", "-I", "-c", _DROP_PRIVILEGES, str(actor.uid), str(actor.gid), *argv]
+    python = [sys.executable or "/usr/bin/python3", "-I", "-S"]
+    return [*python, "-c", _DROP_PRIVILEGES, str(actor.uid), str(actor.gid), *argv]

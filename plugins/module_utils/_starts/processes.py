@@ -239,15 +239,19 @@ def wait_for_port(port: int, timeout: float) -> bool:
 
 def on_port(port: int, service: str) -> list[Process]:
     """Return the orchestrators that use `port`, sorted by PID. Those in other PID namespaces belong to other nodes."""
-    sockets = set(procfs.listening_sockets(port))
     namespace = procfs.pid_namespace()
     return [
         process
         for process in scan(service=service)
         if process["kind"] == command.ORCHESTRATOR
         and identity_problem(process, namespace) is None
-        and (_requested_port(process["argv"]) == port or sockets & set(procfs.open_files(process["pid"])))
+        and (_requested_port(process["argv"]) == port or _listens_on(process["pid"], port))
     ]
+
+
+def _listens_on(pid: int, port: int) -> bool:
+    """Return whether a process listens on a port. This is slow, because the kernel lists every connection."""
+    return not procfs.listening_sockets(port).keys().isdisjoint(procfs.open_files(pid))
 
 
 def _requested_port(argv: t.Sequence[str]) -> int:

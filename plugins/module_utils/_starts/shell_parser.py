@@ -25,8 +25,8 @@ _NESTED = "(?!)"
 for _depth in range(4):
     _QUOTED = rf'"(?:[^"\\$]|\\.|\$(?!\()|\${_NESTED})*"'
     _NESTED = rf"\((?:[^()\"'\\]|\\.|'[^']*'|{_QUOTED}|{_NESTED})*\)"
-# These match the same as long as no parentheses contain others, or a backslash.
-_FLAT = r"""\((?:[^()"'\\]|'[^'()]*'|"[^"()\\]*")*\)"""
+# These match the same as long as no substitution contains another, or parentheses outside quotes.
+_FLAT = r"""\((?:[^()"'\\]|'[^']*'|"(?:[^"\\$]|\\.|\$(?!\())*")*\)"""
 _FLAT_QUOTED = rf'"(?:[^"\\$]|\\.|\$(?!\()|\${_FLAT})*"'
 _INNER = rf"[$<>]{_NESTED}|`[^`]*`"
 _OPENS_NESTING = re.compile(rf"[$<>=](?=\()(?!{_FLAT})")

@@ -12,7 +12,7 @@ import stat
 import typing as t
 
 from .._cluster import http
-from .._node import launch, listeners, procfs
+from .._node import listeners, procfs
 from .._node.files import TEXT_LIMIT, Files
 from .._node.privileges import Actor, acting_as
 from . import invocation, processes
@@ -62,6 +62,8 @@ def may_be_sent(token: str, port: int) -> bool:
 
 def _known_to(uid: int) -> t.Iterator[str | None]:
     """Yield the tokens of a user's orchestrators, read with no more permissions than those processes have."""
+    from .._node import launch  # Imported here, because most checks don't need it.
+
     for process in _local_orchestrators():
         started = launch.capture(process["pid"]) if process["uid"] == uid else None
         for gid in {started["gid"], *started["groups"]} if started else ():

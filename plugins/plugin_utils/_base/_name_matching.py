@@ -62,6 +62,8 @@ class NameMatch(t.NamedTuple):
 
 def normalize_unicode(text: str) -> str:
     """Replace full-width characters with ordinary ones, and remove invisible characters."""
+    if text.isascii():
+        return text
     return "".join(letter for letter in unicodedata.normalize("NFKC", text) if unicodedata.category(letter) != "Cf")
 
 

@@ -13,6 +13,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 PIECES = [*"a $<>=()`'\"\\\n;{}", "$(a)", "<(a)", ">(a)", "=(a)", '"$(a "b")"', '"$a"', "$(", "')'", '"("']
+PIECES += ['$(a "', '")', "$(a '", "')", r'$(a "\(${b}\)")']
 
 
 @pytest.mark.parametrize("name", ["_TOKEN", "_IN_QUOTES", "_PART", "_INNER"])
