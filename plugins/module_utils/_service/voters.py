@@ -259,8 +259,7 @@ class Voters:
         parameters, began = self.parameters, self.clock.now()
         watch = self._new_watch()
         while True:
-            queried_at = self.clock.now()
-            self._query(watch, self.endpoints, self._uncached(queried_at - began) if watch.samples else ())
+            self._query(watch, self.endpoints, self._uncached(self.clock.now() - began) if watch.samples else ())
             verdict = guard.check_joined(
                 self.node,
                 watch.views(),
@@ -281,5 +280,4 @@ class Voters:
                     f"{verdict['reason']}.",
                 )
             before_retry()
-            now = self.clock.now()
-            self.clock.sleep(max(0.0, queried_at + self._interval(self._uncached(now - began)) - now))
+            self.clock.sleep(self._interval(self._uncached(self.clock.now() - began)))

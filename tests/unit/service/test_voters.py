@@ -292,7 +292,7 @@ def test_a_node_has_rejoined_when_its_heartbeat_moves():
     cluster, retries = Cluster(latency=0.01111), []
     voters = cluster.voters()
     voters.wait_until_joined(lambda: retries.append(len(cluster.rounds)))
-    assert retries == [1] and voters.result["joined_after"] == 0.511 and voters.result["leader"] == "b"
+    assert retries == [1] and voters.result["joined_after"] == 0.522 and voters.result["leader"] == "b"
 
 
 def test_a_rejoin_only_reports_stable_seconds_if_all_voters_are_connected():
