@@ -57,3 +57,7 @@ def test_a_lost_connection_is_tried_again_and_only_stops_a_change():
     assert confirm([acts.GONE, acts.GONE, UP])[0] is None
     assert confirm(acts.GONE)[0] == "a could not be checked again after its restart (timed out)"
     assert confirm(acts.GONE, changes=())[0] is None
+
+
+def test_a_plain_repair_is_confirmed_by_the_process_alone():
+    assert confirm({"running": True, "last_error": None}, changes=()) == (None, 40.0)
