@@ -25,7 +25,7 @@ _NESTED = "(?!)"
 for _depth in range(4):
     _QUOTED = rf'"(?:[^"\\$]|\\.|\$(?!\()|\${_NESTED})*"'
     _NESTED = rf"\((?:[^()\"'\\]|\\.|'[^']*'|{_QUOTED}|{_NESTED})*\)"
-# These match the same as long as no substitution contains another, or parentheses outside quotes.
+# These match the same as long as no substitution contains another, or an unquoted parenthesis or backslash.
 _FLAT = r"""\((?:[^()"'\\]|'[^']*'|"(?:[^"\\$]|\\.|\$(?!\())*")*\)"""
 _FLAT_QUOTED = rf'"(?:[^"\\$]|\\.|\$(?!\()|\${_FLAT})*"'
 _INNER = rf"[$<>]{_NESTED}|`[^`]*`"
