@@ -28,13 +28,12 @@ def _responds(parameters: t.Mapping[str, t.Any]) -> bool:
     # These take longer to import than the rest of a check takes.
     from .._cluster import http
     from .._node import address, command
-    from .._starts import processes
 
-    for process in processes.on_port(parameters["port"], parameters["name"]):
-        if process["pid"] == parameters["pid"]:
-            own_address = address.join_host_port(command.local_host(process["argv"]), parameters["port"])
-            return not http.get_json(own_address, "/health", RESPONSE_SECONDS)[2]
-    return False
+    argv = procfs.arguments(parameters["pid"])
+    if not argv:
+        return False
+    own_address = address.join_host_port(command.local_host(argv), parameters["port"])
+    return not http.get_json(own_address, "/health", RESPONSE_SECONDS)[2]
 
 
 def _last_error(parameters: t.Mapping[str, t.Any]) -> str | None:
