@@ -65,7 +65,10 @@ class ActionModule(DirectAction):
         earlier_rounds, arguments = parameters["earlier_rounds"], {**arguments, "earlier_rounds": []}
         watch = health_wait.watch_of(parameters)
         host = (task_vars or {}).get("inventory_hostname", self._play_context.remote_addr)
-        end = time.monotonic() + parameters["timeout"]
+        try:
+            end = time.monotonic() + health_wait.remaining_timeout(parameters)
+        except (KeyError, TypeError):
+            return {"failed": True, "msg": f"The earlier samples of {host} can't be read."}
         interval, stable_for = parameters["interval"], parameters["stable_for"]
         wanted = max(SLICE, min(FIRST_SLICE, stable_for + 2 * interval))
 

@@ -88,7 +88,8 @@ options:
     description:
       - Samples that M(ringrift.p2p.follow_leader) has just taken on the same node. Their format is internal.
       - If they show a whole stable period, one new sample that is still healthy ends the wait. Otherwise, or if they
-        are older than 20 seconds, they are ignored.
+        are older than 20 seconds, a new period begins.
+      - The time that they cover counts towards O(timeout), but does not reduce it below twice O(stable_for).
     type: list
     elements: dict
     default: []

@@ -71,7 +71,7 @@ reason:
 rounds:
   description:
     - The samples for O(ringrift.p2p.cluster_health#module:earlier_rounds).
-    - The list is empty without O(health), or if the cluster did not become stable.
+    - The list is empty without O(health).
   returned: success
   type: list
   elements: dict

@@ -47,22 +47,48 @@ def continued_watch(parameters: t.Mapping[str, t.Any], rounds: t.Sequence[Sample
     return watch if is_recent and is_stable else watch_of(parameters)
 
 
-def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, object]:
-    """Return the result of the module `cluster_health`."""
+def remaining_timeout(parameters: t.Mapping[str, t.Any]) -> float:
+    """Return the timeout without the time of the earlier rounds. That leaves room for one more stable period."""
+    rounds, timeout = parameters["earlier_rounds"], parameters["timeout"]
+    spent = max(0.0, rounds[-1]["time"] - rounds[0]["time"]) if rounds else 0.0
+    return float(min(timeout, max(timeout - spent, 2 * parameters["stable_for"])))
+
+
+def _with_former_leader(sampled: SampleRound, started: float, leader: str | None) -> list[str]:
+    """Return the nodes that have named another leader, and have responded quickly enough to compute a new status."""
+    return [
+        name
+        for name, sample in sampled["nodes"].items()
+        if reduce_sample(sample)["leader_id"] not in (None, leader)
+        and sample["time"] - started <= http.SLOW_RESPONSE_SECONDS
+    ]
+
+
+def run(parameters: t.Mapping[str, t.Any], _check_mode: bool, during_resets: bool = False) -> dict[str, object]:
+    """Return the result of the module `cluster_health`.
+
+    With `during_resets`, the followers are being reset, so a cached status with a former leader is probably outdated.
+    """
     endpoints = http.with_port(parameters["endpoints"], parameters["port"])
     watch = watch_of(parameters)
     end = time.monotonic() + parameters["timeout"]
     rounds: list[SampleRound] = []
+    outdated = parameters["voters"] if during_resets else []
     while True:
         started = time.monotonic()
-        sampled = http.sample_round(endpoints, parameters["request_timeout"])
+        sampled = http.sample_round(endpoints, parameters["request_timeout"], time.monotonic, outdated)
         sampled["nodes"] = {name: reduce_sample(sample) for name, sample in sampled["nodes"].items()}
         if not rounds:
             resume(watch, parameters, sampled)
         rounds.append(sampled)
+        may_bypass_cache = during_resets and sampled["time"] - rounds[0]["time"] < http.UNCACHED_SECONDS
+        outdated = _with_former_leader(sampled, started, parameters["leader"]) if may_bypass_cache else []
         state = check_stability(watch.add(sampled), parameters["stable_for"])
         now = time.monotonic()
         pause = max(0.0, started + parameters["interval"] - now)
+        if state["healthy"]:
+            # The last round is due when the stable period is complete.
+            pause = min(pause, max(0.0, sampled["time"] + parameters["stable_for"] - state["stable_for"] - now))
         if state["reached"] or now + pause > end:
             break
         time.sleep(pause)

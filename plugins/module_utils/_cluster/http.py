@@ -35,6 +35,9 @@ MAXIMUM_BODY = 4 * 1024 * 1024
 _BUFFER_SIZE = 256 * 1024
 # The sample is usable without this query, and must not get old while it waits.
 _LEADER_QUERY_TIMEOUT = 0.5
+# RingRift's orchestrator caches its status, because computing it can block a busy node. So a wait only bypasses the
+# cache for a while, and not after a slow response.
+UNCACHED_SECONDS, SLOW_RESPONSE_SECONDS = 20.0, 0.25
 _JSON_HEADERS = {"Accept": "application/json"}
 # No orchestrator has this route, so a request to it can't change anything.
 _UNKNOWN_PATH = "/ringrift-p2p-token-check"

@@ -28,17 +28,17 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object
     find_token = functools.partial(tokens.for_request, parameters["port"], parameters["token_file"])
     outcome = FollowResult([], None)
     with ThreadPoolExecutor(1) as pool:
-        sampling = pool.submit(_stable_rounds, None if check_mode else parameters["health"])
+        sampling = pool.submit(_sample_cluster, None if check_mode else parameters["health"])
         if parameters["leader"]:
             outcome = follow(address, parameters["leader"], find_token, parameters["timeout"], check_mode)
     done = [f"cleared the former leader {name}" for name in outcome.cleared]
     return {"changed": bool(done), "done": done, "reason": outcome.reason, "rounds": sampling.result()}
 
 
-def _stable_rounds(options: t.Mapping[str, t.Any] | None) -> object:
-    """Sample the cluster with these options of `cluster_health`. Return the rounds if they prove it stable."""
+def _sample_cluster(options: t.Mapping[str, t.Any] | None) -> object:
+    """Sample the cluster with these options of `cluster_health`, and return the rounds."""
     if not options:
         return []
     time.sleep(SAMPLING_DELAY)
-    result = health_wait.run({**options, "timeout": min(options["timeout"], MAX_SAMPLING_SECONDS)}, False)
-    return result["rounds"] if result["reached"] else []
+    options = {**options, "timeout": min(options["timeout"], MAX_SAMPLING_SECONDS)}
+    return health_wait.run(options, False, during_resets=True)["rounds"]

@@ -16,10 +16,8 @@ from .operation import ServiceParameters, ServiceResult, StepFailure
 RESET_MESSAGE = "cleared the forced-leader flag"
 # For this many seconds, the voters must respond to every query and keep one leader. Heartbeats get the whole window.
 STEADY_SECONDS = 10.0
-# RingRift's orchestrator caches its status for 5 s, which hides new heartbeats, because computing it can block a busy
-# node. So the cache is only bypassed for a while, and not within CACHE_SECONDS of a slow or missing response.
-UNCACHED_SECONDS, UNCACHED_INTERVAL = 20.0, 0.5
-CACHE_SECONDS, SLOW_RESPONSE_SECONDS = 5.0, 0.25
+# A cached status hides new heartbeats. The cache is not bypassed within CACHE_SECONDS of a slow or missing response.
+CACHE_SECONDS, UNCACHED_INTERVAL = 5.0, 0.5
 
 
 class Web(t.Protocol):
@@ -102,7 +100,7 @@ class Voters:
     def _uncached(self, awaited_for: float) -> list[str]:
         """Return the nodes whose cache is bypassed, if a new heartbeat could have ended a wait for so many seconds."""
         rested = [name for name, moment in self._rested_at.items() if moment <= self.clock.now()]
-        return [name for name in rested if name != self.node] if 0 < awaited_for <= UNCACHED_SECONDS else []
+        return [name for name in rested if name != self.node] if 0 < awaited_for <= http.UNCACHED_SECONDS else []
 
     def _interval(self, uncached: t.Collection[str]) -> float:
         """Return the seconds between two rounds. They follow faster while each can bring news."""
@@ -113,7 +111,7 @@ class Voters:
         began = self.clock.now()
         latest = self.web.sample_round(endpoints, self.parameters["request_timeout"], self.clock.now, uncached)
         for name, sample in latest["nodes"].items():
-            is_slow = sample.get("error") or sample["time"] - began > SLOW_RESPONSE_SECONDS
+            is_slow = sample.get("error") or sample["time"] - began > http.SLOW_RESPONSE_SECONDS
             self._rested_at[name] = sample["time"] + CACHE_SECONDS if is_slow else self._rested_at.get(name, began)
         watch.add(latest)
         return latest

@@ -53,7 +53,7 @@ def test_a_node_samples_while_it_follows_and_is_only_reset_on_request(monkeypatc
         both_running.wait()
         return FollowResult(["old"], None)
 
-    def wait(*_arguments):
+    def wait(*_arguments, **_options):
         both_running.wait()
         return {"reached": reached, "rounds": [round_at(0)]}
 
@@ -62,7 +62,7 @@ def test_a_node_samples_while_it_follows_and_is_only_reset_on_request(monkeypatc
     monkeypatch.setattr(follow_request.health_wait, "run", wait)
     health = cluster_health.validate(OPTIONS)[0]
     result = follow_request.run({"leader": leader, "port": 1, "token_file": "", "timeout": 1, "health": health}, False)
-    assert (result["changed"], result["rounds"]) == (bool(leader), [round_at(0)] if reached else [])
+    assert (result["changed"], result["rounds"]) == (bool(leader), [round_at(0)])
 
 
 def upstream_round(second, leader="a", heartbeat=None):
@@ -101,3 +101,50 @@ def test_earlier_seconds_only_count_while_the_cluster_stays_healthy(
     else:
         result = action.run_module(options, {})
     assert result["reached"] and next(rounds)["time"] == last_second + 1
+
+
+@pytest.fixture
+def clock(monkeypatch):
+    clock = types.SimpleNamespace(now=0.0)
+    clock.monotonic = lambda: clock.now
+    clock.sleep = lambda seconds: setattr(clock, "now", clock.now + seconds)
+    for module in (cluster_health, cluster_health.health_wait, follow_request):
+        monkeypatch.setattr(module, "time", clock)
+    return clock
+
+
+@pytest.mark.parametrize(
+    ("adopted_at", "delay", "uncached_at", "ends_at"),
+    [(0, 0, [1], 11), (6, 0, [1, 5, 9], 19), (6, 1, [1], 20), (30, 0, [1, 5, 9, 13, 17, 21], 43)],
+    ids=["reset at once", "former leader passed back", "slow nodes", "former leader stays"],
+)
+def test_during_resets_the_wait_bypasses_outdated_caches_and_ends_with_the_stable_period(
+    monkeypatch, clock, adopted_at, delay, uncached_at, ends_at
+):
+    queries = []
+
+    def sample(_endpoints, _timeout, _now, uncached):
+        queries.append((clock.now, "".join(uncached)))
+        clock.sleep(delay)
+        return upstream_round(clock.now, "a" if clock.now > adopted_at else "b")
+
+    monkeypatch.setattr(cluster_health.health_wait.http, "sample_round", sample)
+    health = cluster_health.validate({**OPTIONS, "interval": 4, "leader": "a"})[0]
+    follow_request.run({"leader": None, "port": 1, "token_file": "", "health": health}, False)
+    assert [query for query in queries if query[1]] == [(second, "ab") for second in uncached_at]
+    assert queries[-1][0] == ends_at
+
+
+@pytest.mark.parametrize(("timeout", "sampled", "remaining"), [(180, 0, 180), (180, 60, 120), (60, 60, 20), (5, 5, 5)])
+def test_earlier_rounds_count_towards_the_timeout(monkeypatch, clock, timeout, sampled, remaining):
+    def sample(*_arguments):
+        clock.sleep(1)
+        return {"rounds": [round_at(sampled + clock.now, None)]}
+
+    monkeypatch.setattr(cluster_health.DirectAction, "run_module", sample)
+    action = object.__new__(cluster_health.ActionModule)
+    action._play_context = types.SimpleNamespace(remote_addr="a")
+    earlier = [round_at(0, None), round_at(sampled, None)]
+    result = action.run_module({**OPTIONS, "timeout": timeout, "earlier_rounds": earlier}, {})
+    assert (result["reached"], clock.now) == (False, remaining)
+    assert "can't be read" in action.run_module({**OPTIONS, "earlier_rounds": [{"time": "late"}]}, {})["msg"]
