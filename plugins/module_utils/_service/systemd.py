@@ -104,9 +104,7 @@ class Systemd:
 
     def enable(self) -> None:
         """Enable the unit, so that it starts at every boot."""
-        # `systemctl enable` reloads all units even if it changes nothing, and a stopped orchestrator waits for that.
-        if self._properties().get("UnitFileState") != "enabled":
-            self._systemctl("enable", self.name)
+        self._systemctl("enable", self.name)
 
     def log(self) -> list[str]:
         """Return the last lines of the unit's journal and of its log file."""

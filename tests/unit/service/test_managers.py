@@ -176,10 +176,3 @@ def test_a_missing_command_is_reported():
         run(["/nonexistent/systemctl"], 1)
     with pytest.raises(ServiceError, match="no answer within 0.1 s"):
         run(["sleep", "5"], 0.1)
-
-
-@pytest.mark.parametrize("state", ["enabled", "enabled-runtime", "disabled", ""])
-def test_only_a_unit_that_already_starts_at_every_boot_is_not_enabled_again(state):
-    tool = Tool(show=f"UnitFileState={state}\n")
-    Systemd("ringrift-p2p", tool).enable()
-    assert any("enable" in argv for argv in tool.asked) == (state != "enabled")
