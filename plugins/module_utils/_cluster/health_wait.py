@@ -48,20 +48,25 @@ def continued_watch(parameters: t.Mapping[str, t.Any], rounds: t.Sequence[Sample
 
 
 def remaining_timeout(parameters: t.Mapping[str, t.Any]) -> float:
-    """Return the timeout without the time of the earlier rounds. That leaves room for one more stable period."""
+    """Return the timeout without the time of the earlier rounds, but keep room for one more stable period."""
     rounds, timeout = parameters["earlier_rounds"], parameters["timeout"]
     spent = max(0.0, rounds[-1]["time"] - rounds[0]["time"]) if rounds else 0.0
     return float(min(timeout, max(timeout - spent, 2 * parameters["stable_for"])))
 
 
-def _with_former_leader(sampled: SampleRound, started: float, leader: str | None) -> list[str]:
-    """Return the nodes that have named another leader, and have responded quickly enough to compute a new status."""
-    return [
+def _slow_nodes(sampled: SampleRound, started: float) -> set[str]:
+    """Return the nodes whose response was late or had an error."""
+    return {
         name
         for name, sample in sampled["nodes"].items()
-        if reduce_sample(sample)["leader_id"] not in (None, leader)
-        and sample["time"] - started <= http.SLOW_RESPONSE_SECONDS
-    ]
+        if sample.get("error") or sample["time"] - started > http.SLOW_RESPONSE_SECONDS
+    }
+
+
+def _with_former_leader(sampled: SampleRound, leader: str | None) -> list[str]:
+    """Return the nodes that report another leader than the required one, if one is required."""
+    reported = {name: reduce_sample(sample)["leader_id"] for name, sample in sampled["nodes"].items()}
+    return [name for name, other in reported.items() if leader and other not in (None, leader)]
 
 
 def run(parameters: t.Mapping[str, t.Any], _check_mode: bool, during_resets: bool = False) -> dict[str, object]:
@@ -74,6 +79,8 @@ def run(parameters: t.Mapping[str, t.Any], _check_mode: bool, during_resets: boo
     end = time.monotonic() + parameters["timeout"]
     rounds: list[SampleRound] = []
     outdated = parameters["voters"] if during_resets else []
+    # A busy node responds quickly from its cache, so a later fast response does not show that it has recovered.
+    slow: set[str] = set()
     while True:
         started = time.monotonic()
         sampled = http.sample_round(endpoints, parameters["request_timeout"], time.monotonic, outdated)
@@ -82,7 +89,9 @@ def run(parameters: t.Mapping[str, t.Any], _check_mode: bool, during_resets: boo
             resume(watch, parameters, sampled)
         rounds.append(sampled)
         may_bypass_cache = during_resets and sampled["time"] - rounds[0]["time"] < http.UNCACHED_SECONDS
-        outdated = _with_former_leader(sampled, started, parameters["leader"]) if may_bypass_cache else []
+        slow |= _slow_nodes(sampled, started)
+        candidates = _with_former_leader(sampled, parameters["leader"]) if may_bypass_cache else []
+        outdated = [name for name in candidates if name not in slow]
         state = check_stability(watch.add(sampled), parameters["stable_for"])
         now = time.monotonic()
         pause = max(0.0, started + parameters["interval"] - now)

@@ -148,3 +148,24 @@ def test_earlier_rounds_count_towards_the_timeout(monkeypatch, clock, timeout, s
     result = action.run_module({**OPTIONS, "timeout": timeout, "earlier_rounds": earlier}, {})
     assert (result["reached"], clock.now) == (False, remaining)
     assert "can't be read" in action.run_module({**OPTIONS, "earlier_rounds": [{"time": "late"}]}, {})["msg"]
+
+
+@pytest.mark.parametrize(
+    ("leader", "delay", "error"),
+    [("a", 1, None), ("a", 0, "HTTP 500"), (None, 0, None)],
+    ids=["only the cache is fast", "only the cache works", "no leader is required"],
+)
+def test_the_cache_is_not_bypassed_again_where_that_is_costly_or_useless(monkeypatch, clock, leader, delay, error):
+    bypassed = []
+
+    def sample(_endpoints, _timeout, _now, uncached):
+        bypassed.extend(uncached)
+        clock.sleep(delay if uncached else 0)
+        sampled = upstream_round(clock.now, "b")
+        for name in uncached:
+            sampled["nodes"][name]["error"] = error
+        return sampled
+
+    monkeypatch.setattr(cluster_health.health_wait.http, "sample_round", sample)
+    cluster_health.health_wait.run(cluster_health.validate({**OPTIONS, "leader": leader})[0], False, during_resets=True)
+    assert bypassed == ["a", "b"]
