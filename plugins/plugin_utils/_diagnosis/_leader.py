@@ -170,9 +170,8 @@ def check_agreement(
             "Expect two leaders until the last of them has restarted"
         )
     elif raft_may_elect:
-        evidence.append(
-            f"Raft runs on {_text.join_names(with_raft, 12)}, and may elect a leader besides the coordinator"
-        )
+        known = _raft.known_raft_voters(cluster["voters"], observations)
+        evidence.append(f"Raft runs on {_text.join_names(known, 12)}, and may elect a leader besides the coordinator")
     if findings or repaired or forced:
         names = sorted({*dissenters, *repaired})
         evidence += [f"nodes to restart, one at a time: {_text.join_names(names, 12)}"] if names else []

@@ -17,8 +17,14 @@ RAFT_VARIABLE = "RINGRIFT_RAFT_ENABLED"
 
 def raft_voters(voters: t.Sequence[str], observations: t.Mapping[str, Observation]) -> list[str]:
     """Return the voters that run Raft. If any of them does, voters that could not be observed count, too."""
-    running = [name for name in voters if name in observations and runs_raft(observations[name])]
+    running = known_raft_voters(voters, observations)
     return [name for name in voters if name in running or name not in observations] if running else []
+
+
+def known_raft_voters(voters: t.Sequence[str], observations: t.Mapping[str, Observation]) -> list[str]:
+    """Return the voters that are known to run Raft. Of those that are not observed, only Raft's leader is."""
+    leaders = _leaders(voters, observations)
+    return [name for name in voters if (runs_raft(observations[name]) if name in observations else name in leaders)]
 
 
 def runs_raft(observation: Observation) -> bool:
@@ -35,9 +41,20 @@ def leads_raft(name: str, observation: Observation) -> bool:
     return bool(report and report["leads_raft"])
 
 
+def _leaders(voters: t.Sequence[str], observations: t.Mapping[str, Observation]) -> set[str]:
+    """Return the voters that have reported to any node that they are Raft's leader."""
+    return {name for observation in observations.values() for name in voters if leads_raft(name, observation)}
+
+
 def has_quorum(voters: t.Sequence[str], observations: t.Mapping[str, Observation]) -> bool:
-    """Return whether enough voters are known to run Raft for it to elect a leader."""
-    return sum(name in observations for name in raft_voters(voters, observations)) >= view.quorum_size(voters)
+    """Return whether enough voters are known to run Raft for it to elect a leader.
+
+    Voters that are not observed only count if Raft has a leader. A leader alone is no proof, because it keeps that role
+    for a while after it has lost its quorum.
+    """
+    has_leader = bool(_leaders(voters, observations))
+    members = raft_voters(voters, observations) if has_leader else known_raft_voters(voters, observations)
+    return len(members) >= view.quorum_size(voters)
 
 
 def voters_to_disable(

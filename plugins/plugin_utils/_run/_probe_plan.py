@@ -79,9 +79,11 @@ def with_outside_voters(
     holder = next(iter(_inputs.observations(observed)), None)
     if not holder or not any(views.values()):
         return dict(observed)
-    observation = observed[holder]["observation"]
-    others = _merge_views_by_node(observation["others"], views)
-    return {**observed, holder: {**observed[holder], "observation": {**observation, "others": others}}}
+    observation = observed[holder]["observation"].copy()
+    observation["others"] = _merge_views_by_node(observation["others"], views)
+    for voter in filter(None, map(observation_of, voter_results)):
+        observation["self_reports"] = {**voter["self_reports"], **observation["self_reports"]}
+    return {**observed, holder: {**observed[holder], "observation": observation}}
 
 
 def _merge_views_by_node(

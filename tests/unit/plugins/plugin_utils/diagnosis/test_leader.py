@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import view
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report, view
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
@@ -130,6 +130,41 @@ def test_raft_stays_on_if_the_run_reaches_too_few_voters(observed):
     judgement = healthy.judge(TEXT, list(inside), inside, outside=outside)
     (found,) = [item for item in judgement["before"]["findings"] if item["code"] == "LEADER_DISAGREEMENT"]
     assert not without_raft(judgement) and not found["repairable"] and "without --limit" in found["remedy"]
+
+
+def limited_run(observed, scope, over_ssh=False, leads_raft=True):
+    """The results of a run with a limit, in which THIRD is a second leader."""
+    says(observed, THIRD, THIRD)
+    report = self_report.summarize({}, {"swim_raft": {"raft": {"is_leader": leads_raft}}}, None)
+    witness = THIRD if over_ssh or THIRD in scope else scope[0]
+    observed[witness]["observation"]["self_reports"] = {THIRD: report}
+    queried = [{**observed[THIRD], "item": THIRD}] if over_ssh else []
+    return _probe_plan.with_outside_voters({name: observed[name] for name in scope}, queried)
+
+
+@pytest.mark.parametrize(("index", "over_ssh"), [(6, False), (6, True), (1, False), (2, False)])
+def test_rafts_leader_explains_two_leaders_whatever_the_limit(observed, index, over_ssh):
+    in_the_field(observed)
+    inside = limited_run(observed, [list(observed)[index]], over_ssh)
+    assert _probe_plan.raft_explains_leaders({"voters": VOTERS}, inside)
+    outside = {name: observed[name]["observation"]["view"] for name in VOTERS if name not in inside}
+    findings = healthy.judge(TEXT, list(inside), inside, outside=outside)["before"]["findings"]
+    by_code = {finding["code"]: finding for finding in findings}
+    assert "LEADER_ASTRAY" not in by_code
+    (evidence,) = [line for line in by_code["LEADER_DISAGREEMENT"]["evidence"] if line.startswith("Raft runs on")]
+    assert THIRD in evidence and "hetzner-4" not in evidence
+
+
+def test_a_second_leader_that_raft_has_not_elected_is_watched(observed):
+    in_the_field(observed)
+    assert not _probe_plan.raft_explains_leaders({"voters": VOTERS}, limited_run(observed, [SECOND], leads_raft=False))
+
+
+def test_rafts_leader_is_watched_after_raft_has_lost_its_quorum(observed):
+    """It steps down within half a minute, so the end of a repair must not report it at once."""
+    in_the_field(observed, raft="false")
+    inside = limited_run(observed, [SECOND, "lambda-3", "hetzner-4"])
+    assert not _probe_plan.raft_explains_leaders({"voters": VOTERS}, inside)
 
 
 def test_raft_that_still_elects_without_a_majority_is_switched_off_everywhere(observed):
