@@ -16,10 +16,14 @@ import os
 import re
 import typing as t
 
-from . import command
+from . import command, files
 
 RULES_FILE = "/etc/ringrift/firewall.nft"
 MEMBERS_FILE = "/etc/ringrift/firewall-members.nft"
+# The rules include this file, which starts another trial whenever they are loaded. Confirming them empties it.
+TRIAL_FILE = "/etc/ringrift/firewall-trial.nft"
+# nft only accepts a missing file if its name is a pattern.
+TRIAL_PATTERN = "/etc/ringrift/firewall-trial.nf[t]"
 NFT = "/usr/sbin/nft"
 TABLE = "inet ringrift_p2p"
 # The rules apply while this set contains an element. The element can have a timeout.
@@ -68,8 +72,15 @@ def activate(seconds: int | None = None) -> None:
         return
     element = f"tcp timeout {seconds}s" if seconds else "tcp"
     error = _run_nft(f"flush set {TABLE} {ACTIVATION_SET}; add element {TABLE} {ACTIVATION_SET} {{ {element} }}")
-    if error and os.path.exists(RULES_FILE):
+    if not os.path.exists(RULES_FILE):
+        return
+    if seconds and not os.path.exists(TRIAL_FILE):
+        # nft 1.1.3 crashes if the file that defines the set also has the commands above.
+        files.write(TRIAL_FILE, f"redefine activation = {{ {element} }}\n".encode())
+    if error:
         raise OSError(errno.ENOENT, error)
+    if not seconds:
+        files.write(TRIAL_FILE, b"")
 
 
 def apply_changed_files(paths: t.Collection[str]) -> str | None:
@@ -82,6 +93,8 @@ def apply_changed_files(paths: t.Collection[str]) -> str | None:
         return None
     if os.path.exists(RULES_FILE):
         return _run_nft("--check", "-f", RULES_FILE) or (None if _list_activation_set() is None else _allow_members())
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink(TRIAL_FILE)
     return None if _list_activation_set() is None else _run_nft("delete", "table", *TABLE.split())
 
 

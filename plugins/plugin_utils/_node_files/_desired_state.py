@@ -172,7 +172,7 @@ class DesiredNode:
         return _firewall.why_inactive(self.settings, self.observation, self.generation["generation"])
 
     def _has_rejected_firewall_rules(self) -> bool:
-        """Return whether the node has inactive rules from an earlier release, which nft 1.1.2 and later reject."""
+        """Return whether the node has inactive rules from an earlier release. nft 1.1.2 rejects some of those."""
         if not self.has_firewall or self.observation["firewall"]:
             return False
         rules = next(entry for entry in self._rendered() if entry["path"] == firewall.RULES_FILE)

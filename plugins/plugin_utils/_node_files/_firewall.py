@@ -26,7 +26,7 @@ class InactiveFirewall(t.NamedTuple):
     command: str | None = None
 
 
-LOAD_COMMAND = f"nft -f {firewall.RULES_FILE}"
+LOAD_COMMAND = f'sh -c "truncate -s 0 {firewall.TRIAL_FILE} && nft -f {firewall.RULES_FILE}"'
 RULES_REMOVED = InactiveFirewall(
     "its rules were removed while the orchestrator was running, or their trial period expired before a run confirmed "
     f"that they block no member: {LOAD_COMMAND}",

@@ -182,6 +182,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
 
 firewall.NFT = shutil.which("nft")
 firewall.RULES_FILE, firewall.MEMBERS_FILE, wider, wrong = sys.argv[1:]
+firewall.TRIAL_FILE = f"{firewall.RULES_FILE}-trial"
 paths = [firewall.RULES_FILE, firewall.MEMBERS_FILE]
 try:
     firewall.activate()
@@ -246,3 +247,64 @@ def test_loaded_rules_accept_new_members_and_errors_of_nft_are_reported(tmp_path
     )
     members = "100.64.0.5/32 2001:db8::6/128 203.0.113.0/24"
     assert done.stdout.splitlines() == ["not loaded", "None None", members, "True"], done.stderr
+
+
+# Prints the state of the rules after each start of the service.
+RELOADED = """
+import os, shutil, subprocess, sys, time
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
+
+firewall.NFT = shutil.which("nft")
+folder, load_command = sys.argv[1:]
+for name in ("RULES_FILE", "MEMBERS_FILE", "TRIAL_FILE"):
+    setattr(firewall, name, getattr(firewall, name).replace("/etc/ringrift", folder))
+
+def start(case):
+    subprocess.run([firewall.NFT, "-f", firewall.RULES_FILE], check=True)
+    assert firewall.is_active()
+    print(case, "expires" if "expires" in firewall._list_activation_set() else "stays")
+
+start("new")
+firewall.activate(1)
+time.sleep(1.1)
+start("expired")
+firewall.activate()
+start("confirmed")
+firewall.activate(60)
+start("confirmed earlier")
+os.unlink(firewall.TRIAL_FILE)
+firewall.activate(60)
+start("on trial")
+print(firewall.apply_changed_files([firewall.RULES_FILE]))
+subprocess.run(load_command, shell=True, check=True)
+start("loaded by hand")
+os.unlink(firewall.RULES_FILE)
+firewall.apply_changed_files([firewall.RULES_FILE])
+print(*os.listdir(folder))
+"""
+
+
+@pytest.mark.skipif(not shutil.which("nft"), reason="there is no nft")
+def test_a_start_does_not_make_unconfirmed_rules_permanent(tmp_path):
+    def local(text):
+        return text.replace("/etc/ringrift", str(tmp_path))
+
+    for path in (firewall.RULES_FILE, firewall.MEMBERS_FILE):
+        (tmp_path / os.path.basename(path)).write_text(local(written(made())[path]), encoding="utf-8")
+    done = subprocess.run(
+        ["unshare", "--net", sys.executable, "-c", RELOADED, str(tmp_path), local(_firewall.LOAD_COMMAND)],
+        env=dict(os.environ, PYTHONPATH=os.pathsep.join(sys.path)),
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert done.stdout.splitlines() == [
+        "new stays",
+        "expired expires",
+        "confirmed stays",
+        "confirmed earlier stays",
+        "on trial expires",
+        "None",
+        "loaded by hand stays",
+        "firewall-members.nft",
+    ], done.stderr
