@@ -30,10 +30,11 @@ class ActionModule(DirectAction):
         entries = arguments.get("files") or []
         if isinstance(entries, list) and any(_lacks_secret(entry) for entry in entries):
             variables = task_vars or {}
-            file = _secrets_file.SecretsFile(
-                RunState.load(variables).setup["settings"], _task_context.hosts_file_path(self, variables), self._loader
-            )
+            setup, source = RunState.load(variables).setup, _task_context.hosts_file_path(self, variables)
+            file = _secrets_file.SecretsFile(setup["settings"], source, self._loader)
             try:
+                # The run now holds the leases, and no node may get secrets that the controller could lose.
+                file.commit(setup["run"]["id"])
                 stored = file.read()
             except _inputs.RunError as exc:
                 raise AnsibleActionFail(str(exc)) from exc

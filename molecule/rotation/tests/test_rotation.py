@@ -58,6 +58,18 @@ def _posts(name, token):
     return int(subprocess.run(command, check=True, capture_output=True, text=True, input=token).stdout)
 
 
+def _assert_no_rotation_without_the_leases(secrets):
+    inventory = ["-i", str(INVENTORY / "p2p.yml")]
+    lease = ["ansible", *inventory, NODES[0], "-b", "-m", "ringrift.p2p.restart_lease", "-a"]
+    before = secrets.read_bytes()
+    subprocess.run([*lease, "run_id=another-run"], check=True)
+    command = ["ansible-playbook", *inventory, str(PROJECT / "playbooks" / "rotate.yml")]
+    refused = subprocess.run(command, check=False, capture_output=True, text=True)
+    subprocess.run([*lease, "run_id=another-run state=released"], check=True)
+    assert refused.returncode != 0 and "another-run" in refused.stdout, refused.stdout[-6000:]
+    assert secrets.read_bytes() == before
+
+
 def test_a_change_of_the_secrets_costs_no_majority_and_refuses_no_request():
     # What variables gave moves into the file, as rotate.yml would ask for.
     variables = INVENTORY / "group_vars" / "all" / "90-lab.yml"
@@ -67,6 +79,8 @@ def test_a_change_of_the_secrets_costs_no_majority_and_refuses_no_request():
     secrets = INVENTORY / ".secrets" / "distributed_hosts.yml"
     secrets.parent.mkdir(0o700, exist_ok=True)
     secrets.write_text(yaml.safe_dump(kept), encoding="utf-8")
+
+    _assert_no_rotation_without_the_leases(secrets)
 
     addresses = {name: _address(name) for name in NODES}
     refused, done = {}, threading.Event()
@@ -142,6 +156,9 @@ def test_the_firewall_keeps_strangers_out_and_the_cluster_whole():
     _stabilize(False, **wrong, p2p_timeout=20)
     # It has shut a member out: the kernel ends it, unless a run finds everybody there.
     assert all("expires" in _switch(name) for name in before)
+    # A restart outside a run does not confirm it either.
+    subprocess.run(f"docker exec ringrift-lab{INSTANCE}-{NODES[0]} systemctl restart ringrift-p2p".split(), check=True)
+    assert "expires" in _switch(NODES[0])
     wanted = {"orchestrator_firewall": True, "orchestrator_firewall_sources": [behind]}
     said = _stabilize(**wanted)
     assert _open_to_strangers() == set()

@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import copy
 import os
+import pathlib
 import typing as t
 
 from ansible import constants
@@ -64,6 +66,24 @@ class SecretsFile:
                 f"the secrets can't be written to {self.path}: {exc}; set p2p_secrets_file to another path"
             ) from exc
 
+    def stage(self, secrets: _cluster_secrets.Secrets, run_id: str) -> None:
+        """Keep the secrets until `commit` saves them, or until Ansible exits. Raises RunError."""
+        self._staged(run_id).write(secrets)
+
+    def commit(self, run_id: str) -> None:
+        """Save the secrets that the run has staged, if there are any. Raises RunError."""
+        staged = self._staged(run_id)
+        secrets = staged.read()
+        if secrets:
+            self.write(secrets)
+            # The tasks of several nodes commit at the same time.
+            pathlib.Path(staged.path).unlink(missing_ok=True)
+
+    def _staged(self, run_id: str) -> SecretsFile:
+        staged = copy.copy(self)
+        staged.path = os.path.join(constants.DEFAULT_LOCAL_TMP, f"secrets-{run_id}.yml")
+        return staged
+
 
 def evaluate_with_secrets(
     file: SecretsFile,
@@ -108,8 +128,13 @@ def evaluate_with_secrets(
         secrets = secrets._replace(rotation=None)
     if secrets != stored and (stored or run_plan["makes_secrets"]) and is_applied(run_plan):
         pauses = [finding["evidence"] for finding in run_plan["before"]["findings"] if finding["code"] == "PAUSED"]
-        if pauses and stored and secrets.values != stored.values:
+        replaces_secrets = stored and secrets.values != stored.values
+        if pauses and replaces_secrets:
             # The first run after the pause would otherwise restart every node for the new secrets.
             raise _inputs.RunError(_pause.refusal_message(pauses[0], "Nothing more is changed"))
-        file.write(secrets)
+        if replaces_secrets and run_plan["configure"]:
+            # Another run may hold the leases, and would give its nodes the secrets that are in the file.
+            file.stage(secrets, setup["run"]["id"])
+        else:
+            file.write(secrets)
     return run_plan

@@ -8,6 +8,7 @@ from __future__ import annotations
 import copy
 import os
 import stat
+import uuid
 from types import SimpleNamespace
 
 import pytest
@@ -27,6 +28,7 @@ class Cluster:
     def __init__(self, folder, vault_secrets=None):
         self.folder, self.observed = folder, copy.deepcopy(healthy.cluster(TEXT))
         self.vault, self.given = VaultLib(vault_secrets), {}
+        self.gets_leases = True
         for item in self.observed.values():
             seen = item["observation"]
             seen["running"]["generation"] = None
@@ -65,8 +67,11 @@ class Cluster:
         file = _secrets_file.SecretsFile(
             settings, str(self.folder / "inventory" / "distributed_hosts.yaml"), SimpleNamespace(_vault=self.vault)
         )
-        setup = {"settings": settings, "scope": scope, "expected": list(self.observed)}
+        setup = {"settings": settings, "scope": scope, "expected": list(self.observed), "run": {"id": uuid.uuid4().hex}}
         judgement = _secrets_file.evaluate_with_secrets(file, setup, self.observed, judge, first, lambda _plan: acts)
+        if not self.gets_leases:
+            return judgement
+        file.commit(setup["run"]["id"])
         token = variables.get("orchestrator_cluster_token") or self.given.get("cluster_token", "")
         for name in judgement["configure"] if acts else ():
             if reached is None or name in reached:
@@ -107,6 +112,18 @@ def test_a_pause_keeps_a_rotation_from_starting(tmp_path):
     with pytest.raises(_inputs.RunError, match="runs are paused by root on mac: a benchmark"):
         cluster(rotation=_cluster_secrets.BOTH)
     assert cluster.values() == before
+
+
+@pytest.mark.parametrize("vault", [None, [("default", VaultSecret(b"correct horse"))]])
+def test_no_phase_of_a_rotation_changes_the_file_without_the_leases(tmp_path, vault):
+    cluster = Cluster(tmp_path, vault)
+    cluster()
+    for phase in (_cluster_secrets.BOTH, _cluster_secrets.NEW):
+        before, cluster.gets_leases = cluster.values(), False
+        assert cluster(phase)["configure"] and cluster.values() == before
+        cluster.gets_leases = True
+        assert not cluster()["configure"] and cluster.values() == before
+        assert cluster(phase)["configure"] and cluster.values() != before
 
 
 def test_the_secrets_file_is_encrypted_with_the_runs_vault_password(tmp_path):
