@@ -310,6 +310,7 @@ class RequiredPart(VotersPart, WorkPart, LeaderPart):
     act: bool
     # The voters have quorum, even if SSH doesn't reach enough of them.
     has_quorum: bool
+    soak_seconds: float
     # The generation of each node whose new firewall is confirmed.
     confirmed_firewalls: dict[str, str]
     # For each skipped node, the reasons.

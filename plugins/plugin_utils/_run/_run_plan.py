@@ -62,6 +62,7 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         "is_degraded": not (state["quorum"]["ok"] and state["leader_agreed"]),
         "act": bool(chosen.work.touched or any(file_changes.values())),
         "has_quorum": survey.has_quorum,
+        "soak_seconds": survey.settings["p2p_soak"],
         "confirmed_firewalls": _firewall.confirmed(firewalls, survey.observations, set(state["connected_ids"])),
         "refused": chosen.skipped,
         "outdated_nodes": _cluster_secrets.outdated_nodes(survey.members, generations, survey.observations),

@@ -80,6 +80,26 @@ def test_the_remaining_time_includes_the_guard():
     assert rolled(progress, "c", 30.0, 240.0) == ["restarting 3 of 4: c back after 14 s, about 4 min left"]
 
 
+def update_of(changes):
+    """Return the progress of a run that restarts the worker a, and then the voters b and c."""
+    nodes = {name: {"changes": changes} for name in "abc"}
+    run_plan = {"waves": [["a"], ["b"], ["c"]], "voters": ["b", "c"], "nodes": nodes, "soak_seconds": 40.0}
+    return _console.Progress(RESTART, 0.0, waves=_console.planned_waves({**run_plan, "before": {"work": {"down": []}}}))
+
+
+def test_the_remaining_time_includes_the_soak_once():
+    progress = update_of(["code"])
+    assert rolled(progress, "a", 0.0, 10.0)[0].endswith("about 90 s left")
+    assert "about 55 s left" in progress.line(45.0)
+    assert rolled(progress, "b", 50.0, 75.0)[0].endswith("about 25 s left")
+
+
+def test_a_slow_wave_leaves_time_for_the_later_ones():
+    progress = update_of([])
+    assert rolled(progress, "a", 0.0, 10.0)[0].endswith("about 50 s left")
+    assert "about 25 s left" in progress.line(600.0)
+
+
 def test_skipped_and_unreachable_nodes_are_counted_as_restarts():
     progress = _console.Progress(RESTART, 0.0, waves=[_console.WaveProgress(1)] * 5)
     left = {"left": True, "left_cause": "2 training jobs still run"}
