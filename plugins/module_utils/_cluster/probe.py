@@ -72,11 +72,17 @@ class WatchGroup:
         """Return the nodes about which further samples would reveal nothing new."""
         return self.alive | self.silent | self.unresponsive
 
+    def has_leader(self) -> bool:
+        """Return whether any observer acts as leader."""
+        return any(role == "leader" for role, _leader, _term in self.leaderships.copy().values())
+
     def agrees_on_leader(self) -> bool:
         """Return whether all observers report the same leader and term, and no other node acts as leader."""
-        leaders = {leader for _role, leader, _term in self.leaderships.values()}
-        claiming = {name for name, (role, _leader, _term) in self.leaderships.items() if role == "leader"}
-        terms = {term for _role, _leader, term in self.leaderships.values()}
+        # Other watches add their observers meanwhile.
+        leaderships = self.leaderships.copy()
+        leaders = {leader for _role, leader, _term in leaderships.values()}
+        claiming = {name for name, (role, _leader, _term) in leaderships.items() if role == "leader"}
+        terms = {term for _role, _leader, term in leaderships.values()}
         return None not in leaders and len(leaders) == len(terms) == 1 and claiming <= leaders
 
 
@@ -215,6 +221,8 @@ class ObserverWatch:
             # A brief watch is too short to tell two leaders from a change of leader. The controller follows that up.
             if has_ages and len(self.group.named_leaders) > 1:
                 return bool(self.requested)
+            # Followers forget a dead leader at different times, and never agree on another one by themselves.
+            leader_is_clear = leader_is_clear or (has_ages and self._has_lost_leader and not self.group.has_leader())
             ages_suffice = has_ages and not awaits_leader
             return bool(self.requested) and (self.expected <= settled or ages_suffice) and leader_is_clear
         return self._has_live_watchers() or self.other_watchers <= self.moved | self.silent

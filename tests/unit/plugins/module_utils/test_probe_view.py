@@ -210,6 +210,24 @@ def test_a_gap_is_only_filled_with_a_leader_that_still_leads(dropped, role, age,
     assert probe.with_dropped_leader(sample, lambda: dropped)["leader_id"] == expected
 
 
+@pytest.mark.parametrize(
+    ("role", "leader", "age", "is_finished"),
+    [
+        ("follower", None, 70, True),
+        ("follower", "c", 70, True),
+        ("leader", "b", 70, False),
+        ("follower", None, 4, False),
+    ],
+    ids=["forgotten", "still named", "replaced", "alive"],
+)
+def test_a_watch_of_several_nodes_does_not_wait_for_agreement_on_a_dead_leader(role, leader, age, is_finished):
+    group = probe.WatchGroup()
+    other = view.reduce_sample({"time": 0.0, "status": {"role": role, "leader_id": leader}})
+    probe.ObserverWatch("b", ["a", "b", "c"], 180.0, group=group).add(other)
+    watch = watch_after_two_samples(None, {"b": 4, "c": age}, leading="c", group=group, brief=True)
+    assert watch.finished() is is_finished
+
+
 def test_the_record_of_a_dead_predecessor_does_not_shorten_the_check_of_the_leader():
     assert not watch_after_two_samples("a", {"c": 70}, leading="c", role="leader", brief_without_leader=True).finished()
 
