@@ -24,6 +24,7 @@ from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation import _facts, _presence
 from .._observation._facts import Observations
+from . import _mac_commands
 from ._activity import LeadersDelay
 from ._leader_log import LeaderLog
 
@@ -222,6 +223,11 @@ def find_on_leader(
         "that blocks, install py-spy there, and run the command during a stall."
     )
     command = 'sudo py-spy dump --pid "$(pgrep -of p2p_orchestrator.py)"'
+    if not lengths and _mac_commands.is_mac(leader, cluster):
+        # Lost time and gaps in the log look the same after sleep.
+        remedy += (
+            " Sleep has the same effect: `pmset -g log` lists it, and `sudo pmset -a sleep 0` turns idle sleep off."
+        )
     is_isolated = len(evidence) == 1 and _is_one_short_stall(leader, observations.values())
     is_severe = max(lengths, default=0.0) >= SEVERE_SECONDS or any(time.is_severe for time in lost)
     severity: Severity = "high" if is_severe else "low" if is_isolated else "medium"

@@ -492,6 +492,7 @@ def test_stalls_of_the_unmanaged_leader_between_checks_show_in_its_loops(cluster
         previous = uptime
     found = [item["evidence"] for item in cluster.report["after"]["findings"] if item["code"] == "LOOP_BLOCKED"]
     assert found == [[f"its background loops stood still for at least {evidence}"]] * bool(evidence)
+    assert ("pmset -g log" in str(cluster.report["after"]["findings"])) is bool(evidence)
 
 
 @pytest.mark.parametrize(
