@@ -565,8 +565,10 @@ releases:
         flag. The plan of a recovery lists the leader last, as the run restarts it.
       - A recovery fails and names the machine if a lost voter comes back during the
         run. Its plan no longer says that it cannot restore quorum.
-      - A rotation that a pause or an outdated plan stops leaves the secrets file
-        unchanged.
+      - A restart or a reboot no longer makes new firewall rules permanent if no run
+        has confirmed them.
+      - A rotation that a pause, another run or an outdated plan stops leaves the
+        secrets file unchanged.
       - A run does not rename and restart a machine that has the name of another managed
         member, unless it finds that member on another machine.
       - A run does not wait for a quorum that depends on a stopped voter in maintenance.
@@ -578,6 +580,8 @@ releases:
       - A run whose limit excludes the voters, such as ``-l vast``, reports ``HOSTS_FILE_OLDER``
         too if two voters or connected workers have a newer file, and leaves it in
         place.
+      - A run whose limit excludes voters recognizes a second leader that Raft has
+        elected, and no longer watches the leaders for minutes.
       - A support bundle masks the domain name in an ``ssh_host`` that also has a
         user or a port.
       - After an update or a setting has failed and was rolled back, the result no
@@ -615,6 +619,8 @@ releases:
         which gossip then spread to all nodes.
       - If jobs keep a rollback from restarting the leader that it restores, the current
         leader stays.
+      - If the leader is down and the limit excludes voters, a run no longer proposes
+        a GPU worker as the new leader.
       - Jobs - any long-lived descendant of the orchestrator counts as a job. A run
         that is cancelled or paused while it waits for a job no longer restarts the
         node afterwards. ``--check`` no longer promises that a training survives a
@@ -807,4 +813,4 @@ releases:
       - description: Get the tags for the tasks of the collection's playbooks
         name: repair_tags
         namespace: null
-    release_date: '2026-12-31'
+    release_date: '2027-01-01'

@@ -112,7 +112,7 @@ bugfixes:
   - Clearing the forced-leader flag of a node without managed files no longer restarts the node and then fails.
   - A hung voter is reported and repaired even if an unmanaged leader has already marked it as silent when the check begins.
   - Seed probes that only time out on a connected node no longer cause a high ``SEEDS_UNREACHABLE``.
-  - A rotation that a pause or an outdated plan stops leaves the secrets file unchanged.
+  - A rotation that a pause, another run or an outdated plan stops leaves the secrets file unchanged.
   - A run whose limit excludes the voters, such as ``-l vast``, reports ``HOSTS_FILE_OLDER`` too if two voters or connected workers have a newer file, and leaves it in place.
   - A recovery fails and names the machine if a lost voter comes back during the run. Its plan no longer says that it cannot restore quorum.
   - The undo program warns, with a command, if it cannot restore the modification time of a hosts file.
@@ -120,6 +120,9 @@ bugfixes:
   - A host with a name such as ``mbp-16gb`` or ``macmini`` is recognized as a Mac, and is not managed. Set its ``provider`` if it is not a Mac.
   - An update or a rollback keeps unpushed commits in a branch ``ringrift-saved-<commit>``, if it moves the only branch that leads to them.
   - With ``orchestrator_firewall``, healthy nodes that run RingRift's orchestrator allow a new member at once.
+  - A restart or a reboot no longer makes new firewall rules permanent if no run has confirmed them.
+  - A run whose limit excludes voters recognizes a second leader that Raft has elected, and no longer watches the leaders for minutes.
+  - If the leader is down and the limit excludes voters, a run no longer proposes a GPU worker as the new leader.
   - A check looks for locks at ``orchestrator_stale_lock_paths``.
   - The limit on the memory for a node's response also applies on macOS.
   - >-

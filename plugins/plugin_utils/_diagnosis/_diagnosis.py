@@ -307,7 +307,8 @@ class _Diagnosis:
         for finding in findings:
             if finding["node"] and (finding["code"] not in Trait.DRIFT.codes or finding["node"] not in deferred):
                 nodes_by_code.setdefault(finding["code"], set()).add(finding["node"])
-        findings += _leader.check_agreement(state, self.views, cluster, plan, observed, nodes_by_code)
+        outside_limit = set(self.members).difference(self.context.scope or self.members, self.context.maintenance)
+        findings += _leader.check_agreement(state, self.views, cluster, plan, observed, nodes_by_code, outside_limit)
         findings = [_leader_log.with_exit_reason(finding, leader, self.leader_log) for finding in findings]
         if self._only_leader_is_unverified():
             findings = [finding for finding in findings if finding["code"] != "LEADER_DISAGREEMENT"]

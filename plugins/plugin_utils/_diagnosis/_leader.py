@@ -118,6 +118,7 @@ def check_agreement(
     plan: ClusterPlan,
     observations: Observations,
     nodes_by_code: t.Mapping[Code, t.Collection[str]],
+    outside_limit: t.Collection[str],
 ) -> list[Finding]:
     """Return the findings about leadership, for the cluster and for the nodes that cause a disagreement.
 
@@ -127,7 +128,7 @@ def check_agreement(
     without_raft = [name for name, planned in plan["nodes"].items() if planned["without_raft"]]
     raft_evidence = f"Raft is enabled and sometimes elects a second leader besides {leader}"
     findings = [_findings.make("RAFT_ELECTS", name, [raft_evidence]) for name in without_raft]
-    manual = _unmanaged_leader.find(cluster, plan, observations)
+    manual = _unmanaged_leader.find(cluster, plan, observations, outside_limit)
     if manual or not state["quorum"]["ok"]:
         # A restart would not make any node agree.
         return findings + manual

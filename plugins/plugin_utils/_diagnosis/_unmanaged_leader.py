@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import shlex
+import typing as t
 
 from ...module_utils._starts.mechanisms import COORDINATOR_VARIABLE
 from .._base import _providers
@@ -15,6 +16,7 @@ from .._hosts_file._types import Cluster
 from .._observation import _facts, _presence
 from .._observation._facts import Observations
 from .._observation._presence import Presence
+from .._plan import _leader_succession
 from .._plan._types import ClusterPlan
 from . import _mac_commands
 
@@ -24,15 +26,20 @@ def failover_command(node: str | None) -> str:
     return f"{_catalogue.STABILIZE} -e p2p_leader={shlex.quote(node) if node else '<node>'}"
 
 
-def find(cluster: Cluster, plan: ClusterPlan, observations: Observations) -> list[Finding]:
+def find(
+    cluster: Cluster, plan: ClusterPlan, observations: Observations, outside_limit: t.Collection[str]
+) -> list[Finding]:
     """Return LEADER_DOWN or LEADER_UNMANAGED findings for a cluster of RingRift's orchestrator."""
     if not _facts.runs_upstream(observations, {}):
         return []
-    leader = plan["leader"]
-    return _second_leaders(leader, cluster, observations) if leader else _missing_leader(cluster, plan, observations)
+    if plan["leader"]:
+        return _second_leaders(plan["leader"], cluster, observations)
+    return _missing_leader(cluster, plan, observations, outside_limit)
 
 
-def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observations) -> list[Finding]:
+def _missing_leader(
+    cluster: Cluster, plan: ClusterPlan, observations: Observations, outside_limit: t.Collection[str]
+) -> list[Finding]:
     """Return a finding if the preferred leader does not lead and the run cannot start it."""
     name, views = cluster["preferred_leader"], _presence.responding_views(observations)
     # Nodes that receive no heartbeats at all prove nothing about the leader's.
@@ -44,7 +51,9 @@ def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observati
     if name not in cluster["hosts"] and not still_reported and _presence.reported_leaders(views):
         # The name is probably misspelt, which LEADER_UNKNOWN reports.
         return []
-    standby, stalled_for = plan["standby"], _presence.stalled_for(name, observations)
+    # The best node within a limit may be a GPU worker, which would take no more work as leader.
+    lacks_candidates = any(_leader_succession.is_likely_standby(node, cluster) for node in outside_limit)
+    standby, stalled_for = None if lacks_candidates else plan["standby"], _presence.stalled_for(name, observations)
     if stalled_for is not None:
         return [_stalled_leader(name, stalled_for, standby, cluster)]
     command, remedy = failover_command(standby), f"Start the orchestrator on {name}, or make another node the leader."
@@ -64,6 +73,9 @@ def _missing_leader(cluster: Cluster, plan: ClusterPlan, observations: Observati
         remedy += f" `stabilize` starts {name} if SSH reaches it, --limit includes it and it is not in maintenance."
     if standby and any(observations[standby]["jobs"].values()):
         remedy += f" The run waits for the jobs on {standby}; add `-e p2p_busy=restart` to kill them instead."
+    if lacks_candidates:
+        command = _catalogue.DIAGNOSE
+        remedy += " A check of all nodes proposes one for `-e p2p_leader=<node>`."
     finding = _findings.make("LEADER_DOWN", None, evidence, headline=headline, remedy=remedy)
     if not follows:
         finding["dead_leader"] = name

@@ -67,6 +67,18 @@ def insists(name: str, observation: Observation) -> bool:
     return has_taken_over(observation) and (was_replaced or prefers_itself(name, observation))
 
 
+def is_likely_standby(name: str, cluster: Cluster) -> bool:
+    """Return whether `choose_standby` would prefer this node to a worker, as far as the hosts file shows."""
+    is_preferred = name in cluster["voters"] or cluster["hosts"][name]["role"] == "standby_coordinator"
+    return is_preferred and _may_succeed(name, cluster)
+
+
+def _may_succeed(name: str, cluster: Cluster) -> bool:
+    host = cluster["hosts"][name]
+    is_suitable = _providers.is_managed(host) and not (host["gateway_only"] or host["ephemeral"])
+    return is_suitable and name != cluster["preferred_leader"]
+
+
 def choose_standby(cluster: Cluster, candidates: t.Mapping[str, Observation], blocked: t.Container[str]) -> str | None:
     """Return the best node to replace the preferred leader. `blocked` are the nodes that others cannot connect to."""
     hosts, declared = cluster["hosts"], cluster["coordinators"]
@@ -87,9 +99,6 @@ def choose_standby(cluster: Cluster, candidates: t.Mapping[str, Observation], bl
     suitable = [
         name
         for name, observation in candidates.items()
-        if name != cluster["preferred_leader"]
-        and _facts.is_upstream(observation)
-        and _providers.is_managed(hosts[name])
-        and not (name in blocked or hosts[name]["gateway_only"] or hosts[name]["ephemeral"])
+        if _may_succeed(name, cluster) and _facts.is_upstream(observation) and name not in blocked
     ]
     return min(suitable, key=drawbacks, default=None)

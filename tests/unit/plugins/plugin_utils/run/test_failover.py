@@ -270,6 +270,18 @@ def test_the_proposed_leader_is_a_voter_without_jobs_that_runs_may_change(cluste
     assert _next_step.next_step(report_of(judgement)).command == f"{STABILIZE} -e p2p_leader={VOTERS[1]}"
 
 
+@pytest.mark.parametrize(("excluded", "proposes"), [(VOTERS, False), ([NEW], False), ([WORKER], True)])
+def test_no_leader_is_proposed_if_the_limit_excludes_a_likely_one(cluster, excluded, proposes):
+    observed = _rare_heartbeats.with_recent_heartbeats(cluster.mac_died().observed, VOTERS)
+    outside = {name: observed.pop(name)["observation"]["view"] for name in excluded}
+    judgement = test_uncertain_states.judge(observed, hosts(MAC), outside=outside)
+    report = _report.build(judgement["before"], None, {}, {"diagnose_only": True, "limit": ",".join(observed)})
+    failovers = [f"{STABILIZE} -e p2p_leader={name}" for name in VOTERS]
+    step = _next_step.next_step(report)
+    assert step.why.startswith("LEADER_DOWN")
+    assert step.command in (failovers if proposes else ["ansible-playbook ringrift.p2p.diagnose"])
+
+
 def test_a_mac_that_only_shows_in_heartbeats_is_not_down(cluster):
     for seen in cluster.all():
         seen["others"] = {MAC: None}
@@ -435,7 +447,7 @@ def test_voters_that_are_queried_over_ssh_count_by_their_recent_heartbeats(clust
     for name in responding:
         for record in cluster[name]["view"]["peers"].values():
             record.update(moved=False, quiet_for=20.0)
-    asked = [{"item": name, "observation": {"view": cluster[name]["view"]}} for name in VOTERS]
+    asked = [{"item": name, "observation": cluster[name]} for name in VOTERS]
     cluster[WORKER].update(others=dict.fromkeys(VOTERS))
     inside = test_uncertain_states.down({WORKER: cluster.observed[WORKER]}, WORKER)
     inside = _rare_heartbeats.with_recent_heartbeats(_probe_plan.with_outside_voters(inside, asked), VOTERS)
