@@ -13,7 +13,7 @@ import typing as t
 
 from .._base import _text
 from .._findings._catalogue import SEVERE
-from . import _report, _snapshot
+from . import _gpus, _report, _snapshot
 from ._types import ClusterSnapshot, Report
 
 
@@ -158,4 +158,9 @@ def _without_severe_facts(report: Report) -> str:
         return "All nodes are connected, but the cluster needs repairs."
     if not remaining:
         return "The cluster is healthy."
+    gpus = _gpus.count(report["after"])
+    is_reported = any(finding["code"] == "GPU_UNUSABLE" for finding in _report.counted_findings(report["after"]))
+    # One missing GPU may be a mistake in the hosts file, so its finding is minor.
+    if is_reported and gpus["total"] and not (gpus["ready"] or gpus.get("unknown")):
+        return "The nodes are connected, but the check found no usable GPU."
     return f"The cluster is healthy, with {_text.pluralize(remaining, 'minor finding')}."

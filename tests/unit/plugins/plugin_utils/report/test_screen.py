@@ -232,3 +232,12 @@ def test_a_crowded_daily_message_has_the_checks_that_reached_no_node(findings, m
     current["after"]["nodes"][C]["gpus"] = {"total": 1, "ready": 1, "without_job": 0}
     check = _alerts.check_result(_report.with_history(current, blind), [])
     assert "1 check reached no node" in _alerts.decide(check, _alerts.parse_state(None), healthy.NOW).text
+
+
+@pytest.mark.parametrize(("other", "is_healthy"), [({}, False), ({"ready": 1}, True), ({"unknown": 1}, True)])
+def test_a_cluster_without_any_of_its_gpus_is_not_called_healthy(other, is_healthy):
+    result = report([make("GPU_UNUSABLE", A, ["the node has no NVIDIA GPU"], severity="medium")])
+    missing = {"total": 1, "ready": 0, "without_job": 0}
+    result["after"]["nodes"][A]["gpus"], result["after"]["nodes"][B]["gpus"] = missing, {**missing, **other}
+    text = "".join(screen(result))
+    assert ("is healthy" in text, "no usable GPU" in text) == (is_healthy, not is_healthy)
