@@ -10,7 +10,7 @@ import typing as t
 
 
 class Cause(t.NamedTuple):
-    """A kind of error that does not occur in a healthy orchestrator, whatever level it is logged with."""
+    """A kind of error. Those in CAUSES do not occur in a healthy orchestrator, whatever level they are logged with."""
 
     pattern: str
     summary: str
@@ -62,6 +62,11 @@ EXPECTED = re.compile(
 )
 # A node that is busy or halted responds like this. It logs an exception during the start separately.
 REFUSED_JOB = "/start_job failed with status 500"
+REFUSES_JOBS = Cause(
+    REFUSED_JOB,
+    "The node keeps refusing the jobs that it is sent",
+    "Search its log for `BLOCKED`, which names the limit that it has reached. That is harmless while it has work.",
+)
 # These also occur while a busy cluster does its work.
 BUSY = re.compile(rf"{REFUSED_JOB}|Selfplay job \S+ timed out|Queue hard limit hit|due to backpressure")
 # The first is logged for every claimed self-play job that ends, even if it succeeds. With the next two, the leader

@@ -27,6 +27,7 @@ from ._log_messages import (
     LOST_WORK,
     NO_FAULT,
     REFUSED_JOB,
+    REFUSES_JOBS,
     WORK,
     Cause,
     cause_of,
@@ -97,7 +98,8 @@ def evaluate(
     if not errors:
         return []
     errors.sort(key=lambda error: (error.is_rare, error.cause is None, not WORK.search(error.text)))
-    cause = errors[0].cause
+    only_refuses = all(REFUSED_JOB in error.text for error in errors)
+    cause = errors[0].cause or (REFUSES_JOBS if only_refuses else None)
     shown = [error.evidence for error in errors[:SHOWN_ERRORS]]
     shown += [f"and {len(errors) - SHOWN_ERRORS} more"] * (len(errors) > SHOWN_ERRORS)
     lasting = [error.text for error in errors if not error.is_rare]

@@ -267,6 +267,7 @@ def test_a_node_that_refuses_jobs_sends_no_alert(cluster, halted, severities):
     request = '192.0.2.90 [x] "POST /start_job HTTP/1.1" 500 {} "-"'
     findings = with_log(cluster, lines(cluster, "INFO", request, OFTEN, logger="aiohttp.access"))
     assert [finding["severity"] for finding in findings] == severities
+    assert all(finding["summary"] == "The node keeps refusing the jobs that it is sent" for finding in findings)
 
 
 def test_a_job_has_crashed_even_if_its_traceback_is_cut_off(cluster):
