@@ -30,12 +30,15 @@ from .._observation._facts import (
 )
 from .._plan import _leader_succession, _raft
 from .._plan._types import ClusterPlan
-from . import _cluster_state, _machine, _unmanaged_leader
+from . import _cluster_state, _machine, _recurring_errors, _unmanaged_leader
 
 # A node that was forced to lead this often in the last minutes is a second leader, even if it follows right now.
 MIN_FORCED = 3
 LEADER_NOT_NAMED = "One node leads, but some voters report no leader"
 KEEPS_LEADING = "Something keeps forcing the node to lead"
+TAKES_OVER = "The node keeps making itself a second leader"
+# RingRift's orchestrator logs this when it considers itself the designated leader, and takes the role back.
+_TAKEOVER_MESSAGE = r"\[LeaderMaintenance\] Refreshed leadership"
 
 
 def check_coordinator(
@@ -90,11 +93,25 @@ def check_forced_leader(
     started_at = observation["running"]["started_at"] or 0.0
     forced = [moment for moment in observation["journal"]["forced"] if moment >= started_at]
     if len(forced) < MIN_FORCED:
-        return []
+        return _repeated_takeovers(node, observation, plan)
     evidence = [f"its log shows {len(forced)} requests to /election/force_leader in the last five minutes"]
     remedy = "Stop the script or cron line that sends these requests. The log has its address."
     finding = _findings.make("LEADER_FORCED", node, evidence, severity="medium", summary=KEEPS_LEADING, remedy=remedy)
     return [_findings.requiring_operator(finding, _machine.log_command(observation) or "")]
+
+
+def _repeated_takeovers(node: str, observation: Observation, plan: ClusterPlan) -> list[Finding]:
+    """Return a finding if the node takes over between checks, unless the run repairs a cause of that."""
+    evidence, view = _recurring_errors.related_entry(observation, _TAKEOVER_MESSAGE), observation["view"]
+    is_astray = view is not None and view["roles_seen"] == ["leader"]
+    is_repaired = is_astray or plan["nodes"][node]["steps_down"] or coordinator_settings(observation)
+    if not evidence or is_repaired or plan["leader"] in (None, node):
+        return []
+    remedy = (
+        "Restart its orchestrator. If that does not help, update its code: old revisions make the first voter lead."
+    )
+    finding = _findings.make("LEADER_FORCED", node, evidence, summary=TAKES_OVER, remedy=remedy)
+    return [_findings.requiring_operator(finding, _catalogue.RESTART_NODE)]
 
 
 def _may_coordinate(host: Host, plan: ClusterPlan, cluster: Cluster) -> bool:

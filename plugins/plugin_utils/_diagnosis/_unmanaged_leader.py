@@ -53,9 +53,9 @@ def _missing_leader(
         return []
     # The best node within a limit may be a GPU worker, which would take no more work as leader.
     lacks_candidates = any(_leader_succession.is_likely_standby(node, cluster) for node in outside_limit)
-    standby, stalled_for = None if lacks_candidates else plan["standby"], _presence.stalled_for(name, observations)
-    if stalled_for is not None:
-        return [_stalled_leader(name, stalled_for, standby, cluster)]
+    standby = None if lacks_candidates else plan["standby"]
+    if _presence.stalled_for(name, observations) is not None:
+        return [_stalled_leader(name, _presence.quiet_for(name, observations), standby, cluster)]
     command, remedy = failover_command(standby), f"Start the orchestrator on {name}, or make another node the leader."
     follows = _presence.presence_of(name, views) is Presence.FOLLOWS
     if follows:
@@ -82,13 +82,19 @@ def _missing_leader(
     return [_findings.requiring_operator(finding, command)]
 
 
-def _stalled_leader(name: str, seconds: float, standby: str | None, cluster: Cluster) -> Finding:
+def _stalled_leader(name: str, quiet_for: float | None, standby: str | None, cluster: Cluster) -> Finding:
     """Return the finding for a leader whose process still exists. A failover would end with two leaders."""
+    # A series of short stalls stops the heartbeats too, so their age is not the length of one stall.
+    heartbeat = (
+        "no node has a recent heartbeat from it"
+        if quiet_for is None
+        else f"its last heartbeat arrived {quiet_for:.0f} s ago"
+    )
     restart = f" with `{_mac_commands.RESTART}`" if _mac_commands.is_mac(name, cluster) else ""
     finding = _findings.make(
         "LEADER_DOWN",
         None,
-        [f"{name} accepts connections, but has not responded for at least {seconds:.0f} s"],
+        [f"{name} accepts connections, but requests time out", heartbeat],
         summary="The leader is stalled",
         headline=f"The leader {name} is stalled.",
         remedy=f"Most stalls end within minutes, so check again. If it lasts, restart the orchestrator on "

@@ -708,7 +708,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         repair="leader",
         traits=Trait.CAUSE | Trait.SECOND_LEADER | Trait.LEADERSHIP,
         first=f"{STABILIZE_NODE} -e orchestrator_reset_leader=true",
-        other_severity="medium if only its log shows it",
+        other_severity="medium if only requests in its log show it",
     ),
     "LEADER_UNKNOWN": CatalogueEntry(
         "high",

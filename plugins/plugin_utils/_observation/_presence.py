@@ -74,7 +74,7 @@ def self_declared_leaders(views: t.Sequence[tuple[str, View]]) -> set[str]:
 
 
 def stalled_for(name: str, observations: t.Mapping[str, Observation]) -> float | None:
-    """Return for at least how many seconds a node that other nodes query has accepted connections without responding.
+    """Return for how many seconds the check has queried a node that accepts connections, but lets requests time out.
 
     The result is None if it responds, or if it refuses connections or can't be reached. The kernel accepts connections
     for a blocked process, which carries on in its old role once it continues.
@@ -82,7 +82,10 @@ def stalled_for(name: str, observations: t.Mapping[str, Observation]) -> float |
     views = [view for observation in observations.values() if (view := observation["others"].get(name))]
     if not views or any(view["answers"] for view in views):
         return None
-    windows = [view["window"] for view in views if "timed out" in (view["error"] or "")]
+    return max((view["window"] for view in views if "timed out" in (view["error"] or "")), default=None)
+
+
+def quiet_for(name: str, observations: t.Mapping[str, Observation]) -> float | None:
+    """Return the seconds since any node received a heartbeat from this one, or None if all have given up on it."""
     peers = [view["peers"][name] for _observer, view in responding_views(observations) if name in view["peers"]]
-    since_heartbeat = min((peer["quiet_for"] for peer in peers if peer["quiet_for"] is not None), default=0.0)
-    return max(*windows, since_heartbeat) if windows else None
+    return min((peer["quiet_for"] for peer in peers if peer["quiet_for"] is not None), default=None)

@@ -143,7 +143,8 @@ def waits(judgement, outcome=None):
 def test_a_stalled_leader_is_checked_again_and_not_replaced(cluster):
     report = report_of(cluster.mac_stalls().judge())
     assert _headline.lines(report)[0] == f"The leader {MAC} is stalled."
-    assert "accepts connections, but has not responded for at least 87 s" in str(report["after"]["findings"])
+    evidence = [f"{MAC} accepts connections, but requests time out", "its last heartbeat arrived 87 s ago"]
+    assert evidence in [finding["evidence"] for finding in report["after"]["findings"]]
     assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.diagnose"
     judgement = cluster.judge(leader=NEW)
     assert not judgement["waves"] and f"{MAC} is stalled" in str(judgement["before"]["problems"])
@@ -280,6 +281,27 @@ def test_no_leader_is_proposed_if_the_limit_excludes_a_likely_one(cluster, exclu
     step = _next_step.next_step(report)
     assert step.why.startswith("LEADER_DOWN")
     assert step.command in (failovers if proposes else ["ansible-playbook ringrift.p2p.diagnose"])
+
+
+def takes_over_repeatedly(cluster, name, seconds_ago=10.0):
+    last = cluster[name]["time"] - seconds_ago
+    message = f"[LeaderMaintenance] Refreshed leadership for {name} (refresh #5)"
+    entry = {"level": "warning", "logger": "loop", "message": message, "exception": None, "place": None}
+    cluster[name]["journal"]["errors"] = [{**entry, "count": 5, "first": last - 120.0, "last": last}]
+    return cluster
+
+
+def test_a_node_that_only_leads_between_checks_is_reported_and_not_restarted(cluster):
+    judgement = takes_over_repeatedly(cluster, NEW).judge()
+    assert _headline.lines(report_of(judgement)) == [f"{NEW}: The node keeps making itself a second leader."]
+    assert f" -l {NEW} " in _next_step.next_step(report_of(judgement)).command and judgement["waves"] == []
+
+
+@pytest.mark.parametrize("case", ["over", "has the variable", "should lead"])
+def test_takeovers_need_no_operator_if_they_are_over_repairable_or_intended(cluster, case):
+    takes_over_repeatedly(cluster, NEW, 300.0 if case == "over" else 10.0)
+    cluster[NEW]["coordinator_environment"] = [SWITCH] * (case == "has the variable")
+    assert not nodes_with(cluster.judge(NEW if case == "should lead" else MAC), "LEADER_FORCED")
 
 
 def test_a_mac_that_only_shows_in_heartbeats_is_not_down(cluster):
