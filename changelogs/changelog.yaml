@@ -686,6 +686,8 @@ releases:
         work can't be protected.
       - '``GPU_UNKNOWN`` has the severity high if ``nvidia-smi`` hangs, because a
         cluster with a failed probe is not healthy.'
+      - '``LEADER_FORCED`` also reports a node that keeps making itself leader between
+        checks.'
       - '``QUORUM_AT_RISK`` names the voters to bring back if they were removed from
         the hosts file while the nodes still count them.'
       - '``RESTART_LOOP`` is no longer reported after a reload because of crashes

@@ -123,6 +123,7 @@ bugfixes:
   - A restart or a reboot no longer makes new firewall rules permanent if no run has confirmed them.
   - A run whose limit excludes voters recognizes a second leader that Raft has elected, and no longer watches the leaders for minutes.
   - If the leader is down and the limit excludes voters, a run no longer proposes a GPU worker as the new leader.
+  - "``LEADER_FORCED`` also reports a node that keeps making itself leader between checks."
   - A check looks for locks at ``orchestrator_stale_lock_paths``.
   - The limit on the memory for a node's response also applies on macOS.
   - >-

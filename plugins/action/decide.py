@@ -61,7 +61,7 @@ class ActionModule(_task_context.RunAction):
         views = self._views(setup, observed)
         expected, final = state.expected_nodes(), state.is_verifying
         awaited = _heartbeat_wait.awaited_nodes(setup, observed, views, expected, final)
-        settled = self._leaders_known(state, observed)
+        settled = self._leaders_known(state, observed, views)
         source = _task_context.hosts_file_path(self, task_vars)
         heartbeat_wait = None
         if awaited or (len(_heartbeat_wait.claimed_leaders(views)) > 1 and not settled):
@@ -88,14 +88,18 @@ class ActionModule(_task_context.RunAction):
         setup, voter_results = state.setup, state.outside_voters()
         observed = _probe_plan.with_heartbeat_wait(self._observed(state, voter_results), state.heartbeat_wait())
         views = self._views(setup, observed, voter_results)
-        if self._leaders_known(state, observed) or not _probe_plan.leader_in_doubt(setup, views):
+        if self._leaders_known(state, observed, views) or not _probe_plan.leader_in_doubt(setup, views):
             return {"in_doubt": False}
         source = _task_context.hosts_file_path(self, task_vars)
         return {"in_doubt": True, **_probe_plan.plan_leader_check(_regular_file.read(source), source, setup, views)}
 
     @staticmethod
-    def _leaders_known(state: RunState, observed: t.Mapping[str, ObserveResult]) -> bool:
+    def _leaders_known(
+        state: RunState, observed: t.Mapping[str, ObserveResult], views: t.Mapping[str, View | None]
+    ) -> bool:
         """Return whether the cause of a disagreement is known without watching the leaders again."""
+        if not state.is_verifying and _probe_plan.settings_explain_leaders(state.setup, observed, views):
+            return True
         return _finalize.leader_problem_remains(state) or _probe_plan.raft_explains_leaders(state.setup, observed)
 
     @staticmethod

@@ -31,8 +31,12 @@ def has_taken_over(observation: Observation) -> bool:
 
 def claims_lead(observation: Observation) -> bool:
     """Return whether RingRift's orchestrator has taken over on a node, or runs with the variable that makes it."""
-    is_coordinator = is_true(observation["running"]["environment"].get(COORDINATOR_VARIABLE))
-    return _facts.is_upstream(observation) and (has_taken_over(observation) or is_coordinator)
+    return runs_as_coordinator(observation) or (_facts.is_upstream(observation) and has_taken_over(observation))
+
+
+def runs_as_coordinator(observation: Observation) -> bool:
+    """Return whether RingRift's orchestrator runs with the variable that makes it take over again and again."""
+    return _facts.is_upstream(observation) and is_true(observation["running"]["environment"].get(COORDINATOR_VARIABLE))
 
 
 def prefers_itself(name: str, observation: Observation) -> bool:

@@ -15,7 +15,7 @@ from .._diagnosis import _cluster_state
 from .._hosts_file import _spelling
 from .._node_files import _paths
 from .._observation import _facts, _presence, _validation
-from .._plan import _raft
+from .._plan import _leader_succession, _raft
 from .._report._run_types import ProbePlan, RunSetup
 from . import _inputs, _pause
 from ._types import LeaderCheckOptions
@@ -191,6 +191,20 @@ def _stays_without_leader(views: t.Mapping[str, View]) -> bool:
 def raft_explains_leaders(setup: RunSetup, observed: t.Mapping[str, ObserveResult]) -> bool:
     """Return whether Raft can elect a leader. Watching the leaders for longer would not change the repair then."""
     return _raft.has_quorum(setup["voters"], _inputs.observations(observed))
+
+
+def settings_explain_leaders(
+    setup: RunSetup, observed: t.Mapping[str, ObserveResult], views: t.Mapping[str, View | None]
+) -> bool:
+    """Return whether several nodes lead, and each managed one runs as a coordinator. No election resolves that.
+
+    All must have led throughout the check. Otherwise the diagnosis would blame the voters that follow one of them.
+    """
+    leaders = {name: view for name, view in _cluster_state.responses_by_node(views).items() if _presence.has_led(view)}
+    if len(leaders) < 2 or any(view["roles_seen"] != ["leader"] for view in leaders.values()):
+        return False
+    managed = [observation_of(observed.get(name)) for name in leaders if name not in setup["heard"]]
+    return bool(managed) and all(node and _leader_succession.runs_as_coordinator(node) for node in managed)
 
 
 def plan_leader_check(

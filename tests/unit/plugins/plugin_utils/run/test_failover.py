@@ -283,6 +283,21 @@ def test_no_leader_is_proposed_if_the_limit_excludes_a_likely_one(cluster, exclu
     assert step.command in (failovers if proposes else ["ansible-playbook ringrift.p2p.diagnose"])
 
 
+@pytest.mark.parametrize("case", ["explained", "no variable", "just began", "third leader", "only leader", "limit"])
+def test_two_leaders_are_only_watched_if_the_variable_does_not_explain_them(cluster, case):
+    for name in (WORKER, NEW) if case == "third leader" else (WORKER,):
+        cluster[name]["view"].update(role="leader", roles_seen=["follower"] * (case == "just began") + ["leader"])
+    for node in cluster.all():
+        node["running"]["environment"] = {}
+    cluster[WORKER]["running"]["environment"] = {"RINGRIFT_IS_COORDINATOR": str(case != "no variable").lower()}
+    if case == "only leader":
+        cluster.mac_follows(WORKER)
+    views = {**_inputs.views(cluster.observed), MAC: cluster.mac}
+    if case == "limit":
+        del cluster.observed[WORKER]
+    assert _probe_plan.settings_explain_leaders({"heard": [MAC]}, cluster.observed, views) is (case == "explained")
+
+
 def takes_over_repeatedly(cluster, name, seconds_ago=10.0):
     last = cluster[name]["time"] - seconds_ago
     message = f"[LeaderMaintenance] Refreshed leadership for {name} (refresh #5)"
