@@ -21,9 +21,9 @@ from . import command, files
 RULES_FILE = "/etc/ringrift/firewall.nft"
 MEMBERS_FILE = "/etc/ringrift/firewall-members.nft"
 # The rules include this file, which starts another trial whenever they are loaded. Confirming them empties it.
-TRIAL_FILE = "/etc/ringrift/firewall-trial.nft"
+TRIAL_FILE = "/etc/ringrift/ringrift-p2p-trial.nft"
 # nft only accepts a missing file if its name is a pattern.
-TRIAL_PATTERN = "/etc/ringrift/firewall-trial.nf[t]"
+TRIAL_PATTERN = "/etc/ringrift/ringrift-p2p-trial.nf[t]"
 NFT = "/usr/sbin/nft"
 TABLE = "inet ringrift_p2p"
 # The rules apply while this set contains an element. The element can have a timeout.
