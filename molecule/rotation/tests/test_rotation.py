@@ -62,11 +62,13 @@ def _assert_no_rotation_without_the_leases(secrets):
     inventory = ["-i", str(INVENTORY / "p2p.yml")]
     lease = ["ansible", *inventory, NODES[0], "-b", "-m", "ringrift.p2p.restart_lease", "-a"]
     before = secrets.read_bytes()
-    subprocess.run([*lease, "run_id=another-run"], check=True)
+    # A run would take over the lease of a process that has ended on its own controller.
+    holder = {"run_id": "another-run", "controller": "another-controller", "user": "root", "pid": 1}
+    subprocess.run([*lease, json.dumps({"holder": holder})], check=True)
     command = ["ansible-playbook", *inventory, str(PROJECT / "playbooks" / "rotate.yml")]
     refused = subprocess.run(command, check=False, capture_output=True, text=True)
-    subprocess.run([*lease, "run_id=another-run state=released"], check=True)
-    assert refused.returncode != 0 and "another-run" in refused.stdout, refused.stdout[-6000:]
+    subprocess.run([*lease, json.dumps({"holder": holder, "state": "released"})], check=True)
+    assert refused.returncode != 0 and "another-controller" in refused.stdout, refused.stdout[-6000:]
     assert secrets.read_bytes() == before
 
 
