@@ -63,7 +63,8 @@ def _assert_no_rotation_without_the_leases(secrets):
     lease = ["ansible", *inventory, NODES[0], "-b", "-m", "ringrift.p2p.restart_lease", "-a"]
     before = secrets.read_bytes()
     # A run would take over the lease of a process that has ended on its own controller.
-    holder = {"run_id": "another-run", "controller": "another-controller", "user": "root", "pid": 1}
+    holder = {"run_id": "another-run", "controller": "another-controller", "user": "root", "pid": 1, "pid_start": 1}
+    holder.update(machine_id="another-machine", boot_id="another-boot", pid_namespace="pid:[1]")
     subprocess.run([*lease, json.dumps({"holder": holder})], check=True)
     command = ["ansible-playbook", *inventory, str(PROJECT / "playbooks" / "rotate.yml")]
     refused = subprocess.run(command, check=False, capture_output=True, text=True)
