@@ -12,6 +12,9 @@ exclude_paths:
   - changelogs/
   - playbooks/collections/
   - tests/output/
+  # Runs write these. Their links lead into labs that other tests remove meanwhile.
+  - /reports/
+  - molecule/*/reports/
   # No rule applies to Python files other than plugins, and reading them takes much of the time.
   - molecule/**/*.py
   - plugins/module_utils/**/*.py
