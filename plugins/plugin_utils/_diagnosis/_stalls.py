@@ -215,7 +215,8 @@ def find_on_leader(
     lengths = [seconds for stalls in _measured_stalls(leader, observations.values()) for seconds in stalls]
     stalled_for = _presence.stalled_for(leader, observations)
     # Without heartbeats, LEADER_DOWN reports the stall.
-    if stalled_for and _presence.presence_of(leader, _presence.responding_views(observations)) in _presence.MAY_LEAD:
+    may_lead = _presence.presence_of(leader, _presence.responding_views(observations)) in _presence.MAY_LEAD
+    if stalled_for is not None and may_lead:
         evidence.append(f"it sends heartbeats and accepts connections, but did not respond for {stalled_for:.0f} s")
         lengths.append(stalled_for)
     remedy = (
