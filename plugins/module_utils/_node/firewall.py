@@ -74,9 +74,6 @@ def activate(seconds: int | None = None) -> None:
     error = _run_nft(f"flush set {TABLE} {ACTIVATION_SET}; add element {TABLE} {ACTIVATION_SET} {{ {element} }}")
     if not os.path.exists(RULES_FILE):
         return
-    if seconds and not os.path.exists(TRIAL_FILE):
-        # nft 1.1.3 crashes if the file that defines the set also has the commands above.
-        files.write(TRIAL_FILE, f"redefine activation = {{ {element} }}\n".encode())
     if error:
         raise OSError(errno.ENOENT, error)
     if not seconds:
@@ -92,6 +89,10 @@ def apply_changed_files(paths: t.Collection[str]) -> str | None:
     if not {RULES_FILE, MEMBERS_FILE}.intersection(paths):
         return None
     if os.path.exists(RULES_FILE):
+        # The trial is set up before the first start, because the run may not live to see that start.
+        if RULES_FILE in paths and not (os.path.exists(TRIAL_FILE) or is_active()):
+            # nft 1.1.3 crashes if the file that defines the set also flushes it and adds an element.
+            files.write(TRIAL_FILE, f"redefine activation = {{ tcp timeout {TRIAL_SECONDS}s }}\n".encode())
         return _run_nft("--check", "-f", RULES_FILE) or (None if _list_activation_set() is None else _allow_members())
     with contextlib.suppress(FileNotFoundError):
         os.unlink(TRIAL_FILE)

@@ -127,7 +127,9 @@ def test_rules_of_an_earlier_release_are_replaced_if_nft_rejects_them(active, st
         "written": {"generation": generation["generation"], "files": digests, "unit": {}, "environment": {}},
         "files": {path: {"exists": True, "sha256": sha256, "mode": "0600"} for path, sha256 in digests.items()},
     }
-    assert made(firewall=active, **seen).files_are_current is stay
+    desired = made(firewall=active, **seen)
+    assert desired.files_are_current is stay
+    assert desired.requested_changes() == []
 
 
 def test_the_port_comes_first_in_each_rule():
@@ -264,6 +266,11 @@ def start(case):
     assert firewall.is_active()
     print(case, "expires" if "expires" in firewall._list_activation_set() else "stays")
 
+def rewrite_while_stopped(path):
+    subprocess.run([firewall.NFT, "delete", "table", *firewall.TABLE.split()], check=True)
+    assert firewall.apply_changed_files([path]) is None
+
+firewall.apply_changed_files([firewall.RULES_FILE])
 start("new")
 firewall.activate(1)
 time.sleep(1.1)
@@ -272,8 +279,15 @@ firewall.activate()
 start("confirmed")
 firewall.activate(60)
 start("confirmed earlier")
+rewrite_while_stopped(firewall.RULES_FILE)
+start("confirmed, then rewritten")
+# Earlier releases have no trial file.
 os.unlink(firewall.TRIAL_FILE)
-firewall.activate(60)
+firewall.apply_changed_files([firewall.RULES_FILE])
+start("active, then rewritten")
+rewrite_while_stopped(firewall.MEMBERS_FILE)
+start("new member")
+rewrite_while_stopped(firewall.RULES_FILE)
 start("on trial")
 print(firewall.apply_changed_files([firewall.RULES_FILE]))
 subprocess.run(load_command, shell=True, check=True)
@@ -299,10 +313,13 @@ def test_a_start_does_not_make_unconfirmed_rules_permanent(tmp_path):
         check=False,
     )
     assert done.stdout.splitlines() == [
-        "new stays",
+        "new expires",
         "expired expires",
         "confirmed stays",
         "confirmed earlier stays",
+        "confirmed, then rewritten stays",
+        "active, then rewritten stays",
+        "new member stays",
         "on trial expires",
         "None",
         "loaded by hand stays",
