@@ -217,7 +217,9 @@ def find_on_leader(
     # Without heartbeats, LEADER_DOWN reports the stall.
     may_lead = _presence.presence_of(leader, _presence.responding_views(observations)) in _presence.MAY_LEAD
     if stalled_for is not None and may_lead:
-        evidence.append(f"it sends heartbeats and accepts connections, but did not respond for {stalled_for:.0f} s")
+        # A single sample has no duration.
+        symptom = f"did not respond for {stalled_for:.0f} s" if stalled_for >= 1 else "a request timed out"
+        evidence.append(f"it sends heartbeats and accepts connections, but {symptom}")
         lengths.append(stalled_for)
     remedy = (
         f"On {leader}, check the load, and search the orchestrator's log for `Event loop blocked`. To see the code "

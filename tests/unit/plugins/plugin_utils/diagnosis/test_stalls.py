@@ -138,3 +138,12 @@ def test_a_leader_that_stalls_between_its_heartbeats_is_blocked_and_not_down(clu
 def test_a_single_short_stall_is_only_a_note(cluster, name, stalls, severity):
     cluster[WORKER].update(stalls={name: stalls})
     assert [finding["severity"] for finding in found(cluster)] == [severity]
+
+
+def test_a_leaders_timeout_is_reported_from_a_single_sample(cluster):
+    for seen in cluster.mac_stalls().all():
+        seen["view"]["peers"][MAC].update(moved=True, quiet_for=2.0)
+        if seen["others"].get(MAC):
+            seen["others"][MAC]["window"] = 0.0
+    (finding,) = found(cluster)
+    assert finding["evidence"] == ["it sends heartbeats and accepts connections, but a request timed out"]
