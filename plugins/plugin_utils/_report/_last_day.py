@@ -23,6 +23,8 @@ SHOWN_OUTAGES = MAX_CAUSES = 3
 STOPPED = "stopped by a person or a script"
 # The only cause of a check that knows nothing about the cluster.
 NO_NODE = "no node was reached"
+# Among the causes if a missing node was not proven to be disconnected.
+UNKNOWN = "status unknown"
 
 
 def with_checks_of(report: Report, earlier: t.Sequence[PastCheck]) -> list[PastCheck]:
@@ -55,7 +57,8 @@ def _causes(snapshot: ClusterSnapshot, down: t.Collection[str]) -> list[str]:
     severe = [item for item in snapshot["findings"] if item["node"] in down and item["severity"] in SEVERE]
     codes = [item["code"] for item in severe if item["code"] not in OUTAGE_SYMPTOMS]
     vitals = [node["vitals"] for name, node in snapshot["nodes"].items() if name in down and "vitals" in node]
-    return [*dict.fromkeys(codes), *[STOPPED] * any(node["stopped"] for node in vitals)][:MAX_CAUSES]
+    causes = [*dict.fromkeys(codes), *[STOPPED] * any(node["stopped"] for node in vitals)][:MAX_CAUSES]
+    return causes + [UNKNOWN] * bool(snapshot.get("unknown"))
 
 
 def lines(checks: t.Sequence[PastCheck], snapshot: ClusterSnapshot, now: float, complete: bool) -> list[str]:
@@ -105,9 +108,13 @@ def _describe(series: t.Sequence[PastCheck]) -> str:
     names = {name for check in series for name in check["down"]}
     count = max(len(names), *(check["down_count"] for check in series))
     nodes = _text.compact_names(names) if count == len(names) else f"{count} nodes"
-    causes = list(dict.fromkeys(cause for check in series for cause in check["causes"]))[:MAX_CAUSES]
-    down = f"{nodes} down ({', '.join(causes)})" if causes else f"{nodes} down"
-    return "; ".join([down] * bool(count) + ["no leader"] * any(not check["had_leader"] for check in series))
+    causes = list(dict.fromkeys(cause for check in series for cause in check["causes"]))
+    status = "down or unknown" if UNKNOWN in causes else "down"
+    shown = [cause for cause in causes if cause != UNKNOWN][:MAX_CAUSES]
+    down = f"{nodes} {status} ({', '.join(shown)})" if shown else f"{nodes} {status}"
+    # There may have been no leader, two, or one that the check could not see.
+    lacked_leader = any(not check["had_leader"] for check in series)
+    return "; ".join([down] * bool(count) + ["no confirmed leader"] * lacked_leader)
 
 
 def _spans(spans: t.Sequence[str]) -> str:

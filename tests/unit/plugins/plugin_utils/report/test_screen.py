@@ -154,6 +154,15 @@ def test_an_outage_has_its_cause_and_restarts_have_a_time(monkeypatch):
     ]
 
 
+def test_the_history_does_not_present_an_unknown_state_as_an_outage(monkeypatch):
+    (first,) = checks([()], monkeypatch)
+    later = report([], [A], started=first["run"]["started"])
+    later["before"].update(unknown=[A], leader_agreed=False)
+    assert _last_day.of_report(_report.with_history(later, json.loads(json.dumps(first))))[1:] == [
+        f"00:00 to now: {A} down or unknown; no confirmed leader"
+    ]
+
+
 def test_a_problem_in_every_third_check_opens_one_alert_and_the_daily_message_has_it(monkeypatch):
     state, messages = _alerts.parse_state(None), []
     for number, made in enumerate(checks([[A] * (number % 3 == 2) for number in range(49)], monkeypatch)):
