@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Probe the log of RingRift's orchestrator for errors, and for warnings and failed requests that repeat."""
+"""Probe the log of RingRift's orchestrator for errors and bugs, and for warnings and failed requests that repeat."""
 
 from __future__ import annotations
 
@@ -19,6 +19,14 @@ COUNTED_SECONDS = 1800.0
 # systemd's journal is only read this far back, because it is slow.
 JOURNAL_SECONDS = 3600.0
 MAX_REPORTED, MAX_LENGTH = 40, 300
+# The texts of Python's exceptions for mistakes in the code.
+BUG_MESSAGE = re.compile(
+    r"has no attribute|is not defined|cannot access local variable|referenced before assignment|cannot import name"
+    r"|unexpected keyword argument|positional argument|is not (subscriptable|callable|iterable|JSON serializable)"
+    r"|unsupported operand|not supported between|can't be used in 'await'|unrecognized arguments|invalid choice"
+    r"|cannot unpack|values to unpack|index out of range|object (is not|has no)|invalid literal|unhashable type"
+    r"|\b(Attribute|Name|Type|Key|Index|Syntax|Import|UnboundLocal|ZeroDivision)Error\b"
+)
 _ENTRY = re.compile(r" - (?P<logger>\S+) - (?P<level>DEBUG|INFO|WARNING|ERROR|CRITICAL) - (?P<message>.*)")
 _FAILED_REQUEST = re.compile(r'"(?P<request>[A-Z]+ /[^ ?"]*)\S* HTTP/[\d.]+" (?P<status>400|5\d\d) ')
 _SEVERE = ("ERROR", "CRITICAL")
@@ -68,7 +76,7 @@ def masked(error: LoggedError, path_prefix: str = "") -> LoggedError:
 
 
 def summarize(logs: t.Iterable[t.Iterable[str]], oldest: float) -> list[LoggedError]:
-    """Group the entries since `oldest`, errors first. Several logs may have the same entries. Pure."""
+    """Group the entries since `oldest`, errors and bugs first. Several logs may have the same entries. Pure."""
     groups: dict[str, list[LoggedError]] = {}
     for entry in sorted((entry for log in logs for entry in _entries(log)), key=lambda entry: entry["last"]):
         if entry["last"] >= oldest:
@@ -78,9 +86,14 @@ def summarize(logs: t.Iterable[t.Iterable[str]], oldest: float) -> list[LoggedEr
         times = {entry["last"] for entry in entries if entries[-1]["last"] - entry["last"] <= COUNTED_SECONDS}
         # A background loop only logs the traceback of its first failure.
         traced = next((entry for entry in reversed(entries) if entry["exception"] or entry["place"]), entries[-1])
-        if len(times) > 1 or traced["level"] == "error":
+        if len(times) > 1 or traced["level"] == "error" or _is_bug(traced):
             errors.append({**traced, "count": len(times), "first": min(times), "last": max(times)})
-    return sorted(errors, key=lambda error: (error["level"] == "warning", -error["count"]))[:MAX_REPORTED]
+    errors.sort(key=lambda error: (error["level"] == "warning" and not _is_bug(error), -error["count"]))
+    return errors[:MAX_REPORTED]
+
+
+def _is_bug(entry: LoggedError) -> bool:
+    return bool(BUG_MESSAGE.search(f"{entry['message']} {entry['exception']}"))
 
 
 def _group_of(entry: LoggedError) -> str:

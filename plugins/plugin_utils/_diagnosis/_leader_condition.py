@@ -68,10 +68,9 @@ def find(
     findings += [misused] if misused else []
     # The usual commands need SSH.
     findings = [{**finding, "first": _catalogue.DIAGNOSE} for finding in findings]
-    show_log = log.errors_command or _catalogue.DIAGNOSE
     return [
-        *_recurring_errors.evaluate(leader, log.errors, log.read_at, report, show_log),
-        *_restarts(leader, report, log, known, show_log),
+        *_recurring_errors.evaluate(leader, log.errors, log.read_at, report, log.search_command),
+        *_restarts(leader, report, log, known, log.search_command()),
         *findings,
     ]
 

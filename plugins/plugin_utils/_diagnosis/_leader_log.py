@@ -7,16 +7,16 @@ from __future__ import annotations
 
 import itertools
 import re
-import shlex
 import typing as t
 
 from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._node import secrets
 from ...module_utils._observation import journal, logged_errors, orchestrator_log
 from ...module_utils._observation.schema import LoggedError, Stall
-from .._findings._catalogue import CATALOGUE
+from .._findings._catalogue import CATALOGUE, DIAGNOSE
 from .._findings._findings import Finding
-from . import _crashes
+from . import _crashes, _machine
+from ._log_messages import ERROR_LINES
 
 # The orchestrator logs these when it starts, and when it stops for a signal or for an update.
 START_MESSAGE = "Initializing P2P orchestrator"
@@ -68,11 +68,9 @@ class LeaderLog(t.NamedTuple):
         """The last exception before the last exit, if the log has one."""
         return [f"logged before it exited: {self.exit_reason}"] if self.exit_reason else []
 
-    @property
-    def errors_command(self) -> str | None:
-        """The command that shows the latest errors."""
-        search = "grep -ai -e error -e fail | tail -n 50"
-        return f"tail -q -n 20000 {shlex.join(self.paths)} | {search}" if self.paths else None
+    def search_command(self, pattern: str = ERROR_LINES) -> str:
+        """Return the command that shows the latest matching lines, or without a log the one that checks again."""
+        return _machine.search_command(self.paths, pattern) if self.paths else DIAGNOSE
 
 
 def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfReport | None) -> LeaderLog:

@@ -8,6 +8,8 @@ from __future__ import annotations
 import re
 import typing as t
 
+from ...module_utils._observation.logged_errors import BUG_MESSAGE
+
 
 class Cause(t.NamedTuple):
     """A kind of error. Those in CAUSES do not occur in a healthy orchestrator, whatever level they are logged with."""
@@ -18,11 +20,7 @@ class Cause(t.NamedTuple):
 
 
 BUG = Cause(
-    r"has no attribute|is not defined|cannot access local variable|referenced before assignment|cannot import name"
-    r"|unexpected keyword argument|positional argument|is not (subscriptable|callable|iterable|JSON serializable)"
-    r"|unsupported operand|not supported between|can't be used in 'await'|unrecognized arguments|invalid choice"
-    r"|cannot unpack|values to unpack|index out of range|object (is not|has no)|invalid literal|unhashable type"
-    r"|\b(Attribute|Name|Type|Key|Index|Syntax|Import|UnboundLocal|ZeroDivision)Error\b",
+    BUG_MESSAGE.pattern,
     "A bug in the orchestrator's code keeps a part of it from working",
     "Fix the code and update the nodes, or add `-e orchestrator_revision=<commit>` to return to an earlier one.",
 )
@@ -65,8 +63,12 @@ REFUSED_JOB = "/start_job failed with status 500"
 REFUSES_JOBS = Cause(
     REFUSED_JOB,
     "The node keeps refusing the jobs that it is sent",
-    "Search its log for `BLOCKED`, which names the limit that it has reached. That is harmless while it has work.",
+    "Read in its log which limit it has reached. That is harmless while it has work.",
 )
+# The patterns for `grep` and `journalctl` that select the errors, and the reasons for refusing jobs.
+ERROR_LINES, REFUSAL_LINES = "error|fail", "blocked.spawn|safeguard.blocked"
+# A healthy orchestrator logs this bug at each restart.
+HARMLESS_BUG = "Failed to load peer health state"
 # These also occur while a busy cluster does its work.
 BUSY = re.compile(rf"{REFUSED_JOB}|Selfplay job \S+ timed out|Queue hard limit hit|due to backpressure")
 # The first is logged for every claimed self-play job that ends, even if it succeeds. With the next two, the leader

@@ -119,17 +119,26 @@ def last_logged(observation: Observation) -> list[str]:
     return [f"last logged: {line}" for line in log[-1:]]
 
 
-def log_command(observation: Observation | None, only_errors: bool = False) -> str | None:
-    """Return the command that shows the end of the orchestrator's log, or None if the node was not observed."""
+def log_command(observation: Observation | None, pattern: str | None = None) -> str | None:
+    """Return the command that shows the end of the orchestrator's log, or None if the node was not observed.
+
+    `pattern` selects the lines. It must be in lower case, so that journalctl ignores case.
+    """
     if not observation:
         return None
     service = observation["service"]
     path = service["log_file"] or (None if observation["init"] == "systemd" else CONTAINER_LOG)
     journal = ["journalctl", "-n", "50", "-u", str(service["name"] or SERVICE_NAME)]
-    if path and only_errors:
-        return _findings.script_on_node(f"tail -n 20000 {shlex.quote(path)} | grep -ai -e error -e fail | tail -n 50")
-    journal += ["--grep", "error|fail"] * only_errors
+    if path and pattern:
+        return _findings.script_on_node(search_command([path], pattern))
+    journal += ["--grep", pattern] if pattern else []
     return _findings.command_on_node(["tail", "-n", "50", path] if path else journal)
+
+
+def search_command(paths: t.Sequence[str], pattern: str) -> str:
+    """Return the shell command that shows the last lines of log files that match one of the pattern's alternatives."""
+    options = " ".join(f"-e {shlex.quote(alternative)}" for alternative in pattern.split("|"))
+    return f"tail -q -n 20000 {shlex.join(paths)} | grep -ai {options} | tail -n 50"
 
 
 def _install(observation: Observation, package: str) -> str:

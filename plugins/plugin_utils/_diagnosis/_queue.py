@@ -24,7 +24,7 @@ from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation._facts import Observations, has_no_job, process_age
 from .._plan import _reachability
-from . import _activity, _machine, _recurring_errors, _stuck_jobs
+from . import _activity, _log_messages, _machine, _recurring_errors, _stuck_jobs
 from ._activity import Activity, LeadersList, Period
 
 # Work is stuck if none has run or completed for this many seconds, and an item has waited for long. It is a minor
@@ -236,7 +236,7 @@ def _lost_trainings(queue: WorkQueue, nodes: Observations) -> list[Finding]:
         if name in nodes and seconds >= LOST_TRAINING_SECONDS and has_no_job(nodes[name]):
             evidence = f"the leader has counted its training as running for {_text.format_duration(seconds)} or more"
             remedy = "Read in its log why the training has ended. The leader only hands it out again when it times out."
-            show_log = _machine.log_command(nodes[name], only_errors=True)
+            show_log = _machine.log_command(nodes[name], _log_messages.ERROR_LINES)
             findings.append(
                 _findings.make(
                     "NO_WORK", name, [evidence], severity="medium", summary=LOST_TRAINING, remedy=remedy, first=show_log

@@ -9,6 +9,7 @@ background loops. A healthy one logs warnings and some errors all the time, whic
 
 from __future__ import annotations
 
+import functools
 import re
 import typing as t
 
@@ -21,11 +22,14 @@ from . import _machine
 from ._log_messages import (
     BUG,
     BUSY,
+    ERROR_LINES,
     EXPECTED,
     GIVEN_UP,
+    HARMLESS_BUG,
     IMPAIRED,
     LOST_WORK,
     NO_FAULT,
+    REFUSAL_LINES,
     REFUSED_JOB,
     REFUSES_JOBS,
     WORK,
@@ -47,8 +51,7 @@ POPULATOR = "queue_populator"
 QUIET_SECONDS, QUIET_INTERVALS = 120.0, 2.5
 # The orchestrator has started all its loops after this many seconds.
 STARTUP_SECONDS = 60.0
-# A bug that was logged as an error only once is a minor finding for this many seconds, because its code may run rarely.
-# A healthy orchestrator logs one as a warning at each restart.
+# A bug that was logged only once is a minor finding for this many seconds, because its code may run rarely.
 SINGLE_BUG_SECONDS = 1800.0
 SHOWN_ERRORS = 3
 
@@ -69,12 +72,16 @@ def find(node: str, observation: Observation) -> list[Finding]:
     entries = observation["journal"]["errors"]
     if observation["halted"]:
         entries = [entry for entry in entries if REFUSED_JOB not in entry["message"]]
-    show_log = _machine.log_command(observation, only_errors=True)
-    return evaluate(node, entries, observation["time"], observation["self_reports"].get(node), show_log)
+    search_log = functools.partial(_machine.log_command, observation)
+    return evaluate(node, entries, observation["time"], observation["self_reports"].get(node), search_log)
 
 
 def evaluate(
-    node: str, entries: t.Sequence[LoggedError], now: float, report: SelfReport | None, show_log: str | None
+    node: str,
+    entries: t.Sequence[LoggedError],
+    now: float,
+    report: SelfReport | None,
+    search_log: t.Callable[[str], str | None],
 ) -> list[Finding]:
     """Return a finding from the entries of an orchestrator's log, and from what it reports about itself."""
     logged = _logged_errors(entries, now)
@@ -111,7 +118,7 @@ def evaluate(
         severity="high" if stops_work else None,
         summary=cause.summary if cause else None,
         remedy=cause.remedy if cause else None,
-        first=show_log,
+        first=search_log(REFUSAL_LINES if cause is REFUSES_JOBS else ERROR_LINES),
     )
     return [finding]
 
@@ -163,7 +170,7 @@ def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]
         text = f"{logged['logger']} {logged['message']} {exception} {logged['place'] or ''}"
         where = f", in {logged['place']}" if logged["place"] else ""
         is_single = logged["last"] - logged["first"] < MIN_SECONDS and now - logged["last"] <= SINGLE_BUG_SECONDS
-        if is_final(logged) or (is_single and logged["level"] == "error" and cause_of(text) is BUG):
+        if is_final(logged) or (is_single and _counts_at_once(logged, text)):
             ago = _text.format_duration(max(0.0, now - logged["last"]))
             errors.append(_Error(text, f"{ago} ago{where}: {what}", is_rare=not is_final(logged)))
         elif _recurs(logged, text, now):
@@ -172,6 +179,12 @@ def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]
             evidence = f"{logged['count']} times in {duration}{where}: {what}{warning}"
             errors.append(_Error(f"{text} {warning}", evidence, is_rare=not (cause_of(text) or _is_frequent(logged))))
     return errors
+
+
+def _counts_at_once(logged: LoggedError, text: str) -> bool:
+    """Return whether an entry shows a bug. A warning about a single lost job does not, because most may succeed."""
+    is_lost_job = logged["level"] == "warning" and LOST_WORK.search(text)
+    return cause_of(text) is BUG and not is_lost_job and HARMLESS_BUG not in text
 
 
 def _companion(error: LoggedError, entries: t.Iterable[LoggedError]) -> str:

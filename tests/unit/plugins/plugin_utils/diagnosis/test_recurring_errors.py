@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import shlex
+import subprocess
 import time
 
 import pytest
@@ -71,7 +73,12 @@ def found(cluster, code="RECURRING_ERROR"):
         ("WARNING", "Selfplay job a{} failed (exit code -9): killed", OFTEN, None),
         ("WARNING", "Error in update check: cannot unpack non-iterable coroutine object", (90, 20), ("medium", BUG)),
         ("ERROR", "job: name 'x' is not defined", (30,), ("medium", BUG)),
-        ("WARNING", "sync failed: name 'x' is not defined", (31, 30), None),
+        ("WARNING", "sync failed: name 'x' is not defined", (31, 30), ("medium", BUG)),
+        ("WARNING", "Failed to start the job scheduler: 'X' object has no attribute 'y'", (900,), ("medium", BUG)),
+        ("INFO", "Heartbeat error: name 'x' is not defined", (30,), ("medium", BUG)),
+        ("WARNING", "sync: name 'x' is not defined", (1900,), None),
+        ("WARNING", "[P2P] Failed to load peer health state: 'X' object has no attribute 'y'", (30,), None),
+        ("WARNING", "No module named 'optional'", (30,), None),
         ("ERROR", "sync: name 'x' is not defined", (1900,), None),
         ("ERROR", "sync: database is locked", (30,), None),
         ("ERROR", "Selfplay autonomous-{} failed: None", OFTEN, None),
@@ -361,3 +368,26 @@ def test_a_health_route_that_fails_is_a_failed_probe_unlike_one_late_response(cl
     assert [item["evidence"] for item in found(cluster, "PROBE_FAILED")] == [
         [f"view: /health of {error}"]
     ] * is_reported
+
+
+def test_frequent_warnings_do_not_crowd_out_a_single_bug(cluster):
+    noise = [lines(cluster, "WARNING", "x" * size, OFTEN) for size in range(1, 2 * logged_errors.MAX_REPORTED)]
+    (finding,) = with_log(cluster, *noise, lines(cluster, "WARNING", "sync: name 'x' is not defined", (30,)))
+    assert finding["summary"] == BUG
+
+
+@pytest.mark.parametrize(
+    ("logger", "message", "shown"),
+    [
+        ("aiohttp.access", '192.0.2.90 [x] "POST /start_job HTTP/1.1" 500 {} "-"', slice(2)),
+        ("p2p", "Sync failed", slice(2, 3)),
+    ],
+)
+def test_the_command_shows_the_lines_that_explain_the_finding(cluster, tmp_path, logger, message, shown):
+    content = ["BLOCKED spawn (a): load", "SAFEGUARD blocked selfplay", "Sync failed", "Event loop blocked"]
+    log = tmp_path / "p2p.log"
+    log.write_text("\n".join(content) + "\n", encoding="utf-8")
+    cluster[WORKER]["service"]["log_file"] = str(log)
+    (finding,) = with_log(cluster, lines(cluster, "ERROR", message, OFTEN, logger=logger))
+    script = shlex.split(finding["first"])[-1]
+    assert subprocess.check_output(["sh", "-c", script], text=True).splitlines() == content[shown]
