@@ -166,6 +166,7 @@ class ActionModule(_task_context.RunAction):
             "wait": waits and _finalize.may_have_unsettled_cluster(state),
             "stable_before": _finalize.observed_stability(state, awaited, time.time()),
             "followers": followers,
+            "candidates": _finalize.raft_candidates(state, followers),
             "sampler": [state.plan["asked"]] if followers else [],
             "hosts_file": _finalize.nodes_to_get_hosts_file(state),
             "roll_back": _finalize.files_to_roll_back(state),

@@ -154,6 +154,11 @@ followers:
   type: list
   elements: str
   returned: with O(what=end)
+candidates:
+  description: The addresses of the followers that Raft may have made leader.
+  type: dict
+  returned: with O(what=end)
+  version_added: 1.5.0
 stable_before:
   description: How many seconds of the stable period the last restart has already observed.
   type: float

@@ -47,6 +47,12 @@ options:
         so that the stable period can pass while the followers adopt the leader.
     type: dict
     version_added: 1.5.0
+  candidates:
+    description:
+      - The other nodes that may still lead, each with a list of its addresses as C(host:port).
+      - While one of them leads, the module keeps watching the follower, for up to twice the O(timeout).
+    type: dict
+    version_added: 1.5.0
 seealso:
   - module: ringrift.p2p.cluster_health
 """
@@ -87,6 +93,7 @@ ARGUMENTS = {
     "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
     "timeout": {"type": "float", "default": 60},
     "health": {"type": "dict"},
+    "candidates": {"type": "dict"},
 }
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 import typing as t
 
-from . import http
+from . import http, self_report
 from .view import Role
 
 POLL_INTERVAL = 0.5
@@ -16,6 +16,8 @@ REQUEST_TIMEOUT = 5.0
 # Other followers can pass the former leader back until they are reset too, so the node is watched until it has not
 # reported that one for this many seconds.
 STABLE_SECONDS = 5.0
+# The seconds between two queries of the nodes that may still lead, and the timeout of each.
+CANDIDATE_INTERVAL = CANDIDATE_TIMEOUT = 2.0
 
 
 class FollowResult(t.NamedTuple):
@@ -26,14 +28,21 @@ class FollowResult(t.NamedTuple):
 
 
 def follow(
-    address: str, leader: str, find_token: t.Callable[[object], str | None], timeout: float, check_mode: bool = False
+    address: str,
+    leader: str,
+    find_token: t.Callable[[object], str | None],
+    timeout: float,
+    check_mode: bool = False,
+    candidates: http.Endpoints | None = None,
 ) -> FollowResult:
     """Reset the election state of the orchestrator at `address` whenever it reports a leader other than `leader`.
 
-    `find_token` takes the orchestrator's `/health` response, and returns the token to send.
+    `find_token` takes the orchestrator's `/health` response, and returns the token to send. While one of the
+    `candidates` leads, it undoes the reset, so the watch goes on for up to twice the `timeout`.
     """
     cleared: list[str] = []
     deadline, stable_at, follows = time.monotonic() + timeout, time.monotonic() + STABLE_SECONDS, False
+    extended_deadline, next_query = deadline + timeout, time.monotonic() + CANDIDATE_INTERVAL
     while True:
         _status, health, error = http.get_json(address, "/health", REQUEST_TIMEOUT)
         role, reported_leader = t.cast(Role, (health or {}).get("role")), (health or {}).get("leader_id")
@@ -48,7 +57,21 @@ def follow(
                     return FollowResult(cleared, f"it follows {reported_leader}, and the reset failed: {error}")
             cleared = list(dict.fromkeys([*cleared, reported_leader]))
             stable_at, follows = time.monotonic() + STABLE_SECONDS, False
+        if candidates and time.monotonic() >= next_query:
+            still_leads = any(_leads(name, addresses) for name, addresses in candidates.items())
+            next_query = time.monotonic() + CANDIDATE_INTERVAL
+            if still_leads:
+                stable_at, deadline = next_query + STABLE_SECONDS, extended_deadline
         follows = follows or reported_leader == leader
         if check_mode or time.monotonic() >= (min(deadline, stable_at) if follows else deadline):
             return FollowResult(cleared, None if follows else error or f"it follows {reported_leader or 'no leader'}")
         time.sleep(POLL_INTERVAL)
+
+
+def _leads(name: str, addresses: t.Sequence[str]) -> bool:
+    """Return whether a node responds as leader. One that is out of reach does not delay the run."""
+    for address in addresses:
+        status = http.get_json(address, "/status", CANDIDATE_TIMEOUT)[1]
+        if status and status.get("node_id") == name:
+            return status.get("role") == "leader" or self_report.leads_raft(status)
+    return False

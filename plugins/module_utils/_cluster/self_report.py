@@ -140,7 +140,7 @@ def summarize(
         "is_partitioned": as_mapping(status.get("partition")).get("partition_status") in ("minority", "isolated"),
         "lacks_quorum": status.get("voter_quorum_ok") is False,
         "denies_lead": leadership.get("role_is_leader") is True and leadership.get("is_leader_call") is False,
-        "leads_raft": as_mapping(as_mapping(status.get("swim_raft")).get("raft")).get("is_leader") is True,
+        "leads_raft": leads_raft(status),
         "peer_faults": _peer_faults(status) if leadership.get("role_is_leader") is True else None,
         "health_error": None,
         "status_error": status_error,
@@ -183,6 +183,11 @@ def _recorded_selfplay(status: Json) -> int:
         "selfplay" in str(record.get("job_type")) and record.get("status") == "running" for record in records
     )
     return min(running, int(_count(as_mapping(status.get("self")).get("selfplay_jobs"))))
+
+
+def leads_raft(status: t.Mapping[str, t.Any]) -> bool:
+    """Return whether a response to `/status` is that of Raft's leader."""
+    return as_mapping(as_mapping(status.get("swim_raft")).get("raft")).get("is_leader") is True
 
 
 def _peer_faults(status: Json) -> dict[str, str] | None:

@@ -30,7 +30,14 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object
     with ThreadPoolExecutor(1) as pool:
         sampling = pool.submit(_sample_cluster, None if check_mode else parameters["health"])
         if parameters["leader"]:
-            outcome = follow(address, parameters["leader"], find_token, parameters["timeout"], check_mode)
+            outcome = follow(
+                address,
+                parameters["leader"],
+                find_token,
+                parameters["timeout"],
+                check_mode,
+                parameters.get("candidates"),
+            )
     done = [f"cleared the former leader {name}" for name in outcome.cleared]
     return {"changed": bool(done), "done": done, "reason": outcome.reason, "rounds": sampling.result()}
 

@@ -11,7 +11,8 @@ import typing as t
 from ...module_utils._cluster.view import StateSummary
 from .._base import _changes
 from .._base._outcome import StepName
-from .._base._task_results import HealthResult
+from .._base._task_results import HealthResult, observation_of
+from .._plan import _raft
 from .._report._run_types import RunPlan
 from . import _soak, _waves
 from ._state import RunState
@@ -119,6 +120,20 @@ def nodes_to_await(state: RunState, expected: list[str]) -> list[str]:
     joined = {name for name, outcome in state.outcomes.items() if outcome.restart.get("joined_after") is not None}
     pending = {*state.plan["voters"], *(nodes_to_restart(state.plan) - joined)}
     return [name for name in expected if name in pending]
+
+
+def raft_candidates(state: RunState, followers: t.Iterable[str]) -> dict[str, list[str]]:
+    """Return the addresses of the voters among the `followers` that keep running Raft.
+
+    One of them may have been elected before Raft lost its quorum. It then leads for up to another minute.
+    """
+    endpoints, candidates = state.plan["endpoints"], {}
+    for name in followers:
+        if name in endpoints and name not in state.plan["leader_needs"]:
+            observation = observation_of(state.node(name).first_check)
+            if observation and _raft.runs_raft(observation):
+                candidates[name] = endpoints[name]
+    return candidates
 
 
 def needs_another_check(state: StateSummary, wait_result: HealthResult) -> bool:

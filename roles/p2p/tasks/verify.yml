@@ -24,6 +24,7 @@
   ringrift.p2p.follow_leader:
     leader: "{{ __p2p_judged.leader if inventory_hostname in p2p_end.followers else omit }}"
     port: "{{ p2p_port | default(omit, true) }}"
+    candidates: "{{ p2p_end.candidates }}"
     health: "{{ __p2p_health if inventory_hostname in p2p_end.sampler else omit }}"
   vars:
     __p2p_health: &health

@@ -64,6 +64,31 @@ def test_waiting_for_a_leader_ends_after_the_timeout(orchestrator):
     assert follower.follow(orchestrator.address, "new", no_token, 0.05) == ([], "it follows no leader")
 
 
+@pytest.mark.parametrize(
+    ("leads_until", "responds_as", "seconds", "last_reset"),
+    [(0, "raft", 5, None), (31, "raft", 37, 30), (80, "raft", 85, 75), (999, "raft", 120, 120), (31, "other", 5, None)],
+    ids=["follows", "steps down", "steps down late", "never steps down", "another machine"],
+)
+@pytest.mark.parametrize("claim", [{"role": "leader"}, {"swim_raft": {"raft": {"is_leader": True}}}])
+def test_the_watch_outlasts_a_voter_that_still_leads(monkeypatch, claim, leads_until, responds_as, seconds, last_reset):
+    slept, resets = [], [None]
+
+    def health(address, *_arguments):
+        leads = len(slept) < leads_until
+        if address == "closed":
+            return None, None, "refused"
+        if address == "open":
+            return 200, {"node_id": responds_as, "role": "follower", **(claim if leads else {})}, None
+        has_heartbeat = leads and slept and len(slept) % 15 == 0
+        return 200, {"role": "follower", "leader_id": "raft" if has_heartbeat else "new"}, None
+
+    monkeypatch.setattr(follower, "time", types.SimpleNamespace(monotonic=lambda: len(slept), sleep=slept.append))
+    monkeypatch.setattr(follower.http, "get_json", health)
+    monkeypatch.setattr(follower.http, "post_json", lambda *_arguments: (200, resets.append(len(slept)), None))
+    follower.follow("own", "new", no_token, 60, candidates={"raft": ["closed", "open"]})
+    assert (len(slept), resets[-1]) == (seconds, last_reset)
+
+
 def watched(leaders_of_b, required=None, **status):
     """Return the state after one round per second. Node a always follows the Mac."""
     watch = view.ClusterMonitor("ab", "ab", window=60, required_leader=required)

@@ -351,6 +351,14 @@ def test_a_run_does_not_wait_for_a_leader_after_it_skipped_a_voter_with_raft(clu
     assert not waits(judgement, acts.restarted(left=True, left_cause="1 training job still runs"))
 
 
+def test_the_followers_watch_the_voters_that_keep_raft(cluster):
+    judgement = cluster.with_raft([*VOTERS[:4], WORKER]).follow(NEW).judge()
+    checks = {name: {"p2p_observed": {"observation": cluster[name]}} for name in (*VOTERS, WORKER)}
+    candidates = _finalize.raft_candidates(acts.state(judgement, hosts=checks), checks)
+    assert candidates.keys() == set(VOTERS[:4]) - nodes_with(judgement, "RAFT_ELECTS")
+    assert len(candidates) == 2 and all(candidates.values())
+
+
 # --- failover ---
 
 
