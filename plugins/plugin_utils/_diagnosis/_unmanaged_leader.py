@@ -71,6 +71,8 @@ def _missing_leader(
             evidence.append("the nodes still report it as leader, and none takes over automatically")
     if _providers.is_managed(cluster["hosts"].get(name)):
         remedy += f" `stabilize` starts {name} if SSH reaches it, --limit includes it and it is not in maintenance."
+    if standby and not _leader_succession.is_likely_standby(standby, cluster):
+        remedy += f" No voter can take over now. As leader, {standby} takes no training or self-play work."
     if standby and any(observations[standby]["jobs"].values()):
         remedy += f" The run waits for the jobs on {standby}; add `-e p2p_busy=restart` to kill them instead."
     if lacks_candidates:

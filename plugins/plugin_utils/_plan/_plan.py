@@ -25,7 +25,7 @@ from .._hosts_file._hosts_edit import Edits
 from .._hosts_file._types import Cluster
 from .._hosts_file._values import RELAY_KEYS
 from .._observation import _facts, _presence
-from . import _leader_succession, _reachability, _relays, _seeds, _tailscale_addresses
+from . import _leader_succession, _needed_voters, _reachability, _relays, _seeds, _tailscale_addresses
 from ._reachability import AddressStatus
 from ._types import ClusterPlan
 
@@ -158,7 +158,6 @@ class _Planner:
         if self.leader and (takes_over or self.leader == self.cluster["preferred_leader"]):
             for name in _leader_succession.former_leaders(self.leader, self.observations):
                 nodes[name]["steps_down"] = True
-        changeable = {name: observation for name, observation in self.observations.items() if name in self.changeable}
         return {
             "seeds": {node_class: seed_plan.result() for node_class, seed_plan in self.seeds.items()},
             "relays": self.relays.result(),
@@ -168,8 +167,16 @@ class _Planner:
             "edits": self.edits,
             "coordinator": self.coordinator,
             "leader": self.leader,
-            "standby": _leader_succession.choose_standby(self.cluster, changeable, self.reach.blocked),
+            "standby": self._standby(),
         }
+
+    def _standby(self) -> str | None:
+        """Choose a replacement for the preferred leader among the nodes that the run can restart."""
+        changeable = {name: observation for name, observation in self.observations.items() if name in self.changeable}
+        voters = [name for name in self.cluster["voters"] if name in self.members]
+        needed = _needed_voters.find(voters, self.observations, changeable)
+        restartable = {name: observation for name, observation in changeable.items() if name not in needed}
+        return _leader_succession.choose_standby(self.cluster, restartable, self.reach.blocked)
 
     def _kept_lists(self) -> dict[str, PeerLists]:
         """Return the seed and relay lists of working nodes that are good enough to keep."""

@@ -11,6 +11,7 @@ from ...module_utils._cluster import view
 from ...module_utils._observation.schema import Observation
 from ...module_utils._starts.environment_files import is_true
 from .._observation import _facts, _failure_detector, _presence
+from .._observation._presence import Presence
 
 RAFT_VARIABLE = "RINGRIFT_RAFT_ENABLED"
 
@@ -75,7 +76,12 @@ def voters_to_disable(
     `restartable` are the nodes that the run may restart, and `restarting` those that it restarts anyway.
     """
     running, max_without_quorum = raft_voters(voters, observations), view.quorum_size(voters) - 1
-    reported_leaders = _presence.reported_leaders(_presence.responding_views(observations))
+    views = _presence.responding_views(observations)
+    reported_leaders = _presence.reported_leaders(views)
+    if not has_quorum(voters, observations):
+        # Followers keep reporting a leader whose machine has died, whatever had made it leader.
+        unobserved = reported_leaders - observations.keys()
+        reported_leaders -= {name for name in unobserved if _presence.presence_of(name, views) is Presence.SILENT}
     elected = {
         name for name in running if name in reported_leaders and name != leader and not _is_forced(name, observations)
     }

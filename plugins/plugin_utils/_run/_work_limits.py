@@ -11,7 +11,7 @@ from .._base import _providers
 from .._diagnosis import _unmanaged_leader
 from .._findings import _catalogue
 from .._observation import _facts
-from .._plan import _voter_change
+from .._plan import _needed_voters, _voter_change
 from . import _leader_change, _node_work, _protect
 from ._node_work import Nodes, SkippedNodes
 from ._survey import Survey
@@ -44,6 +44,14 @@ def skipped_voters(names: t.Container[str], survey: Survey) -> SkippedNodes:
         f"SSH reaches {reachable} of {len(voters)} voters, and voters are only changed if it reaches a quorum of them"
     )
     return {name: [reason] for name in voters if name in names}
+
+
+def needed_voters(names: t.Container[str], survey: Survey) -> SkippedNodes:
+    """Return why the voters among `names` are skipped whose restart the guard would refuse. A recovery has no guard."""
+    if survey.inputs.recovering:
+        return {}
+    needed = _needed_voters.find(survey.voters, survey.observations, survey.changeable)
+    return {name: [reason] for name, reason in needed.items() if name in names}
 
 
 def without_seeds(names: t.Iterable[str], nodes: Nodes) -> SkippedNodes:

@@ -1,0 +1,79 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""While voters' machines are gone, no plan or advice depends on a restart that the guard would refuse."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _needed_voters
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import (
+    test_failover,
+    test_nodes_with_original_startup,
+)
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_uncertain_states import (
+    LEADER,
+    STABILIZE,
+    VOTER,
+    codes,
+    command,
+    down,
+    healthy,
+    judge,
+    unseen,
+    without_ssh,
+)
+
+THIRD, WORKER = "nebius-2", "lambda-3"
+VOTERS = [LEADER, VOTER, THIRD]
+TEXT = f"preferred_leader: {LEADER}\n{healthy.hosts_file(7, voters=3)}"
+
+
+@pytest.fixture
+def observed():
+    found = test_nodes_with_original_startup.untouched(TEXT)
+    for item in found.values():
+        item["observation"]["view"]["voter_node_ids"] = VOTERS
+        item["observation"]["hosts_file"]["preferred_leader"] = LEADER
+    return found
+
+
+def gone(observed, name):
+    return without_ssh(unseen(observed, name), name)
+
+
+@pytest.mark.parametrize(
+    ("fault", "is_startable", "needed"),
+    [(gone, False, {LEADER, VOTER}), (down, False, {LEADER, VOTER}), (down, True, set()), (without_ssh, False, set())],
+    ids=["gone", "down and excluded", "started by the run", "sends heartbeats"],
+)
+def test_only_a_voter_that_stays_silent_keeps_the_others_from_restarting(observed, fault, is_startable, needed):
+    observations = _inputs.observations(fault(observed, THIRD))
+    assert _needed_voters.find(VOTERS, observations, [THIRD] * is_startable).keys() == needed
+    assert not _needed_voters.find([*VOTERS, WORKER], observations, ())
+
+
+def test_the_proposed_failover_needs_no_restart_of_a_voter(observed):
+    observed = gone(observed, LEADER)
+    playbook, _option, standby = command(judge(observed, TEXT)).partition(" -e p2p_leader=")
+    assert playbook == STABILIZE and standby not in VOTERS
+    assert judge(observed, TEXT, settings={"p2p_leader": standby})["waves"] == [[standby]]
+
+
+def test_a_failover_to_a_needed_voter_is_refused_before_any_change(observed):
+    judgement = judge(gone(observed, LEADER), TEXT, settings={"p2p_leader": VOTER})
+    assert not judgement["act"] and judgement["preferred_leader"] is None
+    assert f"too few voters would be up during its restart, without {LEADER}" in judgement["refusals"][0]
+
+
+def test_workers_still_restart(observed):
+    judgement = judge(gone(observed, THIRD), TEXT, settings={"p2p_force_restart": True})
+    assert {name for wave in judgement["waves"] for name in wave} == observed.keys() - set(VOTERS)
+    assert judgement["refused"].keys() == {LEADER, VOTER}
+
+
+def test_a_dead_leader_is_no_sign_that_raft_elects(observed):
+    observed[THIRD]["observation"]["orchestrator"].update(engines={"pysyncobj": "0.3.17"}, modes={"raft": "true"})
+    judgement = judge(gone(observed, LEADER), TEXT, settings={"p2p_leader": WORKER})
+    assert ("RAFT_ELECTS", THIRD) not in codes(judgement) and test_failover.waits(judgement)
