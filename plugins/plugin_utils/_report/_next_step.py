@@ -115,6 +115,9 @@ def _choose_step(report: Report) -> NextStep:
         return findings.step_of("QUORUM_AT_RISK")
     if checked_none(after) and (findings.has("UNREACHABLE") or findings.has("CONTROLLER_OFFLINE")):
         return findings.step_of("UNREACHABLE" if findings.has("UNREACHABLE") else "CONTROLLER_OFFLINE")
+    # A voter that can't be reached may keep the others from restarting.
+    if run.get("refused") and findings.has("QUORUM_UNKNOWN") and findings.has("UNREACHABLE"):
+        return findings.step_of("UNREACHABLE")
     # Repeating `protect` would skip the same nodes again.
     if run.get("protects") and findings.protected_by_run and not findings.protected_in_place:
         return findings.protection_step()

@@ -118,7 +118,7 @@ def _forecast(report: Report) -> list[str]:
     """Return what a repair would stop and start, after a diagnosis."""
     work = report["work"]
     restarted = [name for name in work["restart"] if name not in work["down"]]
-    if not (report["run"]["diagnose_only"] and work["restart"]):
+    if report["run"].get("refused") or not (report["run"]["diagnose_only"] and work["restart"]):
         return []
     steps = [f"{verb} {len(nodes)}" for verb, nodes in (("starts", work["down"]), ("restarts", restarted)) if nodes]
     broken = {

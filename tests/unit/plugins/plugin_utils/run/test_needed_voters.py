@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _needed_voters
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _screen
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import (
     test_failover,
@@ -77,3 +78,15 @@ def test_a_dead_leader_is_no_sign_that_raft_elects(observed):
     observed[THIRD]["observation"]["orchestrator"].update(engines={"pysyncobj": "0.3.17"}, modes={"raft": "true"})
     judgement = judge(gone(observed, LEADER), TEXT, settings={"p2p_leader": WORKER})
     assert ("RAFT_ELECTS", THIRD) not in codes(judgement) and test_failover.waits(judgement)
+
+
+def test_a_diagnosis_promises_no_restart_and_points_to_the_missing_voter(observed):
+    observed = without_ssh(observed, THIRD)
+    for seen in _inputs.observations(observed).values():
+        seen["view"]["peers"][THIRD] = {"moved": False, "silent": False, "quiet_for": 100.0}
+        seen["orchestrator"].update(engines={"pysyncobj": "0.3.17"}, modes={"raft": "true"})
+    judgement = judge(observed, TEXT)
+    assert judgement["refused"] and not judgement["touched"] and ("QUORUM_UNKNOWN", None) in codes(judgement)
+    assert command(judgement, refused=True) == f"ansible {THIRD} -m ping -vvv"
+    report = _report.build(judgement["before"], None, {}, {"diagnose_only": True, "refused": True})
+    assert report["work"]["restart"] and "The repair restarts" not in "".join(_screen.report_lines(report))
