@@ -647,12 +647,18 @@ releases:
         watchdog has started.
       - Provider roles - ``vast_user`` and the other ``<provider>_user`` settings
         take effect for a new orchestrator and for the embedded one.
+      - Raft - a repair no longer waits more than five minutes if the voter that keeps
+        Raft was its last leader.
       - Restarts - a crash, a hang or a reboot no longer starts settings that have
         never run, such as those left on a busy node or by a cancelled run. A job
         that has exited no longer blocks a restart, and a node in a crash loop with
         an earlier release's files is repaired by the first run.
       - Restarts - a run no longer kills an orchestrator after 100 seconds if ``orchestrator_stop_seconds``
         is higher.
+      - Restarts - with RingRift's orchestrator, a leader that is down no longer starts
+        last, and a hung voter restarts before the voters that need it. A repair skips
+        a voter that the guard would refuse to stop, and the diagnosis proposes no
+        failover to it.
       - Rollback - every node gets the restored hosts file. After a run that has reverted
         itself, the run before it is no longer undone. Watchdogs that another run
         has disabled stay disabled. A node that would become a second leader is skipped,

@@ -23,6 +23,7 @@ from .._node_files._original_startup import VOTERS_VARIABLE
 from .._observation import _failure_detector
 from .._observation._facts import UPSTREAM_MIN_VOTERS, Observations, is_upstream, reported_voters, runs_upstream
 from .._plan import _voter_change
+from . import _machine
 
 
 class Absence(enum.Enum):
@@ -160,7 +161,7 @@ def check_quorum(
         # RingRift's voters must restart to drop one from their list, and the guard needs enough others for that.
         minimum = UPSTREAM_MIN_VOTERS + 1 if runs_upstream(observations, {}) else _voter_change.EMBEDDED_MIN_VOTERS
         can_shrink = len(usable) >= minimum
-        remedy, first = _remedy(absent, usable, voters, can_shrink)
+        remedy, first = _remedy(absent, usable, voters, can_shrink, observations)
     return [_findings.requiring_operator({**finding, "remedy": remedy}, first)]
 
 
@@ -208,7 +209,7 @@ def _absent_voters(
 
 
 def _remedy(
-    absent: AbsentVoters, usable: t.Sequence[str], voters: t.Sequence[str], can_shrink: bool
+    absent: AbsentVoters, usable: t.Sequence[str], voters: t.Sequence[str], can_shrink: bool, observations: Observations
 ) -> tuple[str, str]:
     """Return the remedy and the command for voters that a run can't bring back.
 
@@ -227,7 +228,8 @@ def _remedy(
             "Check that the voters reach each other at their HTTP ports. If they do, restart "
             f"{_text.join_names(absent[Absence.STUCK], 12)} manually, one at a time. This command shows their logs."
         )
-        return remedy, _findings.with_node_names(_catalogue.SHOW_LOG, absent[Absence.STUCK])
+        show_log = _machine.log_command(observations[absent[Absence.STUCK][0]]) or _catalogue.SHOW_LOG
+        return remedy, _findings.with_node_names(show_log, absent[Absence.STUCK])
     if absent[Absence.UNVERIFIED] and not (lost or maybe_running):
         return _catalogue.CATALOGUE["QUORUM_UNKNOWN"].remedy, _catalogue.DIAGNOSE
     if absent[Absence.SLOW] and not (lost or maybe_running):

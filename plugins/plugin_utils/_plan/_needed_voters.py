@@ -13,23 +13,29 @@ from .._observation import _facts, _presence
 from .._observation._facts import Observations
 
 
-def find(voters: t.Sequence[str], observations: Observations, startable: t.Container[str]) -> dict[str, str]:
-    """Return why each responding voter can't restart, even after the run has started the `startable` nodes.
+def find(
+    voters: t.Sequence[str], observations: Observations, startable: t.Container[str], hung: t.Container[str | None] = ()
+) -> dict[str, str]:
+    """Return why each running voter can't restart, even after the run has started the `startable` nodes.
 
-    A voter with any sign of life counts as up. The guard decides those cases when it has its own evidence.
+    A voter with any sign of life counts as up, and so does a startable one that is not proven to be `hung`. The guard
+    decides those cases when it has its own evidence.
     """
     if not _facts.runs_upstream(observations, {}):
         return {}
     views = _presence.responding_views(observations)
-    missing = [
-        name
-        for name in voters
-        if name not in startable and _presence.presence_of(name, views) is _presence.Presence.SILENT
-    ]
-    available = set(voters).difference(missing)
-    return {
-        name: f"too few voters would be up during its restart, without {_text.join_names(missing)}"
-        for name in voters
-        if _facts.responds(observations.get(name))
-        and not guard.has_enough_voters(name, available, [voters], _facts.UPSTREAM_MIN_VOTERS)
-    }
+    running = [name for name in voters if name in hung or _facts.responds(observations.get(name))]
+    available = {name for name in voters if _presence.presence_of(name, views) is not _presence.Presence.SILENT}
+    available |= {name for name in voters if name in startable and name not in running}
+
+    def may_stop(name: str) -> bool:
+        return guard.has_enough_voters(name, available, [voters], _facts.UPSTREAM_MIN_VOTERS)
+
+    # Hung voters are back once they have restarted.
+    available |= {name for name in running if name in startable and may_stop(name)}
+    reasons = {}
+    for name in running:
+        if not may_stop(name):
+            missing = [other for other in voters if other != name and other not in available]
+            reasons[name] = f"too few voters would be up during its restart, without {_text.join_names(missing)}"
+    return reasons

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._cluster import guard
 from ...module_utils._cluster.view import ClusterState
 from .._hosts_file._types import Cluster
 from ._types import ClusterPlan
@@ -120,6 +121,23 @@ def _may_join(
     if len(batch) >= size or not partners.get(name, set()).isdisjoint(batch):
         return False
     return not any(name in nodes and nodes <= {*batch, name} for nodes in seeds)
+
+
+def with_needed_voters_first(
+    planned: t.Sequence[list[str]], voters: t.Sequence[str], alive: t.Iterable[str], minimum: int
+) -> list[list[str]]:
+    """Bring missing voters back before each restart of a live voter that the guard would otherwise refuse."""
+    remaining, up = list(planned), set(alive)
+    ordered = []
+    while remaining:
+        wave = remaining[0]
+        if any(name in up and not guard.has_enough_voters(name, up, [voters], minimum) for name in wave):
+            missing = set(voters) - up
+            wave = next((later for later in remaining if not missing.isdisjoint(later)), wave)
+        remaining.remove(wave)
+        ordered.append(wave)
+        up.update(name for name in wave if name in voters)
+    return ordered
 
 
 def leader_last(planned: t.Sequence[t.Sequence[str]], leader: str | None) -> list[list[str]]:

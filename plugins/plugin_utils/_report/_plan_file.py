@@ -21,7 +21,7 @@ from .._hosts_file import _hosts_edit, _values
 from .._node_files import _rendering
 from .._plan import _wave_order
 from . import _console, _preconditions
-from ._run_types import NodeWork, RunPlan, RunSetup
+from ._run_types import NodeWork, RunPlan, RunSetup, keeps_planned_order
 from ._types import PLAN_SCHEMA, PlannedReason, PlannedTime, PlannedWave, SavedPlan
 
 NEW_PLAN_ADVICE = "make a new one: `ansible-playbook ringrift.p2p.plan`"
@@ -219,8 +219,7 @@ def _waves(run_plan: RunPlan, settings: Settings, measured: RestartTimes) -> lis
     alive, voters = set(quorum["alive_ids"]), set(run_plan["voters"])
     down = set(run_plan["before"]["work"]["down"])
     waves: list[PlannedWave] = []
-    # A leader that is being replaced keeps its place.
-    leader = None if "handover" in run_plan else run_plan["before"]["state"]["leader"]
+    leader = None if keeps_planned_order(run_plan) else run_plan["before"]["state"]["leader"]
     for nodes in _wave_order.leader_last(run_plan["waves"], leader):
         wave_voters, alive_during_wave = voters & set(nodes), alive - set(nodes)
         seconds = max(_restart_time(name, settings, measured) for name in nodes)

@@ -278,6 +278,8 @@ class OptionalPart(t.TypedDict, total=False):
     # In a rollback, each node gets the watchdogs back that this run and later ones have disabled.
     watchdogs_since: dict[str, str]
     handover: Handover
+    # RingRift's nodes still report a leader that is not connected, so it need not restart last.
+    leader_is_missing: bool
     # Why nodes that have other work, and so are not skipped, don't get the keeper.
     unprotectable: dict[str, list[str]]
     # The nodes that a rollback makes a second leader again, each with the cause.
@@ -339,3 +341,8 @@ class RestartRecord(t.TypedDict):
     # When the node was stopped, or started if it did not run.
     began: float
     rolled_back: bool
+
+
+def keeps_planned_order(run_plan: RunPlan) -> bool:
+    """Return whether the leader keeps its place among the waves, because it is being replaced or is missing."""
+    return "handover" in run_plan or "leader_is_missing" in run_plan

@@ -149,7 +149,7 @@ def _safe_repairs(
     names = survey.scope if survey.repairs.is_partial else desired.nodes
     nodes = {name: desired.nodes[name] for name in names if name in desired.nodes}
     work = _node_work.plan_repairs(nodes, diagnosis, skipped)
-    skipped = {**skipped, **_work_limits.needed_voters(work.restart, survey)}
+    skipped = {**skipped, **_work_limits.needed_voters(work.restart, survey, diagnosis)}
     work = _node_work.plan_repairs(nodes, diagnosis, skipped)
     changed = {name: nodes[name] for name in {*work.configure, *work.restart} if name in nodes}
     certain = work.restart - _work_limits.blocking_jobs(work.restart, survey, nodes).keys()

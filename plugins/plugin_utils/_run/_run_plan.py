@@ -78,6 +78,9 @@ def _optional_part(survey: Survey, chosen: ChosenWork) -> OptionalPart:
     if survey.is_rollback:
         part["second_leaders"] = chosen.second_leaders
         part["hosts_copies"] = chosen.hosts_files if chosen.copies_hosts_files else {}
+    state = chosen.diagnosis["state"]
+    if survey.runs_upstream and not survey.inputs.recovering and state["leader"] in state["missing"]:
+        part["leader_is_missing"] = True
     if chosen.unprotectable:
         part["unprotectable"] = chosen.unprotectable
     if survey.inputs.all_files:
@@ -161,11 +164,15 @@ def _waves(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy: t.
         raft_leaders=[name for name in restart if disables_raft and _raft.leads_raft(name, survey.observations[name])],
     )
     waves = _wave_order.waves(restart, survey.cluster, desired.plan, chosen.diagnosis["state"], order)
-    if successor is None or successor in down:
+    if successor and not (successor in down and successor in waves[0]):
+        others = list(filter(None, ([name for name in wave if name != successor] for wave in waves)))
+        first = 1 if others and down.intersection(others[0]).intersection(survey.voters) else 0
+        waves = [*others[:first], [successor], *others[first:]]
+    # A change of voters has its own order.
+    if desired.voter_change or not survey.runs_upstream:
         return waves
-    others = list(filter(None, ([name for name in wave if name != successor] for wave in waves)))
-    first = 1 if others and down.intersection(others[0]).intersection(survey.voters) else 0
-    return [*others[:first], [successor], *others[first:]]
+    alive = chosen.diagnosis["state"]["quorum"]["alive_ids"]
+    return _wave_order.with_needed_voters_first(waves, survey.voters, alive, _facts.UPSTREAM_MIN_VOTERS)
 
 
 def _with_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunPlan:

@@ -14,7 +14,7 @@ from .._base._outcome import NodeOutcome, OutcomeStatus
 from .._base._task_results import FailedStep, RestartResult
 from .._findings._catalogue import SEVERE
 from .._plan import _wave_order
-from .._report._run_types import RestartRecord, RunPlan
+from .._report._run_types import RestartRecord, RunPlan, keeps_planned_order
 from . import _leader_forecast
 from ._state import RunState
 from ._types import Wave, WaveHistory
@@ -78,8 +78,8 @@ def upcoming(state: RunState, last: WaveHistory) -> list[str]:
 
 
 def _next_nodes(run_plan: RunPlan, last: WaveHistory, leader: str | None) -> list[str]:
-    """Return the next planned wave. The leader goes last, unless it is being replaced."""
-    return _wave_order.next_wave(run_plan["waves"], last["past"], None if "handover" in run_plan else leader)
+    """Return the next planned wave. The leader goes last, unless it is being replaced or is missing."""
+    return _wave_order.next_wave(run_plan["waves"], last["past"], None if keeps_planned_order(run_plan) else leader)
 
 
 def _before_first_wave(run_plan: RunPlan) -> WaveHistory:

@@ -9,6 +9,7 @@ import typing as t
 
 from .._base import _providers
 from .._diagnosis import _unmanaged_leader
+from .._diagnosis._types import Diagnosis
 from .._findings import _catalogue
 from .._observation import _facts
 from .._plan import _needed_voters, _voter_change
@@ -46,11 +47,12 @@ def skipped_voters(names: t.Container[str], survey: Survey) -> SkippedNodes:
     return {name: [reason] for name in voters if name in names}
 
 
-def needed_voters(names: t.Container[str], survey: Survey) -> SkippedNodes:
+def needed_voters(names: t.Container[str], survey: Survey, diagnosis: Diagnosis) -> SkippedNodes:
     """Return why the voters among `names` are skipped whose restart the guard would refuse. A recovery has no guard."""
     if survey.inputs.recovering:
         return {}
-    needed = _needed_voters.find(survey.voters, survey.observations, survey.changeable)
+    hung = {finding["node"] for finding in diagnosis["findings"] if finding["code"] == "SERVICE_HUNG"}
+    needed = _needed_voters.find(survey.voters, survey.observations, survey.changeable, hung)
     return {name: [reason] for name, reason in needed.items() if name in names}
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _needed_voters
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _screen
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _waves
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import (
     test_failover,
     test_nodes_with_original_startup,
@@ -22,6 +22,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_u
     down,
     healthy,
     judge,
+    silent,
     unseen,
     without_ssh,
 )
@@ -53,6 +54,45 @@ def test_only_a_voter_that_stays_silent_keeps_the_others_from_restarting(observe
     observations = _inputs.observations(fault(observed, THIRD))
     assert _needed_voters.find(VOTERS, observations, [THIRD] * is_startable).keys() == needed
     assert not _needed_voters.find([*VOTERS, WORKER], observations, ())
+
+
+def hanging(observed, *names):
+    for name in names:
+        view = silent(unseen(observed, name), name)[name]["observation"]["view"]
+        view.update(samples=view["failures"], window=60.0)
+    return observed
+
+
+@pytest.mark.parametrize(
+    ("hung", "lost", "skipped"),
+    [([VOTER], [], set()), ([VOTER], [THIRD], {LEADER, VOTER}), ([VOTER, THIRD], [], set(VOTERS))],
+    ids=["one hangs", "another is gone", "two hang"],
+)
+def test_a_hung_voter_needs_the_guard_too(observed, hung, lost, skipped):
+    observed = without_ssh(hanging(unseen(observed, *lost), *hung), *lost)
+    judgement = judge(observed, TEXT, settings={"p2p_force_restart": True})
+    assert ("SERVICE_HUNG", VOTER) in codes(judgement) and judgement["refused"].keys() == skipped
+
+
+def order_of(judgement):
+    """Return the nodes in the order in which the run restarts them, while the leader is still reported."""
+    past = []
+    while nodes := _waves._next_nodes(judgement, {"past": past}, LEADER):
+        past += nodes
+    return past
+
+
+@pytest.mark.parametrize("fault", [hanging, down])
+@pytest.mark.parametrize("name", [LEADER, THIRD])
+@pytest.mark.parametrize("settings", [{"p2p_leader": VOTER}, {"p2p_force_restart": True}], ids=["failover", "all"])
+def test_a_missing_voter_is_back_before_another_one_stops(observed, fault, name, settings):
+    first, *later = filter(VOTERS.__contains__, order_of(judge(fault(observed, name), TEXT, settings=settings)))
+    assert first == name and VOTER in later
+
+
+def test_a_leader_that_is_down_does_not_wait_for_the_workers(observed):
+    assert order_of(judge(observed, TEXT, settings={"p2p_force_restart": True}))[-1] == LEADER
+    assert order_of(judge(down(observed, LEADER), TEXT, settings={"p2p_force_restart": True}))[0] == LEADER
 
 
 def test_the_proposed_failover_needs_no_restart_of_a_voter(observed):
