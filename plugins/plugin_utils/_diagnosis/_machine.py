@@ -83,7 +83,7 @@ def check_resources(node: str, observation: Observation, settings: Settings) -> 
     if usage["memory_kills"]:
         add("MEMORY_KILLS", *usage["memory_kills"][-3:])
     if usage["killed_jobs"]:
-        add("TRAINING_KILLED", *usage["killed_jobs"], first=log_command(observation))
+        findings.append(_killed_training(node, observation))
     open_descriptors, limit = usage["descriptors"], usage["descriptors_limit"]
     if open_descriptors and limit and open_descriptors >= min(DESCRIPTOR_USAGE_LIMIT * limit, DESCRIPTOR_LEAK):
         pid = str(observation["running"]["pid"])
@@ -117,6 +117,17 @@ def last_logged(observation: Observation) -> list[str]:
         return [f"last error: {exits[-1]['error']}"]
     log = exit_reasons(observation["service"]["log"])
     return [f"last logged: {line}" for line in log[-1:]]
+
+
+def _killed_training(node: str, observation: Observation) -> Finding:
+    """Return the finding for a killed training. The cleaner that runs at a start ignores the data path."""
+    lines, remedy = observation["resources"]["killed_jobs"], None
+    if "[OrphanReaper]" in lines[-1]:
+        remedy = (
+            "Each start of the orchestrator kills the trainings whose parent is PID 1. Start the training again from "
+            "a shell that keeps running, for example in tmux. For those that the orchestrator starts, run `protect`."
+        )
+    return _findings.make("TRAINING_KILLED", node, lines, remedy=remedy, first=log_command(observation))
 
 
 def log_command(observation: Observation | None, pattern: str | None = None) -> str | None:

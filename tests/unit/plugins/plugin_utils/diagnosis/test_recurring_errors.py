@@ -391,3 +391,10 @@ def test_the_command_shows_the_lines_that_explain_the_finding(cluster, tmp_path,
     (finding,) = with_log(cluster, lines(cluster, "ERROR", message, OFTEN, logger=logger))
     script = shlex.split(finding["first"])[-1]
     assert subprocess.check_output(["sh", "-c", script], text=True).splitlines() == content[shown]
+
+
+@pytest.mark.parametrize(("prefix", "advice"), [("[OrphanReaper] ", "parent is PID 1"), ("", "data path")])
+def test_the_advice_for_a_killed_training_fits_the_cleaner(cluster, prefix, advice):
+    cluster[WORKER]["resources"]["killed_jobs"] = [f"{prefix}Killed orphan PID 7: python train.py"]
+    (finding,) = found(cluster, "TRAINING_KILLED")
+    assert advice in finding["remedy"]
