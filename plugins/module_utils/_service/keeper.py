@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import re
 import typing as t
-from signal import SIGHUP, SIGKILL
+from signal import SIGCONT, SIGHUP, SIGKILL
 
 from .._node import command, procfs
 from .._node.files import Files
@@ -82,3 +82,10 @@ def restart_orchestrator(keeper: procfs.Process | None) -> None:
     """Make the keeper restart the orchestrator, without waiting for it."""
     if keeper:
         procfs.signal_process(keeper.pid, keeper.start_ticks, SIGHUP)
+        resume()
+
+
+def resume() -> None:
+    """Continue a keeper that was suspended with its orchestrator, because it can't carry out a reload until then."""
+    for process in (*processes_named(ADOPTER), *processes_named(MAIN)):
+        procfs.signal_process(process.pid, process.start_ticks, SIGCONT)

@@ -95,6 +95,7 @@ class Systemd:
     def reload(self) -> None:
         """Make the keeper restart the orchestrator, without waiting for it."""
         self._systemctl("reload", self.name)
+        keeper.resume()
 
     def start(self) -> None:
         """Start the unit without waiting. Clear earlier failures first, because they could prevent the start."""

@@ -105,7 +105,11 @@ open("node.conf", "w").close()
 results["reloads"].append(can_reload(unit))
 for number, setting in enumerate(("second", "third"), 3):
     script(setting)
-    service.send_signal(signal.SIGHUP)
+    if setting == "third":
+        # Whoever suspends the service suspends the keeper too.
+        for pid in (service.pid, procfs.stat(int(starts()[-1][0])).ppid):
+            os.kill(pid, signal.SIGSTOP)
+    keeper.restart_orchestrator(procfs.process(service.pid))
     until(lambda: len(starts()) == number)
     results["jobs"].append(goes_on())
 results["seen"] = [job.pid for job in job_processes.running([int(starts()[-1][0])])]
