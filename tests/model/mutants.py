@@ -191,8 +191,8 @@ MUTANTS = (
     Mutant(
         "the leader goes before the others",
         ORDER,
-        "if wave != [leader]), pending[0] if pending else [])",
-        "), pending[0] if pending else [])",
+        "key=lambda wave: wave == [leader]",
+        "key=lambda wave: False",
         "test_wave_order",
     ),
     Mutant(

@@ -304,10 +304,14 @@ class Run:
             raise Cancelled
         if self.cancel_in and (name, sum(call[1] == name for call in self.calls)) == self.cancel_in[:2]:
             self.cancelled_at = self.cluster.now + self.cancel_in[2]
-        arguments = json.loads(json.dumps(arguments["parameters"] if "code" in arguments else arguments))
+        is_direct = "code" in arguments
+        arguments = json.loads(json.dumps(arguments["parameters"] if is_direct else arguments))
 
         def begin(instance, argument_spec, **_others):
-            validated = ArgumentSpecValidator(argument_spec).validate(arguments)
+            # The action of a direct call has validated the options, which has set the omitted ones to None.
+            optional = {key for key, option in argument_spec.items() if is_direct and "default" not in option}
+            given = {key: value for key, value in arguments.items() if value is not None or key not in optional}
+            validated = ArgumentSpecValidator(argument_spec).validate(given)
             assert not validated.error_messages, validated.error_messages
             instance.params, instance.check_mode = validated.validated_parameters, task.check_mode
 
