@@ -43,7 +43,14 @@ def follow(
     cleared: list[str] = []
     deadline, stable_at, follows = time.monotonic() + timeout, time.monotonic() + STABLE_SECONDS, False
     extended_deadline, next_query = deadline + timeout, time.monotonic() + CANDIDATE_INTERVAL
+    leading: set[str] = set()
     while True:
+        # These queries may be slow, so the node's own state is read after them.
+        if candidates and time.monotonic() >= next_query:
+            leading = {name for name, addresses in candidates.items() if _leads(name, addresses, name in leading)}
+            next_query = time.monotonic() + CANDIDATE_INTERVAL
+            if leading:
+                stable_at, deadline = next_query + STABLE_SECONDS, extended_deadline
         _status, health, error = http.get_json(address, "/health", REQUEST_TIMEOUT)
         role, reported_leader = t.cast(Role, (health or {}).get("role")), (health or {}).get("leader_id")
         if role == "leader":
@@ -56,22 +63,17 @@ def follow(
                 if error:
                     return FollowResult(cleared, f"it follows {reported_leader}, and the reset failed: {error}")
             cleared = list(dict.fromkeys([*cleared, reported_leader]))
-            stable_at, follows = time.monotonic() + STABLE_SECONDS, False
-        if candidates and time.monotonic() >= next_query:
-            still_leads = any(_leads(name, addresses) for name, addresses in candidates.items())
-            next_query = time.monotonic() + CANDIDATE_INTERVAL
-            if still_leads:
-                stable_at, deadline = next_query + STABLE_SECONDS, extended_deadline
+            stable_at, follows = max(stable_at, time.monotonic() + STABLE_SECONDS), False
         follows = follows or reported_leader == leader
         if check_mode or time.monotonic() >= (min(deadline, stable_at) if follows else deadline):
             return FollowResult(cleared, None if follows else error or f"it follows {reported_leader or 'no leader'}")
         time.sleep(POLL_INTERVAL)
 
 
-def _leads(name: str, addresses: t.Sequence[str]) -> bool:
-    """Return whether a node responds as leader. One that is out of reach does not delay the run."""
+def _leads(name: str, addresses: t.Sequence[str], has_led: bool) -> bool:
+    """Return whether a node responds as leader. Without a response, its last known state counts."""
     for address in addresses:
         status = http.get_json(address, "/status", CANDIDATE_TIMEOUT)[1]
         if status and status.get("node_id") == name:
             return status.get("role") == "leader" or self_report.leads_raft(status)
-    return False
+    return has_led

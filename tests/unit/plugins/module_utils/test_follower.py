@@ -89,6 +89,27 @@ def test_the_watch_outlasts_a_voter_that_still_leads(monkeypatch, claim, leads_u
     assert (len(slept), resets[-1]) == (seconds, last_reset)
 
 
+@pytest.mark.parametrize(
+    ("has_led", "returns_at"), [(True, 30), (False, 4)], ids=["a leader stops responding", "never responds"]
+)
+def test_a_candidate_that_times_out_does_not_hide_a_former_leader(monkeypatch, has_led, returns_at):
+    slept, resets = [], []
+
+    def get(address, *_arguments):
+        if address == "own":
+            return 200, {"leader_id": "raft" if len(slept) >= returns_at and not resets else "new"}, None
+        if has_led and not 2 < len(slept) < 40:
+            return 200, {"node_id": "raft", "role": "leader" if len(slept) <= 2 else "follower"}, None
+        slept.extend([1, 1])
+        return None, None, "timed out"
+
+    monkeypatch.setattr(follower, "time", types.SimpleNamespace(monotonic=lambda: len(slept), sleep=slept.append))
+    monkeypatch.setattr(follower.http, "get_json", get)
+    monkeypatch.setattr(follower.http, "post_json", lambda *_arguments: (200, resets.append(1), None))
+    assert follower.follow("own", "new", no_token, 60, candidates={"raft": ["public", "private"]}) == (["raft"], None)
+    assert len(slept) < 60
+
+
 def watched(leaders_of_b, required=None, **status):
     """Return the state after one round per second. Node a always follows the Mac."""
     watch = view.ClusterMonitor("ab", "ab", window=60, required_leader=required)
