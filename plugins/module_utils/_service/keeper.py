@@ -58,8 +58,11 @@ def is_outdated(process: procfs.Process, root: str = "/") -> bool:
 
 def processes_named(name: str, proc_root: str = "/proc") -> list[procfs.Process]:
     """Return the keeper's running processes of one name, without those of other containers."""
+    return _keepers([pid for pid in procfs.pids(proc_root) if procfs.command_name(pid, proc_root) == name], proc_root)
+
+
+def _keepers(pids: t.Iterable[int], proc_root: str = "/proc") -> list[procfs.Process]:
     namespace = procfs.pid_namespace(proc_root)
-    pids = [pid for pid in procfs.pids(proc_root) if procfs.command_name(pid, proc_root) == name]
     processes = filter(None, (procfs.process(pid, proc_root) for pid in pids))
     return [process for process in processes if command.is_keeper(process) and process.pid_namespace == namespace]
 
@@ -87,5 +90,7 @@ def restart_orchestrator(keeper: procfs.Process | None) -> None:
 
 def resume() -> None:
     """Continue a keeper that was suspended with its orchestrator, because it can't carry out a reload until then."""
-    for process in (*processes_named(ADOPTER), *processes_named(MAIN)):
+    # Keepers of earlier releases have no process names.
+    suspended = [pid for pid in procfs.pids() if (stat := procfs.stat(pid)) and stat.state == "T"]
+    for process in _keepers(pid for pid in suspended if procfs.command_name(pid) != WATCHER):
         procfs.signal_process(process.pid, process.start_ticks, SIGCONT)

@@ -324,6 +324,8 @@ class HealthWatch:
         self._pid: int | None = None
         self._probe: socket.socket | None = None
         self._late_probes: list[socket.socket] = []
+        # These have waited for the last stall, or for the start. Their responses may arrive at different checks.
+        self._counted_probes: set[socket.socket | None] = set()
         self._address, self._probe_began = ("127.0.0.1", 0), 0.0
 
     def settings(self) -> tuple[int, float]:
@@ -372,11 +374,13 @@ class HealthWatch:
         if pid and pid == self._pid and not in_maintenance(self._start_script):
             record(self._start_script, "exits", status=None, seconds=None)
 
-    def _note_response(self, probe: socket.socket, is_repeated: bool) -> None:
+    def _note_response(self, probe: socket.socket, is_repeated: bool = False) -> None:
         # The first response is slow while the orchestrator starts.
-        is_measured = self._detector.has_responded and not is_repeated
-        self._detector.responded()
+        is_measured = self._detector.has_responded and not is_repeated and probe not in self._counted_probes
         seconds = response_seconds(probe) if is_measured else 0.0
+        if seconds >= STALL_SECONDS or not self._detector.has_responded:
+            self._counted_probes = {self._probe, *self._late_probes}
+        self._detector.responded()
         if seconds >= STALL_SECONDS and not in_maintenance(self._start_script):
             record(self._start_script, "stalls", seconds=round(seconds, 1), overloaded=is_overloaded())
 
@@ -411,7 +415,7 @@ class HealthWatch:
         for probe in ready:
             with contextlib.suppress(OSError):
                 if probe.recv(65536):
-                    self._note_response(probe, is_repeated=probe is not ready[0])
+                    self._note_response(probe)
         self._keep_late_probes([probe for probe in self._late_probes if probe not in ready][-LATE_PROBES:])
 
     def _keep_late_probes(self, kept: list[socket.socket]) -> None:

@@ -24,12 +24,13 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import journal, protection
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import manager, systemd
 from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
 
 # Like RingRift's, it kills orphaned jobs when it starts and its own jobs when it stops. SIGUSR1 hangs it, SIGUSR2
 # starts a training that prints to a pipe, and SIGQUIT makes it close that pipe.
 ORCHESTRATOR = """
-import os, signal, socket, subprocess, sys, time
+import os, select, signal, socket, subprocess, sys, time
 for name in filter(str.isdigit, os.listdir("/proc")):
     try:
         words, parent = open(f"/proc/{name}/cmdline").read(), open(f"/proc/{name}/stat").read().split()[3]
@@ -63,6 +64,8 @@ while True:
             if connection.recv(99):
                 connection.sendall(b"HTTP/1.0 200 OK\\r\\n\\r\\n")
                 open("probed", "w").write(str(os.getpid()))
+                if os.path.exists("backlog") and select.select([server], [], [], 0)[0]:
+                    time.sleep(0.1)
         except OSError:
             pass
 """
@@ -496,6 +499,8 @@ def test_the_exit_of_an_orchestrator_that_is_only_watched_has_no_status(node, mo
 def test_a_stall_is_recorded_once_with_its_length(node, probe_timeout):
     node.write_script(hang_seconds=100)
     pathlib.Path("stall").write_text("2")
+    # The probes that have waited get their responses one after another.
+    pathlib.Path("backlog").touch()
     node.start(STALL_SECONDS=1.0, PROBE_TIMEOUT=probe_timeout)
     until(lambda: text("probed"))
     time.sleep(0.5)
@@ -504,6 +509,18 @@ def test_a_stall_is_recorded_once_with_its_length(node, probe_timeout):
     time.sleep(1)
     (stall,) = observed()["stalls"]
     assert 1.0 <= stall["seconds"] < 10 and stall["overloaded"] is False and not observed()["exits"]
+
+
+def test_a_reload_by_systemd_continues_a_suspended_keeper_without_a_process_name(node):
+    pathlib.Path("ringrift").mkdir(exist_ok=True)
+    pids = []
+    for script in ("ringrift/keeper", "ringrift/other"):
+        pathlib.Path(script).write_text("import os, signal; os.kill(os.getpid(), signal.SIGSTOP); signal.pause()")
+        pids.append(subprocess.Popen([sys.executable, "-S", os.path.abspath(script)]).pid)
+    until(lambda: all(procfs.stat(pid).state == "T" for pid in pids))
+    systemd.Systemd("ringrift-p2p", lambda _command, timeout: manager.run(["true"], timeout)).reload()
+    until(lambda: procfs.stat(pids[0]).state != "T")
+    assert procfs.stat(pids[1]).state == "T"
 
 
 def test_a_hang_is_saved_with_the_blocking_function_and_leaves_no_core_file(node):
