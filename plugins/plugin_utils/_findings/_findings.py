@@ -39,6 +39,7 @@ class BasicFinding(t.TypedDict):
     dead_leader: t.NotRequired[t.Annotated[str, "the leader that is down"]]
     cause: t.NotRequired[t.Annotated[KnownCause, "why a node can't be checked, if that is known"]]
     problem: t.NotRequired[t.Annotated[str, "the entry of `problems` that it explains"]]
+    skipped: t.NotRequired[t.Annotated[list[str], "why a repair skips the node"]]
 
 
 class _Details(t.TypedDict, total=False):

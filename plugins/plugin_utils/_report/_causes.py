@@ -65,17 +65,24 @@ def block_lines(group: FindingGroup, snapshot: ClusterSnapshot, width: int | Non
     names = _names(group, MAX_NAMES) or _report.CLUSTER
     first = names if width is None else _layout.wrap(names, columns - _layout.INDENT - len(code) - 2)[0]
     title = f"{_label(group, snapshot):<{_layout.INDENT}}{first}"
-    # A voter list has no repair stage. It is written with the node's other files.
-    is_fixed = group["repair"] or (code == "VOTERS_DIFFER" and group["remedy"] == CATALOGUE[code].remedy)
-    who = "stabilize fixes it." if is_fixed else "" if group["severity"] == "low" else "It needs you."
     is_routine = group["repair"] and CATALOGUE[code].tag not in ("other", "restart")
     details = [
         names[len(first) :].strip(),
-        f"{_text.one_line(group['summary'])}. {who}".strip(),
+        f"{_text.one_line(group['summary'])}. {_who_fixes(group)}".strip(),
         *(() if is_routine else _evidence(group)),
         group["mute_ended"] or "",
     ]
     return [f"{title:<{columns - len(code) - 2}}  {code}", *_layout.labelled("", filter(None, details), width)]
+
+
+def _who_fixes(group: FindingGroup) -> str:
+    code, skipped = group["code"], group["skipped"]
+    if len(skipped) == len(group["nodes"]):
+        return "stabilize has to skip it."
+    # A voter list has no repair stage. It is written with the node's other files.
+    if group["repair"] or (code == "VOTERS_DIFFER" and group["remedy"] == CATALOGUE[code].remedy):
+        return f"stabilize fixes it, except on {_text.compact_names(skipped)}." if skipped else "stabilize fixes it."
+    return "" if group["severity"] == "low" else "It needs you."
 
 
 def minor_text(groups: t.Iterable[FindingGroup]) -> list[str]:

@@ -259,6 +259,8 @@ class FindingGroup(t.TypedDict):
     headline: str | None
     # The stage that repairs it, or None if the operator has to.
     repair: Stage | None
+    # The nodes among them that a repair skips.
+    skipped: list[str]
     # The first command to run.
     first: str
     nodes: list[str]
@@ -302,6 +304,7 @@ def _group(findings: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSum
         ),
         "headline": first.get("headline"),
         "repair": first["repair"],
+        "skipped": list(dict.fromkeys(str(finding["node"]) for finding in findings if finding.get("skipped"))),
         "first": _findings.first_command(findings),
         "nodes": nodes,
         "out": [name for name in nodes if name in states and _snapshot.node_status(states[name]) == "failed"],

@@ -116,22 +116,28 @@ def _has_changed(report: Report) -> bool:
 
 def _forecast(report: Report) -> list[str]:
     """Return what a repair would stop and start, after a diagnosis."""
-    work = report["work"]
-    restarted = [name for name in work["restart"] if name not in work["down"]]
-    if report["run"].get("refused") or not (report["run"]["diagnose_only"] and work["restart"]):
+    work, skipped = report["work"], _skipped(report["after"])
+    started = [name for name in work["down"] if name not in skipped]
+    planned = [name for name in work["restart"] if name not in skipped]
+    restarted = [name for name in planned if name not in started]
+    if report["run"].get("refused") or not (report["run"]["diagnose_only"] and planned):
         return []
-    steps = [f"{verb} {len(nodes)}" for verb, nodes in (("starts", work["down"]), ("restarts", restarted)) if nodes]
+    steps = [f"{verb} {len(nodes)}" for verb, nodes in (("starts", started), ("restarts", restarted)) if nodes]
     broken = {
         item["node"]
         for item in report["after"]["findings"]
         if item["code"] == "IMPORTS_BROKEN" and not item["repairable"]
     }
-    if broken.issuperset(work["restart"]):
+    if broken.issuperset(planned):
         return []
-    nodes = "node" if len(restarted or work["down"]) == 1 else "nodes"
+    nodes = "node" if len(restarted or started) == 1 else "nodes"
     jobs = _text.compact_names(work.get("jobs", ()))
     risk = f"A restart would kill jobs on {jobs}." if jobs else "No training is at risk."
     return [f"The repair {' and '.join(steps)} {nodes}. {risk}"]
+
+
+def _skipped(snapshot: ClusterSnapshot) -> dict[str | None, list[str]]:
+    return {finding["node"]: finding["skipped"] for finding in snapshot["findings"] if "skipped" in finding}
 
 
 def _undo_command(report: Report) -> list[str]:
@@ -146,7 +152,10 @@ def _unexplained(report: Report) -> list[str]:
     if _snapshot.checked_none(after):
         return [line for line in report["problems"] if line in stopped]
     explained = {finding.get("problem") for finding in after["findings"]}
-    return [line for line in report["problems"] if line in stopped or line not in explained]
+    lines = [line for line in report["problems"] if line in stopped or line not in explained]
+    if report["run"]["diagnose_only"] and not report["run"].get("refused"):
+        lines += [f"{name} is skipped: {reason}" for name, reasons in _skipped(after).items() for reason in reasons]
+    return lines
 
 
 def _relative(path: str) -> str:

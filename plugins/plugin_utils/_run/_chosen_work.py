@@ -52,6 +52,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
         diagnosis = _with_forced_restarts(diagnosis, _requested_restarts(survey, desired.nodes), desired.nodes)
         skipped = {**waiting, **_unrepairable(survey, desired, diagnosis)}
         work, skipped, refusals = _safe_repairs(survey, desired, diagnosis, skipped)
+        diagnosis = _with_skipped_repairs(diagnosis, skipped)
     # A node that restarts anyway gets up-to-date files.
     without_seeds = _work_limits.without_seeds(work.restart, desired.nodes)
     outdated = [name for name in work.restart if desired.nodes[name].files_are_current and name not in without_seeds]
@@ -79,6 +80,16 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
     }
     effects = _effects(survey, desired._replace(nodes=nodes), work)
     return ChosenWork(work, skipped, nodes, diagnosis, effects, leadership, refusals, unprotectable=unprotectable)
+
+
+def _with_skipped_repairs(diagnosis: Diagnosis, skipped: SkippedNodes) -> Diagnosis:
+    """Mark the findings whose repair is left out with its node, so that no report promises it."""
+    findings = [finding.copy() for finding in diagnosis["findings"]]
+    for finding in findings:
+        name = finding["node"]
+        if name and name in skipped and finding["repair"] in ("configure", "restart", "leader"):
+            finding["skipped"] = list(skipped[name])
+    return {**diagnosis, "findings": findings}
 
 
 def _only_with_restarts(work: WorkPlan) -> WorkPlan:
@@ -149,7 +160,7 @@ def _safe_repairs(
     names = survey.scope if survey.repairs.is_partial else desired.nodes
     nodes = {name: desired.nodes[name] for name in names if name in desired.nodes}
     work = _node_work.plan_repairs(nodes, diagnosis, skipped)
-    skipped = {**skipped, **_work_limits.needed_voters(work.restart, survey, diagnosis)}
+    skipped = {**skipped, **_work_limits.needed_voters(work.restart, survey.changeable, survey, diagnosis)}
     work = _node_work.plan_repairs(nodes, diagnosis, skipped)
     changed = {name: nodes[name] for name in {*work.configure, *work.restart} if name in nodes}
     certain = work.restart - _work_limits.blocking_jobs(work.restart, survey, nodes).keys()
@@ -218,7 +229,12 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     for name in sorted(previews.keys() & nodes.keys()):
         if previews[name].get("previous") and not nodes[name].settings["restart"]:
             failed[name] = ["it needs a restart, which `--skip-tags restart` or `orchestrator_restart=false` forbids"]
+    undone = _node_work.plan_rollback(nodes, previews).restart
+    stopped = [
+        name for name in undone if not _node_work.are_files_unused(previews[name], observations[name]["running"])
+    ]
     skipped = {
+        **_work_limits.needed_voters(stopped, undone, survey, diagnosis),
         **_work_limits.skipped_voters(previews, survey),
         **_cluster_secrets.blocked_rollbacks(previews, observations),
     }

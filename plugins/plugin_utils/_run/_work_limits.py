@@ -47,13 +47,21 @@ def skipped_voters(names: t.Container[str], survey: Survey) -> SkippedNodes:
     return {name: [reason] for name in voters if name in names}
 
 
-def needed_voters(names: t.Container[str], survey: Survey, diagnosis: Diagnosis) -> SkippedNodes:
+def needed_voters(
+    names: t.Container[str], startable: t.Container[str], survey: Survey, diagnosis: Diagnosis
+) -> SkippedNodes:
     """Return why the voters among `names` are skipped whose restart the guard would refuse. A recovery has no guard."""
     if survey.inputs.recovering:
         return {}
     hung = {finding["node"] for finding in diagnosis["findings"] if finding["code"] == "SERVICE_HUNG"}
-    needed = _needed_voters.find(survey.voters, survey.observations, survey.changeable, hung)
-    return {name: [reason] for name, reason in needed.items() if name in names}
+    needed = _needed_voters.find(survey.voters, survey.observations, startable, hung)
+    # A voter that keeps crashing may be down at its turn, and then needs no guard.
+    crashing = {
+        finding["node"]
+        for finding in diagnosis["findings"]
+        if finding["code"] == "RESTART_LOOP" and finding["severity"] in _catalogue.SEVERE
+    }
+    return {name: [reason] for name, reason in needed.items() if name in names and name not in crashing}
 
 
 def without_seeds(names: t.Iterable[str], nodes: Nodes) -> SkippedNodes:

@@ -9,8 +9,10 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _needed_voters
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _screen
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _waves
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_crashes import crashing
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import (
     test_failover,
+    test_leader_change,
     test_nodes_with_original_startup,
 )
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_uncertain_states import (
@@ -130,3 +132,39 @@ def test_a_diagnosis_promises_no_restart_and_points_to_the_missing_voter(observe
     assert command(judgement, refused=True) == f"ansible {THIRD} -m ping -vvv"
     report = _report.build(judgement["before"], None, {}, {"diagnose_only": True, "refused": True})
     assert report["work"]["restart"] and "The repair restarts" not in "".join(_screen.report_lines(report))
+
+
+@pytest.mark.parametrize(
+    ("fault", "undone", "skipped"),
+    [(gone, [], {VOTER}), (down, [], {VOTER}), (down, [THIRD], set()), (without_ssh, [], set())],
+    ids=["gone", "stays down", "started by the rollback", "sends heartbeats"],
+)
+def test_a_rollback_does_not_wait_for_the_guard_either(observed, fault, undone, skipped):
+    previews = dict.fromkeys([VOTER, WORKER, *undone], test_leader_change.preview(LEADER, False))
+    judgement = judge(fault(observed, THIRD), TEXT, previews=previews)
+    assert judgement["refused"].keys() == skipped and set(order_of(judgement)) == previews.keys() - skipped
+
+
+def test_a_rollback_still_tries_a_voter_that_keeps_crashing(observed):
+    crashing(_inputs.observations(observed), VOTER, [71, 50, 35, 20])
+    judgement = judge(gone(observed, THIRD), TEXT, previews={VOTER: test_leader_change.preview(LEADER, False)})
+    assert order_of(judgement) == [VOTER]
+
+
+def test_files_that_a_needed_voter_has_never_used_are_rolled_back(observed):
+    observed[VOTER]["observation"]["running"]["started_at"] = 100.0
+    previews = {VOTER: {**test_leader_change.preview(LEADER, False), "written_at": 200.0}}
+    judgement = judge(gone(observed, THIRD), TEXT, previews=previews)
+    assert not judgement["refused"] and judgement["nodes"][VOTER]["back"]["state"] == "started"
+
+
+@pytest.mark.parametrize(
+    ("fault", "promise", "forecast"),
+    [(down, "has to skip it.", "starts 1 node."), (hanging, f"fixes it, except on {VOTER}.", "restarts 1 node.")],
+)
+def test_a_diagnosis_only_promises_the_repair_of_the_other_nodes(observed, fault, promise, forecast):
+    observed = without_ssh(fault(hanging(unseen(observed, THIRD), VOTER), WORKER), THIRD)
+    report = _report.build(judge(observed, TEXT)["before"], None, {}, {"diagnose_only": True})
+    screen = " ".join(" ".join(_screen.report_lines(report)).split())
+    assert f"stabilize {promise}" in screen and f"The repair {forecast}" in screen
+    assert f"{VOTER} is skipped: too few voters would be up" in screen
