@@ -23,7 +23,7 @@ from .._node_files._original_startup import VOTERS_VARIABLE
 from .._observation import _failure_detector
 from .._observation._facts import UPSTREAM_MIN_VOTERS, Observations, is_upstream, reported_voters, runs_upstream
 from .._plan import _voter_change
-from . import _machine
+from . import _stuck_voters
 
 
 class Absence(enum.Enum):
@@ -224,12 +224,7 @@ def _remedy(
         remedy = f"Install your orchestrator on {not_installed}. Replace <url> with its repository."
         return remedy, _findings.with_node_names(_catalogue.DEPLOY, absent[Absence.NOT_INSTALLED])
     if absent[Absence.STUCK]:
-        remedy = (
-            "Check that the voters reach each other at their HTTP ports. If they do, restart "
-            f"{_text.join_names(absent[Absence.STUCK], 12)} manually, one at a time. This command shows their logs."
-        )
-        show_log = _machine.log_command(observations[absent[Absence.STUCK][0]]) or _catalogue.SHOW_LOG
-        return remedy, _findings.with_node_names(show_log, absent[Absence.STUCK])
+        return _stuck_voters.remedy(absent[Absence.STUCK], absent[Absence.HEARTBEAT_ONLY], usable, voters, observations)
     if absent[Absence.UNVERIFIED] and not (lost or maybe_running):
         return _catalogue.CATALOGUE["QUORUM_UNKNOWN"].remedy, _catalogue.DIAGNOSE
     if absent[Absence.SLOW] and not (lost or maybe_running):

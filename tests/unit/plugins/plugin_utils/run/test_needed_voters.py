@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _needed_voters
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report, _screen
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _screen
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _waves
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_crashes import crashing
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import (
@@ -168,3 +168,19 @@ def test_a_diagnosis_only_promises_the_repair_of_the_other_nodes(observed, fault
     screen = " ".join(" ".join(_screen.report_lines(report)).split())
     assert f"stabilize {promise}" in screen and f"The repair {forecast}" in screen
     assert f"{VOTER} is skipped: too few voters would be up" in screen
+
+
+def test_no_manual_restart_is_advised_if_only_ssh_keeps_the_guard_from_proving_a_voter(observed):
+    assert command(judge(without_ssh(hanging(observed, VOTER), THIRD), TEXT)) == f"ansible {THIRD} -m ping -vvv"
+
+
+@pytest.mark.parametrize("is_protected", [True, False])
+@pytest.mark.parametrize("trainings", [0, 1, None])
+def test_the_advice_for_a_hung_voter_names_its_jobs_and_leaves_it_to_its_keeper(observed, is_protected, trainings):
+    observed = without_ssh(hanging(unseen(observed, THIRD), VOTER), THIRD)
+    seen = observed[VOTER]["observation"]
+    seen["jobs"]["training"] = trainings
+    seen["protection"] = {"keeper": is_protected, "watcher": False, "outdated_watcher": False, "last_hang": None}
+    step = _next_step.next_step(test_failover.report_of(judge(observed, TEXT)))
+    assert (f"may kill jobs on {VOTER}" in step.why) == (trainings != 0)
+    assert step.command.endswith("diagnose") == is_protected
