@@ -6,17 +6,19 @@
 from __future__ import annotations
 
 import collections
+import shlex
 import typing as t
 
 from .._base import _providers, _text
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
-from .._observation._facts import Observations, is_upstream
+from .._observation._facts import DOTENV_FILES, Observations, is_upstream
 
 NO_TOKEN = "none"
 # The node requires a token, but its value is not known. A token is never sent to another machine to compare it.
 SOME_TOKEN = "required"
+STARTUP_FOLDERS = ("/etc", "/var/spool/cron")
 
 
 def tokens_in_use(observations: Observations, skipped: t.Container[str] = ()) -> dict[str, str]:
@@ -59,7 +61,7 @@ def find(observations: Observations, cluster: Cluster, skipped: t.Container[str]
         )
     elif 2 * len(with_token) < len(tokens) and all(map(is_upstream, observations.values())):
         if not token_given or lacking:
-            return [_requiring_removal(finding, [name for name in with_token if name not in unmanaged])]
+            return [_requiring_removal(finding, [name for name in with_token if name not in unmanaged], observations)]
     elif lacking:
         names = _text.join_names(lacking, 3)
         finding["remedy"] = f"Runs can't configure {names}. Set the other nodes' token there, restart it, then check."
@@ -67,12 +69,14 @@ def find(observations: Observations, cluster: Cluster, skipped: t.Container[str]
     return [finding if token_given else {**_findings.without_repair(finding), "missed": True}]
 
 
-def _requiring_removal(finding: Finding, managed_nodes: t.Sequence[str]) -> Finding:
+def _requiring_removal(finding: Finding, managed_nodes: t.Sequence[str], observations: Observations) -> Finding:
     """Return the finding for a token that few nodes have. Giving it to one voter after another partitions them."""
     remedy = "Most nodes have no token. Remove it from the startup files of the others, then restart them."
-    search = _findings.with_node_names(
-        _catalogue.node_command("grep -rl RINGRIFT_CLUSTER_AUTH_TOKEN /etc"), managed_nodes
-    )
+    folders = {observations[name]["orchestrator"]["path"] for name in managed_nodes if name in observations}
+    paths = [*STARTUP_FOLDERS, *sorted(f"{folder}/{name}" for folder in folders if folder for name in DOTENV_FILES)]
+    # Most of these paths don't exist, which must not fail the command.
+    script = f"grep -rls -e RINGRIFT_CLUSTER_AUTH_TOKEN -e --auth-token {shlex.join(paths)} | sort"
+    search = _findings.with_node_names(_findings.script_on_node(script), managed_nodes)
     return _findings.requiring_operator({**finding, "remedy": remedy}, search if managed_nodes else _catalogue.DIAGNOSE)
 
 

@@ -5,8 +5,12 @@
 
 from __future__ import annotations
 
+import shlex
+import subprocess
+
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.process import fingerprint
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _tokens
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_nodes_with_original_startup
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import (
@@ -92,3 +96,13 @@ def test_a_node_gets_the_token_that_the_others_use(limit):
 @pytest.mark.parametrize("limit", [None, [WORKER]])
 def test_a_mistyped_token_reaches_no_node(limit):
     assert judge(cluster_with(True, TOKEN), limit, cluster_token="mistyped")["touched"] == []
+
+
+def test_the_command_finds_a_stray_token_in_a_dotenv_file_without_printing_it(tmp_path, monkeypatch):
+    monkeypatch.setattr(_tokens, "STARTUP_FOLDERS", [str(tmp_path / "absent")])
+    (tmp_path / ".env.local").write_text(f"RINGRIFT_CLUSTER_AUTH_TOKEN={TOKEN}\n")
+    cluster = cluster_with(False, None)
+    cluster[WORKER]["token"] = {"configured": True, "fingerprint": fingerprint(TOKEN)}
+    cluster[WORKER]["orchestrator"]["path"] = str(tmp_path)
+    script = shlex.split(mismatches(judge(cluster))[0]["first"])[-1]
+    assert subprocess.check_output(["sh", "-c", script], text=True) == f"{tmp_path}/.env.local\n"
