@@ -113,6 +113,11 @@ def is_same_process(started_at: float, now: float, uptime: float) -> bool:
     return abs(started_at - (now - uptime)) <= min(SAME_START, uptime / 2)
 
 
+def spans_checks(period: Period | None) -> bool:
+    """Return whether more than one check has seen the state."""
+    return period is not None and period["since"] < period["seen"]
+
+
 def extended(period: Period | None, now: float, reported_from: float) -> Period:
     """Return a period that ends now.
 

@@ -118,11 +118,15 @@ def find(
             obstacle = _wrong_work.unseen_gpu(name, observation, cluster["hosts"][name]) or obstacle
         if not finding and 0 < idle_limit <= idle_for:
             finding = _idle(name, observation, idle_for, idle_limit, queue, leaders_report)
+            if not _activity.spans_checks(earlier["idle"].get(name)):
+                finding["evidence"][0] += " (only two checks; jobs may have run between them)"
             if obstacle and finding["severity"] == "high":
                 finding = {**obstacle, "severity": "high"}
             elif obstacle and obstacle["severity"] == "medium":
                 finding = obstacle
-        busy = _busy_without_work(name, observation, name in unused, activity, idle_limit)
+        # Two checks may both fall between jobs, or into their starts.
+        stays_unused = name in unused and _activity.spans_checks(earlier["unused"].get(name))
+        busy = _busy_without_work(name, observation, stays_unused, activity, idle_limit)
         selfplay_jobs, show_log = observation["jobs"].get("selfplay") or 0, _machine.log_command(observation)
         misused = _wrong_work.disabled_selfplay(name, cluster["hosts"][name], selfplay_jobs, show_log)
         finding = finding or _most_severe(busy, obstacle, misused)

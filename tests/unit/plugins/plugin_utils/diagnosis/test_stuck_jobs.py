@@ -180,3 +180,13 @@ def test_a_job_whose_environment_cannot_be_read_is_no_copy(monkeypatch):
     monkeypatch.setattr(node.files, "text", lambda _path: None)
     (entry,) = job_times.of_jobs(node, [Job(os.getpid(), 1, "training")])
     assert entry["command_digest"] is None
+
+
+def test_two_checks_do_not_show_that_jobs_leave_the_gpu_unused(cluster):
+    cluster.run_jobs(1, gpu_mib=3)
+    assert [len(cluster.check(HOUR)) for _number in range(3)] == [0, 0, 1]
+
+
+def test_an_idle_gpu_that_was_only_seen_twice_is_reported_as_such(cluster):
+    cluster.run_jobs(0, gpu_mib=3)
+    assert ["only two checks" in str(cluster.check(HOUR)) for _number in range(3)] == [False, True, False]
