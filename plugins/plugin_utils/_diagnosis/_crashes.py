@@ -96,6 +96,12 @@ def find(node: str, observation: Observation) -> list[Finding]:
     return [_findings.requiring_operator(finding, f"{_catalogue.ROLLBACK} -e p2p_run={shlex.quote(change['run'])}")]
 
 
+def cannot_start(node: str, observation: Observation) -> bool:
+    """Return whether a bug ends every start, so that a process which is starting now won't join."""
+    crashes = recent_crashes(observation)
+    return not responds(observation) and bool(_loop(observation, crashes) and _bug_at_start(node, crashes))
+
+
 def recent_crashes(observation: Observation) -> list[Exit]:
     """Return the exits of the last day since a run or the operator last restarted the orchestrator."""
     requested_at = observation["journal"]["requested_at"] or 0.0

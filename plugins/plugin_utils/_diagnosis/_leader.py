@@ -180,6 +180,8 @@ def check_agreement(
     leaderless = [name for name in cluster["voters"] if name in responses and not responses[name]["leader_id"]]
     if leaderless and len(state["leaders_seen"]) == 1:
         evidence.append(f"voters that name no leader: {_text.join_names(leaderless, 12)}")
+        for name in filter(observations.__contains__, leaderless):
+            evidence += [f"{name} {line}" for line in _recurring_errors.related_entry(observations[name], "leader")]
     if forced:
         evidence.append(f"nodes with the forced-leader flag: {_text.join_names(forced, 12)}")
     if without_raft:
@@ -200,8 +202,12 @@ def check_agreement(
         return [*findings, _findings.make("LEADER_DISAGREEMENT", None, evidence, summary=summary)]
     preferred = cluster["preferred_leader"]
     has_leader = any(view["role"] == "leader" for view in responses.values())
-    awaited = None if preferred in responses or has_leader else preferred
+    # A stalled leader still sends heartbeats, and a failover would make a second one.
+    is_silent = _presence.presence_of(preferred or "", list(responses.items())) is _presence.Presence.SILENT
+    awaited = preferred if is_silent and not has_leader else None
     remedy, first = _remedy(awaited, raft_may_elect)
+    if not (is_silent or has_leader or raft_may_elect) and preferred not in responses:
+        remedy = f"{preferred} sends heartbeats, but does not respond. It may be stalled, so check again."
     finding = _findings.make("LEADER_DISAGREEMENT", None, evidence, remedy=remedy)
     if leaderless and not raft_may_elect and _has_undisputed_leader(state, responses, observations):
         finding.update({"severity": "high", "summary": LEADER_NOT_NAMED})
@@ -210,8 +216,12 @@ def check_agreement(
 
 
 def _has_undisputed_leader(state: ClusterState, responses: t.Mapping[str, View], observations: Observations) -> bool:
-    """Return whether one node responds as leader, and no other is named. RingRift's leader works on without votes."""
-    claiming = [name for name, view in responses.items() if view["role"] == "leader"]
+    """Return whether one running node leads, and no other is named. RingRift's leader works on without votes."""
+    claiming = [name for name, view in responses.items() if view["role"] == "leader"] or [
+        name
+        for name in state["leaders_seen"]
+        if _presence.presence_of(name, list(responses.items())) is _presence.Presence.HEARTBEAT_ONLY
+    ]
     return len(claiming) == 1 and state["leaders_seen"] == claiming and all(map(is_upstream, observations.values()))
 
 

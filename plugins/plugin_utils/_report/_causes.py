@@ -35,7 +35,7 @@ def _is_symptom(finding: ReportedFinding, of_node: t.Sequence[ReportedFinding], 
         return any(other["repair"] or other["code"] == "BUSY" for other in others)
     if code in Trait.LEADERSHIP.codes & Trait.CONSEQUENCE.codes:
         return not codes.isdisjoint((Trait.SECOND_LEADER | Trait.NO_SINGLE_LEADER).codes & Trait.CAUSE.codes)
-    return code == "QUORUM_AT_RISK" and finding["repairable"] and "SERVICE_DOWN" in codes
+    return code == "QUORUM_AT_RISK" and finding["repairable"] and bool(codes & {"SERVICE_DOWN", "IMPORTS_BROKEN"})
 
 
 def groups_of(snapshot: ClusterSnapshot) -> list[FindingGroup]:

@@ -794,3 +794,12 @@ def test_an_unhealthy_node_stays_reported_while_its_health_is_unknown(cluster, e
     cluster.check(60)
     assert not _resolution.is_resolved(f"NO_WORK {WORKER}", cluster.report)
     assert ("PROBE_FAILED" in cluster.report["after"]["nodes"][WORKER]["findings"]) is (error != "timed out")
+
+
+def test_a_voter_that_names_no_leader_is_quoted(cluster):
+    cluster[VOTERS[0]]["view"].update(leader_id=None, leaders_seen=[])
+    times = {"count": 9, "first": cluster.now - 300, "last": cluster.now}
+    entry = {**empty_record(LoggedError), **times, "level": "warning", "message": "the leader was not stored"}
+    cluster[VOTERS[0]]["journal"]["errors"] = [entry]
+    cluster.check()
+    assert f"{VOTERS[0]} logged 9 times: the leader was not stored" in json.dumps(cluster.report)

@@ -621,3 +621,12 @@ def test_a_mac_that_cannot_be_queried_only_replaces_the_leader_if_it_claims_the_
 @pytest.mark.parametrize("leads", [False, True])
 def test_a_second_leader_that_no_node_follows_is_reported(cluster, leads):
     assert nodes_with(behind_router(cluster, leads).judge(NEW), "LEADER_UNMANAGED") == ({MAC} if leads else set())
+
+
+@pytest.mark.parametrize("leaderless", [VOTERS[:1], VOTERS], ids=["one voter", "all voters"])
+def test_no_failover_is_advised_while_the_leaders_heartbeats_arrive(cluster, leaderless):
+    cluster.mac.update(answers=False, error="/status of 192.0.2.90:8770: timed out", window=11.0)
+    for name in leaderless:
+        cluster[name]["view"].update(leader_id=None, leaders_seen=[])
+    step = _next_step.next_step(report_of(cluster.judge()))
+    assert "stall" in step.why and "p2p_leader" not in step.why and step.command.endswith("diagnose")

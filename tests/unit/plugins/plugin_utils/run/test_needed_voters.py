@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _needed_voters
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _screen
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _heartbeat_wait, _inputs, _probe_plan, _waves
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_crashes import crashing
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import (
     test_failover,
@@ -184,3 +184,19 @@ def test_the_advice_for_a_hung_voter_names_its_jobs_and_leaves_it_to_its_keeper(
     step = _next_step.next_step(test_failover.report_of(judge(observed, TEXT)))
     assert (f"may kill jobs on {VOTER}" in step.why) == (trainings != 0)
     assert step.command.endswith("diagnose") == is_protected
+
+
+@pytest.mark.parametrize(("error", "awaited"), [("NameError: name 'os' is not defined", []), ("OSError", [VOTER])])
+def test_a_check_does_not_wait_for_a_voter_whose_code_cannot_start(observed, error, awaited):
+    observations = _inputs.observations(silent(observed, VOTER))
+    for crash in crashing(observations, VOTER, [50, 35, 20], uptime=2.0)["journal"]["exits"]:
+        crash.update(error=error, seconds=3.0)
+    views = {name: seen["view"] for name, seen in observations.items()}
+    for view in views.values():
+        view["peers"][VOTER] = {"moved": False, "silent": False, "quiet_for": 100.0}
+        view["window"] = 1.0
+    setup = _probe_plan.plan_probes(TEXT.encode(), "hosts.yaml", healthy.SETTINGS, list(observed))
+    setup["settings"] = healthy.SETTINGS
+    assert _heartbeat_wait.awaited_nodes(setup, observed, views, setup["expected"]) == awaited
+    screen = _screen.report_lines(test_failover.report_of(judge(observed, TEXT)))
+    assert ["DOWN", VOTER, "RESTART_LOOP"] in [line.split() for line in screen]
