@@ -656,9 +656,10 @@ releases:
       - Restarts - a run no longer kills an orchestrator after 100 seconds if ``orchestrator_stop_seconds``
         is higher.
       - Restarts - with RingRift's orchestrator, a leader that is down no longer starts
-        last, and a hung voter restarts before the voters that need it. A repair skips
-        a voter that the guard would refuse to stop, and the diagnosis proposes no
-        failover to it. A restart continues a keeper that was suspended with its orchestrator.
+        last, and a hung voter restarts before the voters that need it. A repair or
+        a rollback skips a voter that the guard would refuse to stop, and the diagnosis
+        neither promises its repair nor proposes a failover to it. A restart continues
+        a keeper that was suspended with its orchestrator.
       - Rollback - every node gets the restored hosts file. After a run that has reverted
         itself, the run before it is no longer undone. Watchdogs that another run
         has disabled stay disabled. A node that would become a second leader is skipped,

@@ -177,8 +177,8 @@ bugfixes:
     Raft - a repair no longer waits more than five minutes if the voter that keeps Raft was its last leader.
   - >-
     Restarts - with RingRift's orchestrator, a leader that is down no longer starts last, and a hung voter restarts before the voters that need
-    it. A repair skips a voter that the guard would refuse to stop, and the diagnosis proposes no failover to it. A restart continues a
-    keeper that was suspended with its orchestrator.
+    it. A repair or a rollback skips a voter that the guard would refuse to stop, and the diagnosis neither promises its repair nor proposes
+    a failover to it. A restart continues a keeper that was suspended with its orchestrator.
   - >-
     Settings - your own variables are no longer rejected because they resemble a setting that was added after 1.1.0. Runs no longer overwrite
     variables such as ``p2p_restart`` or ``p2p_outcome``. ``p2p_leader`` only moves the leader if it is set with ``-e``.
