@@ -129,6 +129,9 @@ def _evidence(group: FindingGroup) -> list[str]:
         first_line, (node, *_others) = group["evidence"][0]
         own = [line for line, owners in group["evidence"][1:] if node in owners]
         evidence = [f"{node}: {first_line}", *own]
+    if len(group["nodes"]) == 1 and not set(group["first_lines"]) <= set(evidence[:MAX_EVIDENCE_LINES]):
+        # The details of one finding must not hide another, such as a second type of work that stands still.
+        evidence = group["first_lines"]
     shown = [_text.one_line(line) for line in evidence[:MAX_EVIDENCE_LINES]]
     return [
         line if len(line) <= MAX_EVIDENCE_CHARACTERS else f"{line[:MAX_EVIDENCE_CHARACTERS]} (continued in the report)"

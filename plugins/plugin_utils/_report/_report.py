@@ -268,6 +268,8 @@ class FindingGroup(t.TypedDict):
     out: list[str]
     # Each line of evidence, with the nodes that have it.
     evidence: list[tuple[str, list[str]]]
+    # The first line of each finding's evidence.
+    first_lines: list[str]
     # How many nodes did not have it when they were last observed.
     new: int
     first_seen: str | None
@@ -309,6 +311,7 @@ def _group(findings: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSum
         "nodes": nodes,
         "out": [name for name in nodes if name in states and _snapshot.node_status(states[name]) == "failed"],
         "evidence": list(evidence.items()),
+        "first_lines": list(dict.fromkeys(line for finding in findings for line in finding["evidence"][:1])),
         "new": len({finding["node"] for finding in findings if finding["new"]}),
         "first_seen": min((finding["first_seen"] for finding in findings if finding["first_seen"]), default=None),
         "muted": first.get("muted"),

@@ -803,3 +803,13 @@ def test_a_voter_that_names_no_leader_is_quoted(cluster):
     cluster[VOTERS[0]]["journal"]["errors"] = [entry]
     cluster.check()
     assert f"{VOTERS[0]} logged 9 times: the leader was not stored" in json.dumps(cluster.report)
+
+
+def test_the_details_of_one_type_of_work_do_not_hide_another(cluster):
+    for work_type in ("gauntlet", "training"):
+        cluster.add(work_type, "pending", 6 * HOUR)
+    cluster.check()
+    for finding in cluster.report["after"]["findings"]:
+        finding["evidence"] += ["one detail", "another detail"]
+    screen = " ".join(_screen.report_lines(cluster.report))
+    assert "1 gauntlet item waiting" in screen and "1 training item waiting" in screen
