@@ -208,6 +208,7 @@ def check_agreement(
     remedy, first = _remedy(awaited, raft_may_elect)
     if not (is_silent or has_leader or raft_may_elect) and preferred not in responses:
         remedy = f"{preferred} sends heartbeats, but does not respond. It may be stalled, so check again."
+        remedy += " If that lasts, restart its orchestrator, with its own hosts file naming it as `preferred_leader`."
     finding = _findings.make("LEADER_DISAGREEMENT", None, evidence, remedy=remedy)
     if leaderless and not raft_may_elect and _has_undisputed_leader(state, responses, observations):
         finding.update({"severity": "high", "summary": LEADER_NOT_NAMED})
