@@ -98,9 +98,9 @@ TEST = Run(
     # The linters use the processor while the tests wait.
     at_a_time=5,
 )
-# Some parts run alone. In `voters`, a single slow response of a voter counts as lost quorum, so no other lab may delay
-# it. It is first, so that a machine that is too slow for it shows within minutes. The 22 nodes of `cluster` and the
-# slow unit tests each use both cores. The chaos test is last, because its lab stays up for inspection.
+# Some parts run alone. In `voters` and `lost_voters`, a single slow response of a voter counts as lost quorum, so no
+# other lab may delay it. They are first, so that a machine that is too slow shows within minutes. The 22 nodes of
+# `cluster` and the slow unit tests each use both cores. The chaos test is last, because its lab stays up afterwards.
 TEST_ALL = Run(
     (
         scenario("leader", 12),
@@ -111,7 +111,6 @@ TEST_ALL = Run(
         scenario("sources", 3),
         scenario("rotation", 2),
         make("matrix-short", r"ansible-core \S+ +passed", 2)._replace(isolated=True),
-        scenario("lost_voters", 3),
         scenario("roles", 3),
         scenario("nat", 6),
         scenario("seeds", 6),
@@ -129,7 +128,7 @@ TEST_ALL = Run(
         make("sanity", r"Running sanity test", 20)._replace(in_background=True),
         make("faults", PASSED, 20000)._replace(in_background=True),
     ),
-    first=(scenario("voters", 5),),
+    first=(scenario("voters", 5), scenario("lost_voters", 3)),
 )
 # The numbers of the labs that are not in use. The last one that was freed is used first.
 FREE_LABS = list(range(9, 0, -1))
