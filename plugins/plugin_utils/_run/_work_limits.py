@@ -55,11 +55,11 @@ def needed_voters(
         return {}
     hung = {finding["node"] for finding in diagnosis["findings"] if finding["code"] == "SERVICE_HUNG"}
     needed = _needed_voters.find(survey.voters, survey.observations, startable, hung)
-    # A voter that keeps crashing may be down at its turn, and then needs no guard.
+    # A rollback may cure a voter that keeps crashing, and needs no guard if that is down at its turn.
     crashing = {
         finding["node"]
         for finding in diagnosis["findings"]
-        if finding["code"] == "RESTART_LOOP" and finding["severity"] in _catalogue.SEVERE
+        if survey.is_rollback and finding["code"] == "RESTART_LOOP" and finding["severity"] in _catalogue.SEVERE
     }
     return {name: [reason] for name, reason in needed.items() if name in names and name not in crashing}
 

@@ -104,7 +104,10 @@ def test_the_proposed_failover_needs_no_restart_of_a_voter(observed):
     assert judge(observed, TEXT, settings={"p2p_leader": standby})["waves"] == [[standby]]
 
 
-def test_a_failover_to_a_needed_voter_is_refused_before_any_change(observed):
+@pytest.mark.parametrize("keeps_crashing", [False, True])
+def test_a_failover_to_a_needed_voter_is_refused_before_any_change(observed, keeps_crashing):
+    if keeps_crashing:
+        crashing(_inputs.observations(observed), VOTER, [71, 50, 35, 20])
     judgement = judge(gone(observed, LEADER), TEXT, settings={"p2p_leader": VOTER})
     assert not judgement["act"] and judgement["preferred_leader"] is None
     assert f"too few voters would be up during its restart, without {LEADER}" in judgement["refusals"][0]
