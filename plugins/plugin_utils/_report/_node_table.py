@@ -40,7 +40,7 @@ def lines(snapshot: ClusterSnapshot, width: int | None = None) -> list[str]:
 def state_of(node: NodeSummary) -> str | None:
     """Return why a node does not count as connected, or None if it does."""
     status, vitals = _snapshot.node_status(node), node.get("vitals")
-    if status != "ok" and {"STARTING", "RESTART_LOOP"} <= set(node["findings"]):
+    if status == "failed" and {"STARTING", "RESTART_LOOP"} <= set(node["findings"]):
         return "DOWN"
     if status == "failed":
         return "CUT OFF" if vitals and vitals["running"] and "SERVICE_HUNG" not in node["findings"] else "DOWN"

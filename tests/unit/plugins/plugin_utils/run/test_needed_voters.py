@@ -201,5 +201,6 @@ def test_a_check_does_not_wait_for_a_voter_whose_code_cannot_start(observed, err
     setup = _probe_plan.plan_probes(TEXT.encode(), "hosts.yaml", healthy.SETTINGS, list(observed))
     setup["settings"] = healthy.SETTINGS
     assert _heartbeat_wait.awaited_nodes(setup, observed, views, setup["expected"]) == awaited
-    screen = _screen.report_lines(test_failover.report_of(judge(observed, TEXT)))
-    assert ["DOWN", VOTER, "RESTART_LOOP"] in [line.split() for line in screen]
+    for label, state in (("UNKNOWN", lambda: observed), ("DOWN", lambda: unseen(observed, VOTER))):
+        screen = _screen.report_lines(test_failover.report_of(judge(state(), TEXT)))
+        assert [label, VOTER, "RESTART_LOOP"] in [line.split() for line in screen]
