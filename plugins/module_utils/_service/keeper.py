@@ -90,7 +90,7 @@ def restart_orchestrator(keeper: procfs.Process | None) -> None:
 
 def resume() -> None:
     """Continue a keeper that was suspended with its orchestrator, because it can't carry out a reload until then."""
-    # Keepers of earlier releases have no process names.
-    suspended = [pid for pid in procfs.pids() if (stat := procfs.stat(pid)) and stat.state == "T"]
-    for process in _keepers(pid for pid in suspended if procfs.command_name(pid) != WATCHER):
+    # Keepers of earlier releases have no process names. A pending SIGSTOP does not show in the state of a process.
+    candidates = [pid for pid in procfs.pids() if b"/ringrift/keeper" in (procfs.raw_arguments(pid) or b"")]
+    for process in _keepers(pid for pid in candidates if procfs.command_name(pid) != WATCHER):
         procfs.signal_process(process.pid, process.start_ticks, SIGCONT)
