@@ -631,6 +631,8 @@ releases:
         pipes or one OOM kill no longer cost other trainings. An orchestrator with
         ``--host`` is probed at that address, and a script such as ``test_p2p_orchestrator.py``
         is not taken for one.
+      - Keeper - a keeper that was suspended for some seconds no longer stops its
+        orchestrator when it continues.
       - Keeper - a modified or deleted keeper or lock guard is now written again on
         a connected node too, without a restart.
       - Keeper - an orchestrator that starts slowly, and then listens on an address

@@ -127,6 +127,8 @@ bugfixes:
   - A check looks for locks at ``orchestrator_stale_lock_paths``.
   - The limit on the memory for a node's response also applies on macOS.
   - >-
+    Keeper - a keeper that was suspended for some seconds no longer stops its orchestrator when it continues.
+  - >-
     Keeper - an orchestrator that starts slowly, and then listens on an address that the keeper does not know, is no longer killed as hung.
   - >-
     Diagnosis - a node that has your own hosts file is no longer reported as ``HOSTS_FILE_SPREADING`` by a run that edits that file. A proposed

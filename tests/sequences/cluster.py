@@ -435,11 +435,11 @@ class Cluster:
                 self.program.name = value.decode()
                 self.program.publish()
 
-        def wait_for_signal(_signals, seconds):
+        def wait_for_signal(seconds):
             signals = self.program.pending_signals
             if not signals:
                 self.program.sleep(max(seconds, keeper.TICK))
-            return types.SimpleNamespace(si_signo=signals.pop(0)) if signals else None
+            return signals.pop(0) if signals else 0
 
         def start_child(child, start_script):
             child.adopter = Adopter(self.program, start_script)
@@ -453,7 +453,7 @@ class Cluster:
             (keeper, "readable", lambda probes, _seconds: [probe for probe in probes if not probe.orchestrator.frozen]),
             (keeper.Child, "__init__", start_child),
             (keeper.Child, "exited", lambda child: child.adopter.report),
-            (signal, "sigtimedwait", wait_for_signal),
+            (keeper, "next_signal", wait_for_signal),
             (socket, "create_connection", lambda *_: Probe(self.listener(self.current.name))),
         ]
 

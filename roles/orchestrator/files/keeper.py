@@ -37,6 +37,8 @@ import typing as t
 # The collection reads this line. Raise it if running keepers should be replaced by this version.
 REVISION = 2
 SIGNALS = (signal.SIGHUP, signal.SIGTERM, signal.SIGCHLD)
+# The size of sigset_t in the C library.
+SIGNAL_SET_BYTES = 128
 # Seconds before an orchestrator that has exited by itself is started again.
 PAUSE = 10
 # Seconds between two checks by the keeper, and between two searches of the adopter for the pipes of new jobs.
@@ -92,6 +94,16 @@ WILDCARD_HOSTS = {"": "127.0.0.1", "0.0.0.0": "127.0.0.1", "*": "127.0.0.1", "::
 def prctl(option: int, value: int | bytes) -> None:
     """Set a property of this process."""
     ctypes.CDLL(None).prctl(option, value, 0, 0, 0)
+
+
+def next_signal(seconds: float) -> int:
+    """Wait for one of SIGNALS and return its number, or 0 if none has arrived.
+
+    Python's own sigtimedwait returns an arbitrary number if its timeout passes while the process is suspended.
+    """
+    signals = struct.pack("L", sum(1 << (number - 1) for number in SIGNALS)).ljust(SIGNAL_SET_BYTES, b"\0")
+    timeout = struct.pack("ll", *divmod(int(seconds * 10**9), 10**9))
+    return max(0, int(ctypes.CDLL(None).sigtimedwait(signals, None, timeout)))
 
 
 def log(message: str) -> None:
@@ -858,19 +870,19 @@ class Keeper:
 
     def wait_for_signal(self) -> None:
         """Wait for the next check, and pass a stop or a restart on to the orchestrator."""
-        received = signal.sigtimedwait(SIGNALS, until_next_check() if self.child else min(1.0, PAUSE))
+        received = next_signal(until_next_check() if self.child else min(1.0, PAUSE))
         reap(None)
         if self.in_container:
             shorten_log()
         if self.child is None or in_maintenance(self.start_script):
             feed_watchdog()
-        if not received or received.si_signo == signal.SIGCHLD:
+        if received in (0, signal.SIGCHLD):
             return
-        if received.si_signo == signal.SIGHUP and in_maintenance(self.start_script):
+        if received == signal.SIGHUP and in_maintenance(self.start_script):
             log("the node is in maintenance; the reload is ignored")
             return
         # A pending stop wins over a later reload.
-        self.request, self.next_start = max(self.request, received.si_signo), 0.0
+        self.request, self.next_start = max(self.request, received), 0.0
         if self.child:
             self.child.stop(for_restart=self.request == signal.SIGHUP)
 

@@ -103,6 +103,12 @@ results["reloads"] = [can_reload(unit), can_reload({**unit, "ExecStart": "/x/sta
 time.sleep(1.5)
 open("node.conf", "w").close()
 results["reloads"].append(can_reload(unit))
+# The keeper's wait for a signal times out while it is suspended.
+service.send_signal(signal.SIGSTOP)
+time.sleep(5.1)
+service.send_signal(signal.SIGCONT)
+goes_on()
+assert len(starts()) == 2 and procfs.start_ticks(int(starts()[1][0])), "a continued keeper has stopped the orchestrator"
 for number, setting in enumerate(("second", "third"), 3):
     script(setting)
     if setting == "third":

@@ -639,7 +639,8 @@ class Scenario:
         self.system, self.events, self.history, self.checked = system, {}, [], []
         self.stopping = []
         self.pid, self.result, self.hung, self.stop_result = 99, None, False, (0, False)
-        system.responses.update(sigtimedwait=self.wait, sleep=lambda seconds: self.wait(keeper.SIGNALS, seconds))
+        system.responses.update(sleep=self.wait)
+        system.replace(next_signal=self.wait)
         system.replace(Child=self.start, HealthWatch={SCRIPT: self}.get, enter_container=None, shorten_log=None)
         system.add(SELF)
 
@@ -647,14 +648,14 @@ class Scenario:
     def elapsed(self):
         return self.system.time - START
 
-    def wait(self, signals, timeout):
-        assert signals == keeper.SIGNALS and self.elapsed < 200, "the keeper never returns"
+    def wait(self, timeout):
+        assert self.elapsed < 200, "the keeper never returns"
         moment = min([self.elapsed + timeout, *self.events])
         self.system.time = START + moment
         event = self.events.pop(moment, None)
         if callable(event):
             event = event()
-        return types.SimpleNamespace(si_signo=event) if event else None
+        return event or 0
 
     def crash(self, status=3, has_jobs=False):
         def event():
