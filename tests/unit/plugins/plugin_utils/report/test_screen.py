@@ -224,6 +224,14 @@ def test_a_dead_seed_gets_no_block_while_the_leader_is_down(is_leader_down):
     assert ("SEED_DEAD" in "".join(screen(report(findings, [])))) is not is_leader_down
 
 
+@pytest.mark.parametrize("cause", ["SERVICE_DOWN", "IMPORTS_BROKEN", "CLOCK_SKEW"])
+@pytest.mark.parametrize("repair", ["start", None])
+def test_a_risk_to_quorum_gets_no_block_if_the_repair_of_a_voter_ends_it(cause, repair):
+    risk = {**make("QUORUM_AT_RISK", None, ["x"]), "repair": repair, "repairable": bool(repair)}
+    codes = codes_of_blocks(report([risk, make(cause, NODES[1], ["x"])], [NODES[1]]))
+    assert ("QUORUM_AT_RISK" in codes) is (cause == "CLOCK_SKEW" or not repair)
+
+
 def test_checks_that_reached_no_node_count_neither_as_good_nor_as_an_outage(monkeypatch):
     _first, second = checks([(), ()], monkeypatch)
     blind = report([make("CONTROLLER_OFFLINE")], NODES, started=second["run"]["started"])
