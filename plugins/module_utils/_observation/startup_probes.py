@@ -299,13 +299,23 @@ def _differs(exec_start: str, saved: str, added: str) -> bool:
     def has_word(text: str, word: str) -> bool:
         return re.search(rf"(?<![\w,]){re.escape(word)}(?![\w.,-])", text) is not None
 
-    words = (word.rstrip("'\"") for word in exec_start.lstrip("-@+!:").split())
+    words = (word.rstrip("'\"") for word in _without_shell_code(exec_start.lstrip("-@+!:")).split())
     if any(re.fullmatch(r"[\w./:,=-]+", word) and not has_word(saved + added, word) for word in words):
         return True
     # A variable or a wrapper may supply options that the unit does not show.
     shows_all = "p2p_orchestrator" in exec_start and "$" not in exec_start
     options = re.findall(r"(?<= )--[\w-]+", saved.rpartition("p2p_orchestrator")[2])
     return shows_all and not all(has_word(exec_start, option) for option in options)
+
+
+def _without_shell_code(exec_start: str) -> str:
+    """Return the parts of an inline script that the saved command has too: its exports and the orchestrator's call."""
+    shell = re.match(r"(\S*/)?(ba|da)?sh\s+(-\w+\s+)*-\w*c\s+['\"]", exec_start)
+    if not shell or "p2p_orchestrator" not in exec_start:
+        return exec_start
+    commands = re.split(r";|&&|\|\|?", exec_start[shell.end() :])
+    calls = [command for command in commands if "p2p_orchestrator" in command]
+    return " ".join([*re.findall(r"\bexport\s+(\w+=[^\s;]*)", exec_start), calls[-1]])
 
 
 def _supervisord_process(node: ObservedNode, program: ConfiguredProgram | None) -> services.ProcessInfo | None:

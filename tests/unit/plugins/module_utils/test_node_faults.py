@@ -162,6 +162,16 @@ def test_an_exec_start_that_was_edited_after_protect_is_found(node, python, age,
     assert startup_probes._ignored_start(node, paths[:2]) is None
 
 
+@pytest.mark.parametrize("prelude", ["", 'if [ -x "$P" ]; then P=/w/python; fi; cd "$AI" && '])
+@pytest.mark.parametrize(("export", "option"), [("", ""), ("export DEBUG=1; ", ""), ("", " --verbose")])
+def test_the_shell_code_in_an_exec_start_is_not_an_edit(node, prelude, export, option):
+    paths = [f"/u/{name}" for name in ("p2p.service", startup_probes.DROP_IN)]
+    write(node, startup_probes.COMMAND_FILE, "exec /v/python scripts/p2p_orchestrator.py --port 8770", 50)
+    script = f'{export}{prelude}exec "$P" scripts/p2p_orchestrator.py --port "$PORT"{option}'
+    write(node, paths[0], f"[Service]\nExecStart=/bin/bash -c '{script}'\n", 0)
+    assert startup_probes._ignored_start(node, paths) == (paths[0] if export or option else None)
+
+
 def test_a_gh200_gets_a_build_of_2_8_that_was_published_for_it():
     gh200 = [pytorch.Hardware((570, 1), (9, 0))]
     builds = [pytorch.matching_build("2.8.0+cpu", machine, gh200)[0] for machine in ("aarch64", "x86_64")]
