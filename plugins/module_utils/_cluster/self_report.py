@@ -54,6 +54,9 @@ class SelfReport(t.TypedDict):
     training_started_at: float | None
     # It tells the leader that it runs this many self-play and training jobs.
     jobs: int
+    # It asks for no work while it counts a training, or measures a high GPU utilization.
+    training_jobs: int
+    gpu_percent: float | None
     # The self-play jobs that it has a record of. `jobs` comes from `pgrep`, which may count another `pgrep`.
     selfplay_jobs: int
     # It only looks for a GPU when it starts.
@@ -132,6 +135,8 @@ def summarize(
         "jobs": int(
             sum(_count(as_mapping(status.get("self")).get(f"{kind}_jobs")) for kind in ("selfplay", "training"))
         ),
+        "training_jobs": int(_count(as_mapping(status.get("self")).get("training_jobs"))),
+        "gpu_percent": percentage(as_mapping(status.get("self")).get("gpu_percent")),
         "selfplay_jobs": _recorded_selfplay(status),
         "found_no_gpu": as_mapping(status.get("self")).get("has_gpu") is False,
         "loops": loops,

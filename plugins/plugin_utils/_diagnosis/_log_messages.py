@@ -88,6 +88,8 @@ LOST_WORK = re.compile(
     r"|Gauntlet work \S+ (0 games|Model not found|No model_path)|Failed to add work"
     r"|Deferring TRAINING_COMPLETED|Failed to report training completion"
 )
+# After such a failure, the leader may hand out no training for a long time, so a quiet log proves nothing.
+FAILED_TRAINING = re.compile(r"^Training (failed: |data (not found|too small|still corrupt))|^Refusing from-random")
 # With these warnings, a step was cancelled or done in a worse way. Work may still get done, so they are minor.
 # Of the steps that manage jobs, only the schedulers count: those that copy or merge data time out on healthy nodes too.
 IMPAIRED = re.compile(

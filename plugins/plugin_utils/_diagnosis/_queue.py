@@ -22,7 +22,7 @@ from .._base._host import Host
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
-from .._observation._facts import Observations, has_no_job, process_age
+from .._observation._facts import Observations, has_no_job, has_only_selfplay, process_age
 from .._plan import _reachability
 from . import _activity, _log_messages, _machine, _recurring_errors, _stuck_jobs
 from ._activity import Activity, LeadersList, Period
@@ -54,7 +54,7 @@ KEEPS_FAILING = "A type of work keeps failing"
 QUEUE_FAILS = "The leader's work queue fails"
 QUEUE_HANGS = "The leader responds, but its work queue does not, so requests for work probably time out"
 RESERVED = "Work is reserved for a node that cannot take it"
-LOST_TRAINING = "The leader waits for a training on this node, but no job runs there"
+LOST_TRAINING = "The leader waits for a training on this node, but none runs there"
 
 LeadersQueue = tuple[str, WorkQueue]
 
@@ -171,7 +171,7 @@ def _only_runs_in_queue(work_type: str, items: WorkType, nodes: Observations) ->
 
 def _runs_none(work_type: str, node: Observation) -> bool:
     """Return whether a node is known to run no job of a type, nor one that may be preparing it."""
-    return has_no_job({**node, "jobs": {**node["jobs"], "selfplay": 0}} if work_type == "training" else node)
+    return has_only_selfplay(node) if work_type == "training" else has_no_job(node)
 
 
 def _history_command(leader: Host | None, status: str, limit: int = 5) -> str | None:
@@ -226,14 +226,14 @@ def _why_unable(host: Host | None, work_type: str) -> str | None:
 
 
 def _lost_trainings(queue: WorkQueue, nodes: Observations) -> list[Finding]:
-    """Return a finding for each node that runs no job, although the leader waits for its training.
+    """Return a finding for each node that runs at most self-play, although the leader waits for its training.
 
     Other types of work may run inside the orchestrator's own process.
     """
     running_on = queue["types"]["training"]["running_on"] if "training" in queue["types"] else {}
     findings = []
     for name, seconds in running_on.items():
-        if name in nodes and seconds >= LOST_TRAINING_SECONDS and has_no_job(nodes[name]):
+        if name in nodes and seconds >= LOST_TRAINING_SECONDS and has_only_selfplay(nodes[name]):
             evidence = f"the leader has counted its training as running for {_text.format_duration(seconds)} or more"
             remedy = "Read in its log why the training has ended. The leader only hands it out again when it times out."
             show_log = _machine.log_command(nodes[name], _log_messages.ERROR_LINES)

@@ -24,6 +24,7 @@ from ._log_messages import (
     BUSY,
     ERROR_LINES,
     EXPECTED,
+    FAILED_TRAINING,
     GIVEN_UP,
     HARMLESS_BUG,
     IMPAIRED,
@@ -52,6 +53,7 @@ QUIET_SECONDS, QUIET_INTERVALS = 120.0, 2.5
 # The orchestrator has started all its loops after this many seconds.
 STARTUP_SECONDS = 60.0
 # A bug that was logged only once is a minor finding for this many seconds, because its code may run rarely.
+# So are trainings that have failed MIN_COUNT times.
 SINGLE_BUG_SECONDS = 1800.0
 SHOWN_ERRORS = 3
 
@@ -160,7 +162,7 @@ def _is_current(logged: LoggedError, now: float) -> bool:
 
 
 def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]:
-    errors = []
+    errors, trainings = [], [logged for logged in entries if _is_failed_training(logged, now)]
     for logged in entries:
         if NO_FAULT.search(logged["message"]):
             continue
@@ -178,7 +180,16 @@ def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]
             warning = "" if cause_of(text) else _companion(logged, entries)
             evidence = f"{logged['count']} times in {duration}{where}: {what}{warning}"
             errors.append(_Error(f"{text} {warning}", evidence, is_rare=not (cause_of(text) or _is_frequent(logged))))
+        elif logged in trainings and sum(entry["count"] for entry in trainings) >= MIN_COUNT:
+            ago = _text.format_duration(max(0.0, now - logged["last"]))
+            count = _text.pluralize(logged["count"], "time")
+            errors.append(_Error(text, f"{count}, last {ago} ago{where}: {what}", is_rare=True))
     return errors
+
+
+def _is_failed_training(logged: LoggedError, now: float) -> bool:
+    is_recent_error = logged["level"] != "warning" and now - logged["last"] <= SINGLE_BUG_SECONDS
+    return is_recent_error and bool(FAILED_TRAINING.search(logged["message"]))
 
 
 def _counts_at_once(logged: LoggedError, text: str) -> bool:

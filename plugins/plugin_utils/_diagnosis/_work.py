@@ -22,6 +22,7 @@ from .._observation._facts import Observations, has_no_job, is_upstream, process
 from .._plan._types import NatStatus
 from . import (
     _activity,
+    _false_load,
     _gpus,
     _leader_condition,
     _log_messages,
@@ -89,10 +90,15 @@ def find(
             job_states[name] = periods if name in active else {}
     leaders_list = _leaders_list(cluster, queue, earlier, now)
     waiting = _queue.waiting_periods(queue[1], earlier, nodes, now, leaders_list) if queue else earlier["waiting"]
+    checked = {name: observation for name, observation in active.items() if name not in unchecked}
     activity: Activity = {
         **earlier,
         "idle": _periods(idle, unchecked, earlier["idle"], now, idle_limit),
         "unused": _periods(unused, unchecked, earlier["unused"], now, idle_limit),
+        "false_load": {
+            **{name: period for name, period in earlier["false_load"].items() if name in unchecked},
+            **_false_load.periods(checked, unused, earlier["false_load"], now, idle_limit),
+        },
         "job_states": {name: states for name, states in job_states.items() if states},
         "waiting": waiting,
         "trained_at": _queue.last_training(earlier, nodes, now),
@@ -100,7 +106,7 @@ def find(
         "leaderless": _leaderless_checks(cluster, nodes, earlier) if queue else earlier["leaderless"],
     }
     if is_halted:
-        return [], {**activity, "idle": {}, "unused": {}, "job_states": {}, "waiting": {}}
+        return [], {**activity, "idle": {}, "unused": {}, "false_load": {}, "job_states": {}, "waiting": {}}
     findings, working = [], _queue.nodes_with_internal_work(queue, nodes) if queue else set()
     leaders_report = _leader_condition.report_of(queue[0], nodes) if queue else None
     for name, observation in active.items():
@@ -110,6 +116,7 @@ def find(
         finding = finding or _dead_training(name, observation, cluster["hosts"][name])
         finding = finding or (_refused(name, cluster, activity["leaders_list"], nodes) if queue else None)
         finding = finding or (_not_dialled(name, observation, cluster, nat.get(name)) if queue else None)
+        finding = finding or _false_load.find(name, observation, activity["false_load"].get(name), idle_limit)
         obstacle = _leaderless(name, activity["leaderless"].get(name, []))
         if queue and _takes_work(observation, cluster["hosts"][name]):
             obstacle = _lost_leader(name, observation, queue) or obstacle

@@ -854,7 +854,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Fix the error in the evidence. If you know that it is harmless, mute this finding for the node.",
         "A logged error is resolved after two minutes without it, or 2.5 times its usual interval if that is longer, "
         "or by a restart. A background loop must run without errors again. A part that the orchestrator has given up "
-        "on needs a restart. A bug that was logged only once is resolved after 30 minutes.",
+        "on needs a restart. Failed trainings, and a bug that was logged only once, are resolved after 30 minutes.",
         traits=Trait.NEEDS_CONNECTION,
         probes=("journal", "view"),
         first=SHOW_LOG,

@@ -153,6 +153,11 @@ def has_no_job(observation: Observation) -> bool:
     return all(count == 0 for count in observation["jobs"].values())
 
 
+def has_only_selfplay(observation: Observation) -> bool:
+    """Return whether the node is known to run no training, nor a job that may be preparing one."""
+    return all(count == 0 for kind, count in observation["jobs"].items() if kind != "selfplay")
+
+
 def health_route_fails(observation: Observation) -> bool:
     """Return whether the orchestrator has a status, but only a server error for its health."""
     return responds(observation) and "responded with status 5" in (observation["health_error"] or "")

@@ -185,7 +185,7 @@ def test_self_play_does_not_explain_a_training_that_the_node_has_claimed(cluster
         {"work_type": "training", "status": "claimed", "claimed_at": cluster.now - 2000, "claimed_by": WORKER}
     )
     cluster[WORKER]["jobs"] = {"training": 0, **jobs}
-    assert [item["code"] for item in cluster.check()] == ["WORK_STUCK"] * count
+    assert [item["code"] for item in cluster.check()] == ["WORK_STUCK", "NO_WORK"] * count
 
 
 @pytest.mark.parametrize(
@@ -511,12 +511,13 @@ def test_a_second_item_that_keeps_being_retried_is_an_early_sign(cluster, status
     ("work_type", "age", "jobs", "found"),
     [
         ("training", 2000, {"training": 0}, True),
+        ("training", 2000, {"training": 0, "selfplay": 4}, True),
         ("training", 600, {"training": 0}, False),
         ("training", 2000, {"training": 0, "export": 1}, False),
         ("training", 2000, {"training": None}, False),
         ("gauntlet", 2000, {"training": 0}, False),
     ],
-    ids=["lost", "fetching its data", "another job", "unknown", "may run in the orchestrator"],
+    ids=["lost", "beside self-play", "fetching its data", "another job", "unknown", "may run in the orchestrator"],
 )
 def test_a_training_that_only_runs_in_the_leaders_queue(cluster, work_type, age, jobs, found):
     item = {"work_type": work_type, "status": "running", "claimed_by": WORKER, "started_at": cluster.now - age}

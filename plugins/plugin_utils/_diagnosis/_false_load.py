@@ -1,0 +1,72 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Report workers that ask for no work, because they wrongly take themselves for busy. Pure.
+
+The leader may still send such a worker self-play, so its GPU is not idle at every check.
+"""
+
+from __future__ import annotations
+
+import math
+import typing as t
+
+from ...module_utils._observation.schema import Observation
+from .._base import _text
+from .._findings import _catalogue, _findings
+from .._findings._findings import Finding
+from .._observation._facts import Observations, has_only_selfplay
+from . import _activity
+from ._activity import Period
+
+# From this GPU utilization, RingRift's worker asks for no work.
+BUSY_PERCENT = 90.0
+SEEMS_BUSY = "The node asks for no work, because it wrongly takes itself for busy"
+
+
+def periods(
+    nodes: Observations, unused: t.Container[str], earlier: t.Mapping[str, Period], now: float, limit: float
+) -> dict[str, Period]:
+    """Return, for each node that keeps claiming to be busy, the first and the last check that found its GPUs unused."""
+    result = {}
+    for name, observation in nodes.items():
+        period, report = earlier.get(name), observation["self_reports"].get(name)
+        is_known = report is not None and report["gpu_percent"] is not None
+        claims_load = report and (report["training_jobs"] or (report["gpu_percent"] or 0.0) >= BUSY_PERCENT)
+        if is_known and not (claims_load and has_only_selfplay(observation)):
+            continue
+        if is_known and name in unused:
+            result[name] = _activity.extended(period, now, limit or math.inf)
+        elif period and abs(now - period["seen"]) <= _activity.MAX_GAP:
+            result[name] = period
+    return result
+
+
+def find(name: str, observation: Observation, period: Period | None, limit: float) -> Finding | None:
+    """Return a finding if checks that are `limit` seconds apart have both contradicted the node's claim."""
+    report = observation["self_reports"].get(name)
+    seconds = period["seen"] - period["since"] if period else 0.0
+    if not 0 < limit <= seconds:
+        return None
+    duration = _text.format_duration(seconds)
+    if not report or report["gpu_percent"] is None:
+        evidence = f"earlier checks saw that for {duration}, and its status could not be read now"
+        return _findings.make(
+            "NO_WORK", name, [evidence], summary=SEEMS_BUSY, remedy="Check again.", first=_catalogue.DIAGNOSE
+        )
+    if report["training_jobs"]:
+        evidence = f"it has counted a training for {duration}, although none uses its GPU"
+        remedy = (
+            "It counts processes with `train_` or `train.py` in their command line, such as a `tail` of a log. "
+            "The command lists them. Stop those that do not train, or restart the orchestrator if there are none."
+        )
+        command = ["pgrep", "-af", "[t]rain(_|.py)"]
+    else:
+        evidence = f"it has reported a busy GPU for {duration}, even at checks at which no process used it"
+        remedy = (
+            f"It asks for no work from {BUSY_PERCENT:.0f} % utilization. If the command shows that much without a "
+            "process, reset the GPU while no job runs. Otherwise, restart the orchestrator."
+        )
+        command = ["nvidia-smi"]
+    first = _findings.command_on_node(command)
+    return _findings.make("NO_WORK", name, [evidence], summary=SEEMS_BUSY, remedy=remedy, first=first)
