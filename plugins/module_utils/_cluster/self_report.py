@@ -46,6 +46,8 @@ class SelfReport(t.TypedDict):
     # When it had that uptime, by its own clock.
     reported_at: float | None
     advertised_host: str | None
+    # The second address that it advertises, usually the output of `tailscale ip`.
+    reported_host: str | None
     disk_percent: float | None
     memory_percent: float | None
     # If it knows no leader, it last saw one at most this many seconds ago. Heartbeats don't reset this counter.
@@ -122,10 +124,11 @@ def summarize(
     slow_statuses: t.Sequence[float] = (),
 ) -> SelfReport:
     """Return the report from the last responses to `/health` and `/status`, and the last known state of the loops."""
-    host = as_mapping(status.get("self")).get("host")
+    host, second_host = (as_mapping(status.get("self")).get(key) for key in ("host", "reported_host"))
     events, leadership = as_mapping(status.get("event_subscriptions")), as_mapping(status.get("leadership_consistency"))
     return {
         "advertised_host": host[:MAX_LENGTH] if isinstance(host, str) else None,
+        "reported_host": secrets.mask_text(second_host)[:MAX_LENGTH] if isinstance(second_host, str) else None,
         "uptime_seconds": _count(health.get("uptime_seconds")) or None,
         "reported_at": _count(epoch_seconds(health.get("timestamp"))) or None,
         "disk_percent": percentage(health.get("disk_percent")),

@@ -60,7 +60,7 @@ def find(name: str, observation: Observation, period: Period | None, limit: floa
             "It counts processes with `train_` or `train.py` in their command line, such as a `tail` of a log. "
             "The command lists them. Stop those that do not train, or restart the orchestrator if there are none."
         )
-        command = ["pgrep", "-af", "[t]rain(_|.py)"]
+        command = ["sh", "-c", 'pgrep -af "[t]rain(_|.py)" || echo none']
     else:
         evidence = f"it has reported a busy GPU for {duration}, even at checks at which no process used it"
         remedy = (

@@ -24,6 +24,7 @@ from .._plan._types import ClusterPlan
 LISTENS_AFTER_SECONDS = 60.0
 VOTER_CLOSED = "No node can connect to this voter"
 LOOPBACK = "The orchestrator advertises a loopback address"
+INVALID_ADDRESS = "The orchestrator advertises an invalid address"
 
 
 def find(node: str, observation: Observation, planned: NodePlan) -> list[Finding]:
@@ -84,9 +85,17 @@ def check_voter_ports(plan: ClusterPlan, cluster: Cluster, observations: Observa
 
 
 def check_advertised(node: str, observation: Observation, host: Host) -> list[Finding]:
-    """Return a finding if the orchestrator tells other machines to reach it at a loopback address."""
+    """Return a finding if the orchestrator tells other machines to reach it at a loopback or invalid address."""
     report = observation["self_reports"].get(node)
     advertised = report["advertised_host"] if report else None
+    for text in filter(None, (advertised, report["reported_host"] if report else None)):
+        if address.kind(text) == address.INVALID:
+            evidence = f"it advertises {text!r}, which is neither an IP address nor a host name"
+            remedy = "Check `--advertise-host` and the output of `tailscale ip -4`. Then restart its orchestrator."
+            finding = _findings.make(
+                "ENGINE_UNSAFE", node, [evidence], severity="medium", summary=INVALID_ADDRESS, remedy=remedy
+            )
+            return [finding]
     if not advertised or address.kind(advertised) != "loopback" or not (host["public_address"] or host["overlay"]):
         return []
     evidence = f"it advertises {advertised}, so a node that learns of it from others dials itself"

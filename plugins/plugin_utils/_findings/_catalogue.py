@@ -595,7 +595,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Runs continue. The evidence describes the risk.",
         traits=Trait.CAUSE,
         first=f"{DIAGNOSE} -l NODE",
-        other_severity="medium if the node advertises a loopback address",
+        other_severity="medium if the node advertises a loopback or invalid address",
     ),
     "SEEDS_NOT_LASTING": CatalogueEntry(
         "info",

@@ -404,3 +404,12 @@ def test_the_advice_for_a_killed_training_fits_the_cleaner(cluster, prefix, advi
     cluster[WORKER]["resources"]["killed_jobs"] = [f"{prefix}Killed orphan PID 7: python train.py"]
     (finding,) = found(cluster, "TRAINING_KILLED")
     assert advice in finding["remedy"]
+
+
+@pytest.mark.parametrize("key", ["host", "reported_host"])
+@pytest.mark.parametrize(
+    ("text", "count"), [("not logged in", 1), ("Error: no daemon", 1), ("fd7a:115c:a1e0::1", 0), ("gpu-1", 0), ("", 0)]
+)
+def test_an_error_message_that_is_advertised_as_an_address_is_quoted(cluster, key, text, count):
+    cluster[WORKER]["self_reports"] = {WORKER: self_report.summarize({}, {"self": {key: text}}, None)}
+    assert [text in finding["evidence"][0] for finding in found(cluster, "ENGINE_UNSAFE")] == [True] * count
