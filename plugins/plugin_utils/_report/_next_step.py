@@ -142,7 +142,7 @@ def _choose_step(report: Report) -> NextStep:
     if findings.has("STARTING") and not findings.has_work:
         return NextStep(
             "Some nodes are still starting. Check again in a few minutes",
-            rerun_command({**run, "diagnose_only": True}),
+            _preview_command(run) if run["check_mode"] else rerun_command({**run, "diagnose_only": True}),
             True,
         )
     # A repeat with the same tags would leave the same work undone.
@@ -253,7 +253,7 @@ def rerun_command(run: ReportedRun) -> str:
     playbook = next((playbook for playbook, applies in kinds.items() if applies), "stabilize")
     arguments = _command(playbook, run)
     options = {
-        "p2p_plan": run.get("plan"),
+        "p2p_plan": None if run["diagnose_only"] else run.get("plan"),
         "p2p_survivors": run.get("survivors"),
         "p2p_gone": run.get("gone"),
         "p2p_leader": run.get("leader"),

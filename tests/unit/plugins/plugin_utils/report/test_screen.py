@@ -258,3 +258,10 @@ def test_a_cluster_without_any_of_its_gpus_is_not_called_healthy(other, is_healt
     result["after"]["nodes"][A]["gpus"], result["after"]["nodes"][B]["gpus"] = missing, {**missing, **other}
     text = "".join(screen(result))
     assert ("is healthy" in text, "no usable GPU" in text) == (is_healthy, not is_healthy)
+
+
+@pytest.mark.parametrize(("is_preview", "command"), [(True, "stabilize --check --diff"), (False, "diagnose")])
+def test_a_check_of_starting_nodes_is_repeated_without_the_saved_plan(is_preview, command):
+    made = report([make("STARTING", A)], [A], diagnose_only=False, check_mode=is_preview, plan="/r/1/plan.json")
+    made["work"] = dict.fromkeys(made["work"], [])
+    assert f"ansible-playbook ringrift.p2p.{command}" in [line.strip() for line in screen(made)]
