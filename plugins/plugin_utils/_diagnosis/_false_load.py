@@ -11,6 +11,7 @@ from __future__ import annotations
 import math
 import typing as t
 
+from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._observation.schema import Observation
 from .._base import _text
 from .._findings import _catalogue, _findings
@@ -24,6 +25,10 @@ BUSY_PERCENT = 90.0
 SEEMS_BUSY = "The node asks for no work, because it wrongly takes itself for busy"
 
 
+def _claims_load(report: SelfReport) -> bool:
+    return report["training_jobs"] > 0 or (report["gpu_percent"] or 0.0) >= BUSY_PERCENT
+
+
 def periods(
     nodes: Observations, unused: t.Container[str], earlier: t.Mapping[str, Period], now: float, limit: float
 ) -> dict[str, Period]:
@@ -32,8 +37,7 @@ def periods(
     for name, observation in nodes.items():
         period, report = earlier.get(name), observation["self_reports"].get(name)
         is_known = report is not None and report["gpu_percent"] is not None
-        claims_load = report and (report["training_jobs"] or (report["gpu_percent"] or 0.0) >= BUSY_PERCENT)
-        if is_known and not (claims_load and has_only_selfplay(observation)):
+        if is_known and not (report and _claims_load(report) and has_only_selfplay(observation)):
             continue
         if is_known and name in unused:
             result[name] = _activity.extended(period, now, limit or math.inf)
@@ -49,24 +53,22 @@ def find(name: str, observation: Observation, period: Period | None, limit: floa
     if not 0 < limit <= seconds:
         return None
     duration = _text.format_duration(seconds)
-    if not report or report["gpu_percent"] is None:
-        evidence = f"earlier checks saw that for {duration}, and its status could not be read now"
+    if not (report and _claims_load(report)):
+        evidence = f"earlier checks saw that for {duration}, and its state could not be read now"
         return _findings.make(
             "NO_WORK", name, [evidence], summary=SEEMS_BUSY, remedy="Check again.", first=_catalogue.DIAGNOSE
         )
+    evidence = [f"it has seemed busy for {duration}, even at checks at which no process used its GPU"]
+    remedies, commands = [], []
+    # Either claim may be a passing one, so both are shown.
+    if (report["gpu_percent"] or 0.0) >= BUSY_PERCENT:
+        evidence.append(f"it reports a busy GPU, at {report['gpu_percent']:.0f} %")
+        remedies.append("If the command shows a high utilization without a process, reset the GPU while no job runs.")
+        commands.append("nvidia-smi")
     if report["training_jobs"]:
-        evidence = f"it has counted a training for {duration}, although none uses its GPU"
-        remedy = (
-            "It counts processes with `train_` or `train.py` in their command line, such as a `tail` of a log. "
-            "The command lists them. Stop those that do not train, or restart the orchestrator if there are none."
-        )
-        command = ["sh", "-c", 'pgrep -af "[t]rain(_|.py)" || echo none']
-    else:
-        evidence = f"it has reported a busy GPU for {duration}, even at checks at which no process used it"
-        remedy = (
-            f"It asks for no work from {BUSY_PERCENT:.0f} % utilization. If the command shows that much without a "
-            "process, reset the GPU while no job runs. Otherwise, restart the orchestrator."
-        )
-        command = ["nvidia-smi"]
-    first = _findings.command_on_node(command)
-    return _findings.make("NO_WORK", name, [evidence], summary=SEEMS_BUSY, remedy=remedy, first=first)
+        evidence.append("it counts a training, but runs none")
+        remedies.append("The command lists the processes that may count as trainings. Stop those that do not train.")
+        commands.append('pgrep -af "[t]rain(_|.py)" || echo none')
+    remedy = " ".join([*remedies, "If it shows no cause, restart the orchestrator."])
+    first = _findings.command_on_node(["sh", "-c", "; ".join(commands)])
+    return _findings.make("NO_WORK", name, evidence, summary=SEEMS_BUSY, remedy=remedy, first=first)

@@ -19,10 +19,12 @@ def check(cluster, claim, job=None, **arguments):
     cluster[WORKER]["jobs"].update({job: 1} if job else {})
     cluster[WORKER]["self_reports"] = {WORKER: self_report.summarize({"uptime_seconds": 900}, {"self": claim}, None)}
     findings = cluster.check(HOUR / 2, **arguments)
-    return "".join(finding["evidence"][0] for finding in findings if finding["summary"] == _false_load.SEEMS_BUSY)
+    return "".join(str(finding["evidence"]) for finding in findings if finding["summary"] == _false_load.SEEMS_BUSY)
 
 
-@pytest.mark.parametrize(("claim", "evidence"), [(TRAINS, "counted a training"), (LOADED, "a busy GPU")])
+@pytest.mark.parametrize(
+    ("claim", "evidence"), [(TRAINS, "counts a training"), (LOADED, "a busy GPU"), ({**TRAINS, **LOADED}, "a busy GPU")]
+)
 def test_selfplay_neither_hides_nor_resolves_a_wrong_claim(claim, evidence):
     cluster = WorkingCluster()
     assert [evidence in check(cluster, claim, job) for job in (None, "selfplay") * 2] == [False, False, True, True]
@@ -32,7 +34,7 @@ def test_selfplay_neither_hides_nor_resolves_a_wrong_claim(claim, evidence):
 def test_an_unreadable_status_does_not_resolve_it():
     cluster = WorkingCluster()
     found = [check(cluster, claim) for claim in (TRAINS, TRAINS, TRAINS, {})]
-    assert "counted a training" in found[2] and "could not be read" in found[3]
+    assert "counts a training" in found[2] and "could not be read" in found[3]
 
 
 @pytest.mark.parametrize(
