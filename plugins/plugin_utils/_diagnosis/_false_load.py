@@ -54,9 +54,9 @@ def find(name: str, observation: Observation, period: Period | None, limit: floa
         return None
     duration = _text.format_duration(seconds)
     if not (report and _claims_load(report)):
-        evidence = f"earlier checks saw that for {duration}, and its state could not be read now"
+        evidence = [f"earlier checks saw that for {duration}, and its state could not be read now"]
         return _findings.make(
-            "NO_WORK", name, [evidence], summary=SEEMS_BUSY, remedy="Check again.", first=_catalogue.DIAGNOSE
+            "NO_WORK", name, evidence, summary=SEEMS_BUSY, remedy="Check again.", first=_catalogue.DIAGNOSE
         )
     evidence = [f"it has seemed busy for {duration}, even at checks at which no process used its GPU"]
     remedies, commands = [], []
