@@ -310,11 +310,13 @@ def _differs(exec_start: str, saved: str, added: str) -> bool:
 
 def _without_shell_code(exec_start: str) -> str:
     """Return the parts of an inline script that the saved command has too: its exports and the orchestrator's call."""
-    shell = re.match(r"(\S*/)?(ba|da)?sh\s+(-\w+\s+)*-\w*c\s+['\"]", exec_start)
-    if not shell or "p2p_orchestrator" not in exec_start:
+    shell = re.search(r"(^|[\s/])(ba|da)?sh\s+(-\w+\s+)*-\w*c\s+['\"]", exec_start)
+    script = exec_start[shell.end() :] if shell else ""
+    # The saved command has neither redirections nor keywords.
+    commands = re.split(r";|&&|\|\|?", re.sub(r"\s[\d&]?[<>]+\s*[^\s;|]+|\s(then|else|do)\s", " ", script))
+    calls = [command for command in commands if re.search(r"p2p_orchestrator(\.py)?(?![\w.])", command)]
+    if not calls:
         return exec_start
-    commands = re.split(r";|&&|\|\|?", exec_start[shell.end() :])
-    calls = [command for command in commands if "p2p_orchestrator" in command]
     return " ".join([*re.findall(r"\bexport\s+(\w+=[^\s;]*)", exec_start), calls[-1]])
 
 

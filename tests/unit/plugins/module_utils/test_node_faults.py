@@ -172,6 +172,21 @@ def test_the_shell_code_in_an_exec_start_is_not_an_edit(node, prelude, export, o
     assert startup_probes._ignored_start(node, paths) == (paths[0] if export or option else None)
 
 
+@pytest.mark.parametrize("port", [8770, 8771])
+@pytest.mark.parametrize(
+    "script",
+    [
+        "/usr/bin/env bash -c 'cd $X && exec {}'",
+        "/bin/bash -lc 'source v/activate && {} >> /l/x.log 2>&1'",
+        "/bin/sh -c '{} | tee /l/p2p_orchestrator.log'",
+        "/bin/sh -c 'if true; then exec {}; fi'",
+    ],
+)
+def test_only_the_call_in_an_inline_script_is_compared(script, port):
+    call = "/v/python scripts/p2p_orchestrator.py --port"
+    assert startup_probes._differs(script.format(f"{call} {port}"), f"exec {call} 8770", "") is (port != 8770)
+
+
 def test_a_gh200_gets_a_build_of_2_8_that_was_published_for_it():
     gh200 = [pytorch.Hardware((570, 1), (9, 0))]
     builds = [pytorch.matching_build("2.8.0+cpu", machine, gh200)[0] for machine in ("aarch64", "x86_64")]
