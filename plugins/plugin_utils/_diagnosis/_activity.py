@@ -56,7 +56,7 @@ class Activity(t.TypedDict):
 
     idle: t.Annotated[dict[str, Period], "the nodes whose GPUs have no job"]
     unused: t.Annotated[dict[str, Period], "the nodes whose GPUs no process uses, whether or not jobs run"]
-    false_load: t.Annotated[dict[str, Period], "the nodes that take themselves for busy while their GPUs are unused"]
+    false_load: t.Annotated[dict[str, Period], "the nodes that consider themselves busy while their GPUs are unused"]
     job_states: t.Annotated[dict[str, dict[str, Period]], "for each node, its jobs by PID, start and CPU time"]
     waiting: t.Annotated[dict[str, Period], "the types of work that wait while none of it runs"]
     trained_at: t.Annotated[float | None, "when a check last saw a training that may have come from the queue"]

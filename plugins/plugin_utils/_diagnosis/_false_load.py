@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Report workers that ask for no work, because they wrongly take themselves for busy. Pure.
+"""Report workers that ask for no work, because they wrongly consider themselves busy. Pure.
 
 The leader may still send such a worker self-play, so its GPU is not idle at every check.
 """
@@ -22,7 +22,7 @@ from ._activity import Period
 
 # From this GPU utilization, RingRift's worker asks for no work.
 BUSY_PERCENT = 90.0
-SEEMS_BUSY = "The node asks for no work, because it wrongly takes itself for busy"
+SEEMS_BUSY = "The node asks for no work, because it wrongly considers itself busy"
 
 
 def _claims_load(report: SelfReport) -> bool:
@@ -53,8 +53,8 @@ def find(name: str, observation: Observation, period: Period | None, limit: floa
     if not 0 < limit <= seconds:
         return None
     duration = _text.format_duration(seconds)
-    if not (report and _claims_load(report)):
-        evidence = [f"earlier checks saw that for {duration}, and its state could not be read now"]
+    if not (report and _claims_load(report) and has_only_selfplay(observation)):
+        evidence = [f"it seemed busy for {duration} at earlier checks, but its state could not be read now"]
         return _findings.make(
             "NO_WORK", name, evidence, summary=SEEMS_BUSY, remedy="Check again.", first=_catalogue.DIAGNOSE
         )
@@ -67,7 +67,7 @@ def find(name: str, observation: Observation, period: Period | None, limit: floa
         commands.append("nvidia-smi")
     if report["training_jobs"]:
         evidence.append("it counts a training, but runs none")
-        remedies.append("The command lists the processes that may count as trainings. Stop those that do not train.")
+        remedies.append("The command lists what may count as a training. Stop only leftovers, such as a `tail`.")
         commands.append('pgrep -af "[t]rain(_|.py)" || echo none')
     remedy = " ".join([*remedies, "If it shows no cause, restart the orchestrator."])
     first = _findings.command_on_node(["sh", "-c", "; ".join(commands)])

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Workers that take themselves for busy, while the leader may still send them self-play."""
+"""Workers that consider themselves busy, while the leader may still send them self-play."""
 
 from __future__ import annotations
 
@@ -56,3 +56,11 @@ def test_a_node_that_is_idle_on_purpose_is_not_reported():
     assert not any(check(cluster, TRAINS, settings={"p2p_idle_limit": 0}) for _number in range(4))
     cluster[WORKER]["halted"] = True
     assert not check(cluster, TRAINS)
+
+
+def test_a_failed_job_probe_does_not_prove_that_no_training_runs():
+    cluster = WorkingCluster()
+    assert "runs none" in [check(cluster, TRAINS) for _number in range(3)][-1]
+    cluster[WORKER]["jobs"] = {"training": None}
+    cluster[WORKER]["errors"]["jobs"] = "timed out"
+    assert ["could not be read" in finding["evidence"][0] for finding in cluster.check()] == [True]
