@@ -638,6 +638,17 @@ class ClusterMonitor:
                 result[name]["leader_id"] = leaders.pop()
         return result
 
+    def views_for_rejoin(self, node: str) -> dict[str, View]:
+        """Return the views in which the followers other than `node` already report the leader that they will adopt.
+
+        RingRift's followers report no leader for part of each minute, which says nothing about the restarted node.
+        """
+        views = self.views()
+        for name, likely in self._with_recent_heartbeats(views).items():
+            if name != node:
+                views[name]["leader_id"] = likely["leader_id"]
+        return views
+
     def _fill_leader_gaps(self, views: dict[str, View], now: float) -> dict[str, View]:
         """Return the views with the last leader filled in where RingRift's orchestrator briefly reports none."""
         for name, view in views.items():

@@ -260,7 +260,7 @@ class Voters:
             self._query(watch, self.endpoints, self._uncached(self.clock.now() - began) if watch.samples else ())
             verdict = guard.check_joined(
                 self.node,
-                watch.views(),
+                watch.views_for_rejoin(self.node),
                 parameters["voters"],
                 parameters["leader_required"],
                 parameters["newly_listed"],

@@ -318,6 +318,47 @@ def test_a_voter_needs_a_leader_to_rejoin_unless_it_is_exempt(exemption):
     Cluster(leader=None).voters(join_timeout=1.0, **exemption).wait_until_joined(list)
 
 
+class ClusterWithGap(Cluster):
+    """RingRift's orchestrators, of which `leaderless` reports no leader, and sees the `claiming` peers as leaders."""
+
+    def __init__(self, leaderless, claiming="b", age=0.0):
+        super().__init__()
+        self.leaderless, self.claiming, self.age = leaderless, claiming, age
+
+    def body(self, name):
+        body = super().body(name)
+        if name == self.leaderless:
+            body["leader_id"] = None
+            for peer in set(self.claiming) & set(body["peers"]):
+                body["peers"][peer].update(role="leader", last_heartbeat=self.time - self.age, effective_timeout=90)
+        return body
+
+    def sample_round(self, *arguments):
+        latest = super().sample_round(*arguments)
+        return {**latest, "nodes": {name: {**item, "clock": self.time} for name, item in latest["nodes"].items()}}
+
+
+def test_a_rejoin_does_not_wait_for_another_follower_to_adopt_the_leader():
+    voters = ClusterWithGap("c").voters()
+    voters.wait_until_joined(list)
+    assert (voters.result["joined_after"], voters.result["leader"]) == (0.5, "b")
+
+
+@pytest.mark.parametrize(
+    "gap",
+    [("a",), ("c", ""), ("c", "a"), ("c", "ab"), ("c", "b", 31.0)],
+    ids=["the node itself", "no leader in sight", "another leader", "two leaders", "an old heartbeat"],
+)
+def test_a_rejoin_waits_unless_the_other_follower_is_sure_to_adopt_the_same_leader(gap):
+    step, message = failure_of(ClusterWithGap(*gap).voters(join_timeout=2.0).wait_until_joined, list)
+    assert step == "join" and "do not agree on a leader" in message
+
+
+def test_the_guard_still_needs_every_voter_to_report_the_leader():
+    step, message = failure_of(ClusterWithGap("c").voters().check_guard)
+    assert step == "guard" and "do not agree on one leader" in message
+
+
 def test_the_cache_is_only_bypassed_for_a_while_and_on_other_nodes_that_respond_quickly():
     cluster = Cluster(FIVE, refusing="e")
     cluster.unseen = {"a"}
