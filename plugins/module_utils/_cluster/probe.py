@@ -25,6 +25,8 @@ SAMPLE_TIMEOUT = 5.0
 QUEUE_TIMEOUT = 10.0
 # A node that does not respond is queried again after this many seconds.
 RETRY_INTERVAL = 0.5
+# A brief watch usually ends with its second sample, which it takes after this many seconds.
+BRIEF_INTERVAL = 0.25
 # A node that accepts connections only counts as unresponsive after this many failed samples in a row.
 MIN_FAILED_SAMPLES = 3
 # A node stops watching the cluster once it has received heartbeats from this many watchers.
@@ -356,7 +358,8 @@ def sample_view(
         elif remaining <= 0 or (watch.finished() and (stalls.seconds or not stalls.is_suspect)):
             break
         else:
-            time.sleep(max(0.0, min(remaining, queried_at + interval - time.monotonic())))
+            pause = BRIEF_INTERVAL if watch.brief and len(samples) == 1 else interval
+            time.sleep(max(0.0, min(remaining, queried_at + pause - time.monotonic())))
     if failures_in_a_row:
         watch.group.unresponsive.add(watch.observer)
     view = build_view(watch, samples)

@@ -70,6 +70,16 @@ def test_a_slow_status_prolongs_only_a_thorough_watch(monkeypatch, brief):
         assert (probe.sample_view(address, watch).view["samples"] > 2) is not brief
 
 
+@pytest.mark.parametrize(("brief", "expected"), [(False, [1.0, 1.0]), (True, [0.25, 1.0])])
+def test_only_the_second_sample_of_a_brief_watch_is_early(monkeypatch, brief, expected):
+    pauses, watch = [], probe.ObserverWatch("a", ["a", "b"], 10.0, brief=brief)
+    monkeypatch.setattr(probe, "time", types.SimpleNamespace(monotonic=lambda: 0.0, sleep=pauses.append))
+    monkeypatch.setattr(watch, "finished", lambda: len(pauses) == 2)
+    with stalling(0) as address:
+        probe.sample_view(address, watch)
+    assert pauses == expected
+
+
 @pytest.mark.parametrize(
     ("waits", "is_stall"),
     [({}, True), ({7: 2.0}, False), ({7: 1.0, 8: 1.0}, False), ({8: 1.0, 9: 1.0, 10: 1.0}, True)],
