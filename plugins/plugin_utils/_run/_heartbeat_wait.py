@@ -12,6 +12,7 @@ from ...module_utils._cluster.heartbeats import RECENT_HEARTBEAT_SECONDS
 from ...module_utils._cluster.view import LEADER_STABLE_SECONDS, View
 from .._base._task_results import ObserveResult, observation_of
 from .._diagnosis import _cluster_state, _crashes
+from .._diagnosis._activity import Activity
 from .._observation import _facts, _failure_detector, _presence, _rare_heartbeats
 from .._report._run_types import RunSetup
 from . import _inputs
@@ -27,6 +28,10 @@ SHORT_WAIT_SECONDS = 20.0
 MIN_WAIT_SECONDS = 6.0
 # The minimum wait if several nodes claim to lead: long enough to confirm that they do, plus one more response.
 SPLIT_BRAIN_WAIT_SECONDS = LEADER_STABLE_SECONDS + 5.0
+# RingRift's orchestrator has missed one heartbeat once its last is this old.
+MISSED_HEARTBEAT_SECONDS = 16.0
+# For this long after a leader has responded, a refused connection means that it has stopped, and not a firewall.
+RESPONSE_MEMORY_SECONDS = 7200.0
 
 
 def awaited_nodes(
@@ -81,6 +86,15 @@ def claimed_leaders(views: t.Mapping[str, View | None]) -> list[str]:
     return [name for name, view in _cluster_state.responses_by_node(views).items() if view["role"] == "leader"]
 
 
+def leaders_that_responded(activity: Activity, now: float) -> set[str]:
+    """Return the leaders that have responded to a recent check."""
+    return {
+        delay["leader"]
+        for delay in activity["leaders_delays"]
+        if now - (delay["started_at"] + delay["uptime"]) <= RESPONSE_MEMORY_SECONDS
+    }
+
+
 def plan_wait(
     text: bytes,
     source: str,
@@ -90,11 +104,13 @@ def plan_wait(
     awaited: t.Sequence[str],
     final: bool = False,
     leaders_known: bool = False,
+    responded: t.Collection[str] = (),
 ) -> HeartbeatWait | None:
     """Plan how to wait for the heartbeats of the `awaited` nodes, and how to monitor the leaders.
 
     Return None if SSH reaches no node that could query the others. `final` is set at the end of the run, when nothing
-    more is restarted. With `leaders_known`, several leaders do not extend the wait.
+    more is restarted. With `leaders_known`, several leaders do not extend the wait. If a node in `responded`
+    refuses connections, one missed heartbeat ends the wait. Only a run that changes nothing may pass any.
 
     Raises RunError.
     """
@@ -118,7 +134,8 @@ def plan_wait(
     cluster = _inputs.read_cluster(text, source, setup["settings"])
     if awaited and not to_query:
         addresses = _inputs.endpoints(awaited, cluster)
-        timeout = min(timeout, max(_until_dead(name, addresses.get(name, ()), observed, views) for name in awaited))
+        waits = [_until_dead(name, addresses.get(name, ()), observed, views, name in responded) for name in awaited]
+        timeout = min(timeout, max(waits))
     if len(claimed_leaders(views)) > 1 and not leaders_known:
         timeout = max(timeout, SPLIT_BRAIN_WAIT_SECONDS)
     return {
@@ -130,9 +147,13 @@ def plan_wait(
 
 
 def _until_dead(
-    name: str, addresses: t.Collection[str], observed: t.Mapping[str, ObserveResult], views: t.Mapping[str, View | None]
+    name: str,
+    addresses: t.Collection[str],
+    observed: t.Mapping[str, ObserveResult],
+    views: t.Mapping[str, View | None],
+    has_responded: bool = False,
 ) -> float:
-    """Return the seconds until a node whose machine refuses connections has also missed two heartbeats.
+    """Return the seconds until a node that refuses connections has missed two heartbeats, or one if it `has_responded`.
 
     The result is infinite for any other node: it may just be out of reach, with rare heartbeats. That includes a node
     with an address at which all attempts have timed out, because a router may be what refuses at another one.
@@ -150,7 +171,8 @@ def _until_dead(
         return math.inf
     peers = [view["peers"][name] for view in _cluster_state.responses_by_node(views).values() if name in view["peers"]]
     quiet_for = min((peer["quiet_for"] for peer in peers if peer["quiet_for"] is not None), default=0.0)
-    return max(MIN_WAIT_SECONDS, RECENT_HEARTBEAT_SECONDS - quiet_for)
+    max_age = MISSED_HEARTBEAT_SECONDS if has_responded else RECENT_HEARTBEAT_SECONDS
+    return max(MIN_WAIT_SECONDS, max_age - quiet_for)
 
 
 def _wait_condition(
