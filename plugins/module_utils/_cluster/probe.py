@@ -27,6 +27,8 @@ QUEUE_TIMEOUT = 10.0
 RETRY_INTERVAL = 0.5
 # A brief watch usually ends with its second sample, which it takes after this many seconds.
 BRIEF_INTERVAL = 0.25
+# RingRift's orchestrator caches its status for 5 s, so a shorter wait than this bypasses the cache when it ends.
+SHORT_WAIT_SECONDS = 10.0
 # A node that accepts connections only counts as unresponsive after this many failed samples in a row.
 MIN_FAILED_SAMPLES = 3
 # A node stops watching the cluster once it has received heartbeats from this many watchers.
@@ -311,6 +313,7 @@ def sample_view(
     """
     started = time.monotonic()
     interval = sample_interval(watch.duration)
+    is_short_wait = watch.duration < min(watch.window, SHORT_WAIT_SECONDS)
     samples: list[Sample] = []
     status: Json = {}
     loops: self_report.Loops | None = None
@@ -322,7 +325,8 @@ def sample_view(
         if samples and samples[-1]["answers"] and samples[-1]["lag_ms"] is None:
             stalls.measure(SAMPLE_TIMEOUT)
         stalls.requested()
-        response = http.sample_node([node_address], SAMPLE_TIMEOUT)
+        is_ending = queried_at + interval / 2 >= started + watch.duration
+        response = http.sample_node([node_address], SAMPLE_TIMEOUT, uncached=is_short_wait and is_ending)
         status = response.get("status") or status
         loops = self_report.loops_of(status) or loops
         sample = views.reduce_sample(response)

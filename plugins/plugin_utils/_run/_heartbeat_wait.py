@@ -24,12 +24,14 @@ MAX_QUERIED_NODES = 32
 # them. Nodes send a heartbeat every 10 to 15 s.
 QUORUM_WAIT_SECONDS = 60.0
 SHORT_WAIT_SECONDS = 20.0
-# A shorter wait could only see the status that RingRift's orchestrator has cached.
+# The wait for a node that refuses connections, and whose heartbeats are already overdue.
 MIN_WAIT_SECONDS = 6.0
 # The minimum wait if several nodes claim to lead: long enough to confirm that they do, plus one more response.
 SPLIT_BRAIN_WAIT_SECONDS = LEADER_STABLE_SECONDS + 5.0
 # RingRift's orchestrator has missed one heartbeat once its last is this old.
 MISSED_HEARTBEAT_SECONDS = 16.0
+# A wait of this length suffices for a status that is not cached.
+UNCACHED_SAMPLE_SECONDS = 1.0
 # For this long after a leader has responded, a refused connection means that it has stopped, and not a firewall.
 RESPONSE_MEMORY_SECONDS = 7200.0
 
@@ -171,8 +173,9 @@ def _until_dead(
         return math.inf
     peers = [view["peers"][name] for view in _cluster_state.responses_by_node(views).values() if name in view["peers"]]
     quiet_for = min((peer["quiet_for"] for peer in peers if peer["quiet_for"] is not None), default=0.0)
-    max_age = MISSED_HEARTBEAT_SECONDS if has_responded else RECENT_HEARTBEAT_SECONDS
-    return max(MIN_WAIT_SECONDS, max_age - quiet_for)
+    if has_responded:
+        return max(UNCACHED_SAMPLE_SECONDS, MISSED_HEARTBEAT_SECONDS - quiet_for)
+    return max(MIN_WAIT_SECONDS, RECENT_HEARTBEAT_SECONDS - quiet_for)
 
 
 def _wait_condition(

@@ -150,6 +150,7 @@ def _merge_views(first: View | None, later: View) -> View:
     if not later["answers"]:
         return first if first["answers"] or first["window"] > later["window"] else later
     with_heartbeat = {name for view in (first, later) for name, peer in view["peers"].items() if peer["moved"]}
+    with_heartbeat.update(name for name in later["peers"] if _has_heartbeat_in_between(name, first, later))
     peers: dict[str, PeerStatus] = {
         name: {**peer, "moved": name in with_heartbeat, "silent": name not in with_heartbeat and peer["silent"]}
         for name, peer in {**first["peers"], **later["peers"]}.items()
@@ -169,6 +170,15 @@ def _merge_views(first: View | None, later: View) -> View:
         "election_fault": later["election_fault"],
         "state_lost": later["state_lost"],
     }
+
+
+def _has_heartbeat_in_between(name: str, first: View, later: View) -> bool:
+    """Return whether a peer's heartbeat arrived between two checks, or was hidden from the first by a cached status."""
+    ages = [view["peers"][name].get("quiet_for") if name in view["peers"] else None for view in (first, later)]
+    if ages[0] is None or ages[1] is None:
+        return False
+    # It has to be newer than both the known one and the start of the first check, because old copies keep arriving.
+    return ages[1] < min(ages[0], first["window"]) + later["window"]
 
 
 def leader_in_doubt(setup: RunSetup, views: t.Mapping[str, View | None]) -> bool:

@@ -81,6 +81,22 @@ def test_only_the_second_sample_of_a_brief_watch_is_early(monkeypatch, brief, ex
 
 
 @pytest.mark.parametrize(
+    ("window", "max_seconds", "bypasses"), [(180.0, 1.0, True), (1.0, None, False), (0, 1.0, False)]
+)
+def test_only_the_end_of_a_short_wait_bypasses_the_cache(window, max_seconds, bypasses):
+    paths = []
+
+    def respond(request):
+        paths.append(request.path)
+        return 200, {"node_id": "a"}
+
+    with web.serving(respond) as server:
+        probe.sample_view(server.address, probe.ObserverWatch("a", ["a", "b"], window, max_seconds=max_seconds))
+    uncached = [path.endswith("no_cache=true") for path in paths if path.startswith("/status")]
+    assert (uncached[0], uncached[-1]) == (False, bypasses)
+
+
+@pytest.mark.parametrize(
     ("waits", "is_stall"),
     [({}, True), ({7: 2.0}, False), ({7: 1.0, 8: 1.0}, False), ({8: 1.0, 9: 1.0, 10: 1.0}, True)],
     ids=["blocked", "main thread", "main thread and holder of the lock", "other threads at the same time"],
@@ -131,7 +147,7 @@ def test_a_stall_that_began_before_the_check_is_measured_on_another_node(monkeyp
 def test_a_node_that_accepts_no_connection_does_not_prolong_the_check(monkeypatch, accepts, options, seconds):
     delays = []
 
-    def time_out(_addresses, timeout):
+    def time_out(_addresses, timeout, uncached):
         delays.append(timeout)
         return {"time": sum(delays), "error": "timed out"}
 

@@ -1179,6 +1179,21 @@ def test_later_heartbeats_are_merged_into_the_first_check(observed):
     assert _probe_plan.with_heartbeat_wait(observed, {"unreachable": True}) == observed
 
 
+@pytest.mark.parametrize(
+    ("first_age", "later_age", "is_new"),
+    [(14.0, 5.0, True), (14.0, 18.0, False), (90.0, 30.0, False), (4.0, 8.0, False), (None, 5.0, False)],
+    ids=["between the checks", "the same one", "an old copy", "the same recent one", "given up on"],
+)
+def test_a_heartbeat_between_two_checks_counts(observed, first_age, later_age, is_new):
+    asked, peer = VOTERS[0], {"moved": False, "silent": False}
+    first = observed[asked]["observation"]["view"]
+    first.update(window=10.0, peers={"lambda-7": {**peer, "quiet_for": first_age}})
+    later = {**first, "window": 2.0, "peers": {"lambda-7": {**peer, "quiet_for": later_age}}}
+    result = {"observation": {"node_id": asked, "view": later, "others": {}, "unexpected": {}, "stalls": {}}}
+    merged = _probe_plan.with_heartbeat_wait(observed, result)[asked]["observation"]["view"]
+    assert merged["peers"]["lambda-7"]["moved"] is is_new
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("unreachable", [False, True])
 def test_eight_times_as_many_nodes_take_eight_times_as_long(unreachable):
