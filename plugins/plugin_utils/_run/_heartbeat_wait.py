@@ -171,11 +171,14 @@ def _until_dead(
     timed_out = {address for address, _refused, error in errors if "timed out" in error}
     if not refusing or timed_out - refusing or any(attempt["tcp"] for _address, attempt in attempts):
         return math.inf
-    peers = [view["peers"][name] for view in _cluster_state.responses_by_node(views).values() if name in view["peers"]]
-    quiet_for = min((peer["quiet_for"] for peer in peers if peer["quiet_for"] is not None), default=0.0)
-    if has_responded:
-        return max(UNCACHED_SAMPLE_SECONDS, MISSED_HEARTBEAT_SECONDS - quiet_for)
-    return max(MIN_WAIT_SECONDS, RECENT_HEARTBEAT_SECONDS - quiet_for)
+    observers = [view for view in _cluster_state.responses_by_node(views).values() if name in view["peers"]]
+    ages = [(age, view["window"]) for view in observers if (age := view["peers"][name]["quiet_for"]) is not None]
+    if not has_responded:
+        return max(MIN_WAIT_SECONDS, RECENT_HEARTBEAT_SECONDS - min((age for age, _window in ages), default=0.0))
+    # The age from a node that finished sampling early has grown while the other nodes continued.
+    longest = max((view["window"] for view in observers), default=0.0)
+    quiet_for = min((age + longest - window for age, window in ages), default=0.0)
+    return max(UNCACHED_SAMPLE_SECONDS, MISSED_HEARTBEAT_SECONDS - quiet_for)
 
 
 def _wait_condition(

@@ -581,6 +581,17 @@ def test_a_mac_that_refuses_connections_is_awaited_until_it_misses_heartbeats(cl
     assert wait["patience"] == (seconds or _heartbeat_wait.SHORT_WAIT_SECONDS)
 
 
+@pytest.mark.parametrize(("has_responded", "seconds"), [(True, 4.0), (False, 23.0)])
+def test_a_diagnosis_adds_the_time_since_a_node_finished_sampling(cluster, has_responded, seconds):
+    address = "192.0.2.90:8770"
+    for seen in cluster.mac_died(14.0).all():
+        seen["candidates"] = {address: {"tcp": False, "refused": True, "health": False, "error": "Connection refused"}}
+        seen["view"]["window"] = 10.0
+    views = {name: item["observation"]["view"] for name, item in cluster.observed.items()}
+    views[NEW]["window"], views[NEW]["peers"][MAC] = 5.0, {**views[NEW]["peers"][MAC], "quiet_for": 7.0}
+    assert _heartbeat_wait._until_dead(MAC, [address], cluster.observed, views, has_responded) == seconds
+
+
 @pytest.mark.parametrize(("seconds_ago", "expected"), [(7200.0, {MAC}), (7201.0, set())])
 def test_the_response_of_a_leader_is_remembered_for_two_hours(seconds_ago, expected):
     activity = {"leaders_delays": [{"leader": MAC, "started_at": 1000.0, "uptime": 500.0, "lost_seconds": 0.0}]}
