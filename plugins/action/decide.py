@@ -66,11 +66,7 @@ class ActionModule(_task_context.RunAction):
         heartbeat_wait = None
         if awaited or (len(_heartbeat_wait.claimed_leaders(views)) > 1 and not settled):
             text = _regular_file.read(source)
-            responded = _heartbeat_wait.leaders_that_responded(setup["activity"], time.time())
-            only_diagnoses = state.only_diagnoses and not task_vars.get("__p2p_repair_follows")
-            heartbeat_wait = _heartbeat_wait.plan_wait(
-                text, source, setup, observed, views, awaited, final, settled, responded if only_diagnoses else ()
-            )
+            heartbeat_wait = _heartbeat_wait.plan_wait(text, source, setup, observed, views, awaited, final, settled)
         # The heartbeat wait queries nodes again that accept connections but don't respond.
         unresponsive = {name for name in awaited if views.get(name)} if heartbeat_wait else set()
         covered = _cluster_state.responses_by_node(views).keys() | unresponsive

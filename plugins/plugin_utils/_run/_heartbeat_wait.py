@@ -12,7 +12,6 @@ from ...module_utils._cluster.heartbeats import RECENT_HEARTBEAT_SECONDS
 from ...module_utils._cluster.view import LEADER_STABLE_SECONDS, View
 from .._base._task_results import ObserveResult, observation_of
 from .._diagnosis import _cluster_state, _crashes
-from .._diagnosis._activity import Activity
 from .._observation import _facts, _failure_detector, _presence, _rare_heartbeats
 from .._report._run_types import RunSetup
 from . import _inputs
@@ -24,16 +23,10 @@ MAX_QUERIED_NODES = 32
 # them. Nodes send a heartbeat every 10 to 15 s.
 QUORUM_WAIT_SECONDS = 60.0
 SHORT_WAIT_SECONDS = 20.0
-# The wait for a node that refuses connections, and whose heartbeats are already overdue.
+# The wait for a node that refuses connections, even if its heartbeats are already overdue.
 MIN_WAIT_SECONDS = 6.0
 # The minimum wait if several nodes claim to lead: long enough to confirm that they do, plus one more response.
 SPLIT_BRAIN_WAIT_SECONDS = LEADER_STABLE_SECONDS + 5.0
-# RingRift's orchestrator has missed one heartbeat once its last is this old.
-MISSED_HEARTBEAT_SECONDS = 16.0
-# A wait of this length suffices for a status that is not cached.
-UNCACHED_SAMPLE_SECONDS = 1.0
-# For this long after a leader has responded, a refused connection means that it has stopped, and not a firewall.
-RESPONSE_MEMORY_SECONDS = 7200.0
 
 
 def awaited_nodes(
@@ -88,15 +81,6 @@ def claimed_leaders(views: t.Mapping[str, View | None]) -> list[str]:
     return [name for name, view in _cluster_state.responses_by_node(views).items() if view["role"] == "leader"]
 
 
-def leaders_that_responded(activity: Activity, now: float) -> set[str]:
-    """Return the leaders that have responded to a recent check."""
-    return {
-        delay["leader"]
-        for delay in activity["leaders_delays"]
-        if now - (delay["started_at"] + delay["uptime"]) <= RESPONSE_MEMORY_SECONDS
-    }
-
-
 def plan_wait(
     text: bytes,
     source: str,
@@ -106,13 +90,11 @@ def plan_wait(
     awaited: t.Sequence[str],
     final: bool = False,
     leaders_known: bool = False,
-    responded: t.Collection[str] = (),
 ) -> HeartbeatWait | None:
     """Plan how to wait for the heartbeats of the `awaited` nodes, and how to monitor the leaders.
 
     Return None if SSH reaches no node that could query the others. `final` is set at the end of the run, when nothing
-    more is restarted. With `leaders_known`, several leaders do not extend the wait. If a node in `responded`
-    refuses connections, one missed heartbeat ends the wait. Only a run that changes nothing may pass any.
+    more is restarted. With `leaders_known`, several leaders do not extend the wait.
 
     Raises RunError.
     """
@@ -136,8 +118,7 @@ def plan_wait(
     cluster = _inputs.read_cluster(text, source, setup["settings"])
     if awaited and not to_query:
         addresses = _inputs.endpoints(awaited, cluster)
-        waits = [_until_dead(name, addresses.get(name, ()), observed, views, name in responded) for name in awaited]
-        timeout = min(timeout, max(waits))
+        timeout = min(timeout, max(_until_dead(name, addresses.get(name, ()), observed, views) for name in awaited))
     if len(claimed_leaders(views)) > 1 and not leaders_known:
         timeout = max(timeout, SPLIT_BRAIN_WAIT_SECONDS)
     return {
@@ -149,13 +130,9 @@ def plan_wait(
 
 
 def _until_dead(
-    name: str,
-    addresses: t.Collection[str],
-    observed: t.Mapping[str, ObserveResult],
-    views: t.Mapping[str, View | None],
-    has_responded: bool = False,
+    name: str, addresses: t.Collection[str], observed: t.Mapping[str, ObserveResult], views: t.Mapping[str, View | None]
 ) -> float:
-    """Return the seconds until a node that refuses connections has missed two heartbeats, or one if it `has_responded`.
+    """Return the seconds until a node whose machine refuses connections has also missed two heartbeats.
 
     The result is infinite for any other node: it may just be out of reach, with rare heartbeats. That includes a node
     with an address at which all attempts have timed out, because a router may be what refuses at another one.
@@ -171,14 +148,9 @@ def _until_dead(
     timed_out = {address for address, _refused, error in errors if "timed out" in error}
     if not refusing or timed_out - refusing or any(attempt["tcp"] for _address, attempt in attempts):
         return math.inf
-    observers = [view for view in _cluster_state.responses_by_node(views).values() if name in view["peers"]]
-    ages = [(age, view["window"]) for view in observers if (age := view["peers"][name]["quiet_for"]) is not None]
-    if not has_responded:
-        return max(MIN_WAIT_SECONDS, RECENT_HEARTBEAT_SECONDS - min((age for age, _window in ages), default=0.0))
-    # The age from a node that finished sampling early has grown while the other nodes continued.
-    longest = max((view["window"] for view in observers), default=0.0)
-    quiet_for = min((age + longest - window for age, window in ages), default=0.0)
-    return max(UNCACHED_SAMPLE_SECONDS, MISSED_HEARTBEAT_SECONDS - quiet_for)
+    peers = [view["peers"][name] for view in _cluster_state.responses_by_node(views).values() if name in view["peers"]]
+    quiet_for = min((peer["quiet_for"] for peer in peers if peer["quiet_for"] is not None), default=0.0)
+    return max(MIN_WAIT_SECONDS, RECENT_HEARTBEAT_SECONDS - quiet_for)
 
 
 def _wait_condition(

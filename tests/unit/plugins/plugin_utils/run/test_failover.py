@@ -557,45 +557,18 @@ def test_a_failover_does_not_call_a_dead_leader_a_disagreement(cluster):
 
 
 @pytest.mark.parametrize(
-    ("error", "age", "responded", "seconds"),
-    [
-        ("Connection refused", 14.0, [], 16.0),
-        ("Connection refused", 40.0, [], 6.0),
-        ("No route to host", 14.0, [], None),
-        ("Connection refused", 4.0, [MAC], 12.0),
-        ("Connection refused", 14.0, [MAC], 2.0),
-        ("Connection refused", 40.0, [MAC], 1.0),
-        ("Connection refused", 14.0, [NEW], 16.0),
-        ("No route to host", 14.0, [MAC], None),
-        ("timed out", 14.0, [MAC], None),
-    ],
+    ("error", "age", "seconds"),
+    [("Connection refused", 14.0, 16.0), ("Connection refused", 40.0, 6.0), ("No route to host", 14.0, None)],
 )
-def test_a_mac_that_refuses_connections_is_awaited_until_it_misses_heartbeats(cluster, error, age, responded, seconds):
+def test_a_mac_that_refuses_connections_is_awaited_until_it_has_missed_two_heartbeats(cluster, error, age, seconds):
     text, settings = hosts(MAC).encode(), {**healthy.SETTINGS, "p2p_window": 180}
     setup = {**_probe_plan.plan_probes(text, "hosts.yaml", settings, list(cluster.observed)), "settings": settings}
     for seen in cluster.mac_died(age).all():
         attempt = {"tcp": False, "refused": True, "health": False, "error": error}
         seen["candidates"].update(dict.fromkeys(setup["others"][MAC], attempt))
     views = {name: item["observation"]["view"] for name, item in cluster.observed.items()}
-    wait = _heartbeat_wait.plan_wait(text, "hosts.yaml", setup, cluster.observed, views, [MAC], responded=responded)
+    wait = _heartbeat_wait.plan_wait(text, "hosts.yaml", setup, cluster.observed, views, [MAC])
     assert wait["patience"] == (seconds or _heartbeat_wait.SHORT_WAIT_SECONDS)
-
-
-@pytest.mark.parametrize(("has_responded", "seconds"), [(True, 4.0), (False, 23.0)])
-def test_a_diagnosis_adds_the_time_since_a_node_finished_sampling(cluster, has_responded, seconds):
-    address = "192.0.2.90:8770"
-    for seen in cluster.mac_died(14.0).all():
-        seen["candidates"] = {address: {"tcp": False, "refused": True, "health": False, "error": "Connection refused"}}
-        seen["view"]["window"] = 10.0
-    views = {name: item["observation"]["view"] for name, item in cluster.observed.items()}
-    views[NEW]["window"], views[NEW]["peers"][MAC] = 5.0, {**views[NEW]["peers"][MAC], "quiet_for": 7.0}
-    assert _heartbeat_wait._until_dead(MAC, [address], cluster.observed, views, has_responded) == seconds
-
-
-@pytest.mark.parametrize(("seconds_ago", "expected"), [(7200.0, {MAC}), (7201.0, set())])
-def test_the_response_of_a_leader_is_remembered_for_two_hours(seconds_ago, expected):
-    activity = {"leaders_delays": [{"leader": MAC, "started_at": 1000.0, "uptime": 500.0, "lost_seconds": 0.0}]}
-    assert _heartbeat_wait.leaders_that_responded(activity, 1500.0 + seconds_ago) == expected
 
 
 @pytest.mark.parametrize(("refused_elsewhere", "seconds"), [(False, float("inf")), (True, 16.0)])
