@@ -593,6 +593,8 @@ releases:
         counts as one without PyTorch or PySyncObj.
       - An update or a rollback keeps unpushed commits in a branch ``ringrift-saved-<commit>``,
         if it moves the only branch that leads to them.
+      - Checks - a heartbeat that arrives between the first check and the wait for
+        heartbeats is no longer overlooked.
       - Clearing the forced-leader flag of a node without managed files no longer
         restarts the node and then fails.
       - Containers - a Hetzner, Lambda, Nebius or Vultr node without systemd starts
@@ -785,6 +787,7 @@ releases:
         The stable period passes while the followers adopt their leader (``health``
         of ``follow_leader``, ``earlier_rounds`` of ``cluster_health``). A check's
         probes of seeds no longer make RingRift's orchestrators scan their machines.
+        A restarted voter does not wait for other followers to name the leader.
       - Updates - ``REVISION_SKEW`` reports an unmanaged leader that still runs the
         old code, with the command that updates and restarts it.
       release_summary: A check now notices work that stands still, crashes and stalls,
@@ -824,4 +827,4 @@ releases:
       - description: Get the tags for the tasks of the collection's playbooks
         name: repair_tags
         namespace: null
-    release_date: '2027-01-01'
+    release_date: '2027-01-02'

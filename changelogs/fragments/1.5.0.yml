@@ -62,7 +62,8 @@ minor_changes:
   - >-
     Speed - a repair of two leaders restarts Raft's leader last, and does not repeat the guard's window if the orchestrator can't transfer its
     leadership. The stable period passes while the followers adopt their leader (``health`` of ``follow_leader``, ``earlier_rounds`` of
-    ``cluster_health``). A check's probes of seeds no longer make RingRift's orchestrators scan their machines.
+    ``cluster_health``). A check's probes of seeds no longer make RingRift's orchestrators scan their machines. A restarted voter does not wait
+    for other followers to name the leader.
   - >-
     Seeds - ``SEED_DEAD`` has the severity low if the seed's node is not connected.
   - >-
@@ -175,6 +176,8 @@ bugfixes:
     Rollback - every node gets the restored hosts file. After a run that has reverted itself, the run before it is no longer undone. Watchdogs
     that another run has disabled stay disabled. A node that would become a second leader is skipped, and a skipped node is not counted as rolled
     back. A rollback whose limit covers only a part of a run keeps the hosts file, and one that may not restart a node reports that.
+  - >-
+    Checks - a heartbeat that arrives between the first check and the wait for heartbeats is no longer overlooked.
   - >-
     Raft - a repair no longer waits more than five minutes if the voter that keeps Raft was its last leader.
   - >-
