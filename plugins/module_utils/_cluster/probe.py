@@ -28,7 +28,7 @@ RETRY_INTERVAL = 0.5
 # A brief watch usually ends with its second sample, which it takes after this many seconds.
 BRIEF_INTERVAL = 0.25
 # RingRift's orchestrator caches its status for 5 s, so a shorter wait than this bypasses the cache when it ends.
-SHORT_WAIT_SECONDS = 10.0
+CACHE_BYPASS_LIMIT = 10.0
 # A node that accepts connections only counts as unresponsive after this many failed samples in a row.
 MIN_FAILED_SAMPLES = 3
 # A node stops watching the cluster once it has received heartbeats from this many watchers.
@@ -313,7 +313,7 @@ def sample_view(
     """
     started = time.monotonic()
     interval = sample_interval(watch.duration)
-    is_short_wait = watch.duration < min(watch.window, SHORT_WAIT_SECONDS)
+    is_short_wait = watch.duration < min(watch.window, CACHE_BYPASS_LIMIT)
     samples: list[Sample] = []
     status: Json = {}
     loops: self_report.Loops | None = None
