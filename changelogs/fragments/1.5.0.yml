@@ -57,8 +57,8 @@ minor_changes:
     RingRift's ``/status``, and a diagnosis ends sooner if the leader is down (``brief_without_leader``). ``cluster_health``,
     ``follow_leader``, ``node_evidence``, ``orchestrator_checkout``, ``orchestrator_service``, ``orchestrator_watch``, ``restart_lease``,
     ``stale_locks``, and ``node_config`` without a ``secret``, start faster, and no longer log their calls to the node's syslog.
-    The last voter's rejoining counts towards the stable period (``stable_before`` of ``cluster_health``). Nodes whose files a run has written
-    keep the compiled code of the checks in ``/var/lib/ringrift-p2p/bytecode.cache``.
+    What the last voter's restart has observed counts towards the stable period (``stable_before`` and ``heartbeats_before`` of
+    ``cluster_health``). Nodes whose files a run has written keep the compiled code of the checks in ``/var/lib/ringrift-p2p/bytecode.cache``.
   - >-
     Speed - a repair of two leaders restarts Raft's leader last, and does not repeat the guard's window if the orchestrator can't transfer its
     leadership. The stable period passes while the followers adopt their leader (``health`` of ``follow_leader``, ``earlier_rounds`` of

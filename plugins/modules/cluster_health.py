@@ -79,10 +79,20 @@ options:
   stable_before:
     description:
       - For how many seconds the cluster was seen healthy under O(leader) just before this task.
-      - They count towards O(stable_for), unless a sample shows a problem or another leader. New heartbeats are still
-        required. Without O(leader), this option is ignored.
+      - They count towards O(stable_for), unless a sample shows a problem or another leader. Without O(leader), this
+        option is ignored.
     type: float
     default: 0
+    version_added: 1.5.0
+  heartbeats_before:
+    description:
+      - The nodes whose new heartbeats were seen just before this task, as M(ringrift.p2p.orchestrator_service) returns
+        them in C(heartbeats_from).
+      - With RingRift's own orchestrator, such a node is connected while it responds and its last heartbeat is at most
+        30 seconds old.
+    type: list
+    elements: str
+    default: []
     version_added: 1.5.0
   earlier_rounds:
     description:
@@ -226,6 +236,7 @@ ARGUMENTS = {
     "window": {"type": "float", "default": 30},
     "timeout": {"type": "float", "default": 120},
     "stable_before": {"type": "float", "default": 0},
+    "heartbeats_before": {"type": "list", "elements": "str", "default": []},
     "earlier_rounds": {"type": "list", "elements": "dict", "default": []},
     "request_timeout": {"type": "float", "default": 4},
     "port": {"type": "int", "default": 8770},

@@ -426,6 +426,13 @@ stable_for:
   returned: always
   type: float
   version_added: 1.5.0
+heartbeats_from:
+  description: The nodes whose new heartbeats the guard or that wait has seen; empty without that wait. For this node,
+    only a heartbeat after its start counts.
+  returned: always
+  type: list
+  elements: str
+  version_added: 1.5.0
 leader:
   description:
     - The leader that the voters agreed on when they were last asked; V(none) if they were not asked or didn't agree.

@@ -26,6 +26,7 @@ def watch_of(parameters: t.Mapping[str, t.Any]) -> ClusterMonitor:
         parameters["window"],
         parameters["listed"],
         parameters["leader"],
+        parameters["heartbeats_before"],
     )
 
 

@@ -552,6 +552,12 @@ def check_stability(state: MonitoredState, stable_for: float) -> StabilityResult
     return {**state, "reached": is_stable, "reason": reason}
 
 
+def _with_new_heartbeats(view: View, peers: t.Iterable[str]) -> View:
+    """Return a copy of a view in which these peers have sent a new heartbeat."""
+    received = dict.fromkeys(peers, PeerStatus(moved=True, silent=False, quiet_for=None, claims_lead=False))
+    return {**view, "peers": {**view["peers"], **received}}
+
+
 class ClusterMonitor:
     """Evaluates a cluster over a sliding window of rounds. Each round has its own time."""
 
@@ -564,9 +570,15 @@ class ClusterMonitor:
         window: float = 30.0,
         listed: t.Collection[str] = (),
         required_leader: str | None = None,
+        heartbeats_before: t.Collection[str] = (),
     ) -> None:
-        """Start with an empty window. `listed` has the hosts file's voters, if the nodes must use that list."""
+        """Start with an empty window. `listed` has the hosts file's voters, if the nodes must use that list.
+
+        `heartbeats_before` lists the nodes whose new heartbeats another monitor has just seen. They are connected while
+        they respond and their last heartbeat is recent.
+        """
         self.required_leader = required_leader
+        self.heartbeats_before = set(heartbeats_before)
         self.expected = list(expected)
         self.voters = list(voters)
         self.without = list(without)
@@ -594,6 +606,8 @@ class ClusterMonitor:
         self._rounds.append((now, {name: reduce_sample(sample) for name, sample in this_round["nodes"].items()}))
         self.samples += 1
         views = self._fill_leader_gaps(self.views(), now)
+        for name, recent in self._recent_peers(views).items() if self.heartbeats_before else ():
+            views[name] = _with_new_heartbeats(views[name], recent & self.heartbeats_before)
         state, problems = self._evaluate(views)
         # Health needs new heartbeats and a reported leader, but the stable period does not have to wait for the first.
         likely, likely_problems = self._evaluate(self._with_recent_heartbeats(views)) if problems else (state, problems)
@@ -625,18 +639,24 @@ class ClusterMonitor:
         A follower without a leader gets the only one that sends such heartbeats, because it adopts that with the next.
         All this only applies to RingRift's orchestrator, which reports how long it waits for each peer.
         """
-        limit, result = min(RECENT_HEARTBEAT_SECONDS, self.window), {}
-        unresponsive = {name for name, view in views.items() if not view["answers"]}
-        for name, view in views.items():
-            sample, peers = self._rounds[-1][1][name], dict(view["peers"])
-            recent = recent_peers(sample, limit) - unresponsive
-            peers.update(dict.fromkeys(recent, PeerStatus(moved=True, silent=False, quiet_for=None, claims_lead=False)))
-            leaders = recent.intersection(sample["leading_peers"])
-            result[name] = view.copy()
-            result[name]["peers"] = peers
+        result = {}
+        for name, recent in self._recent_peers(views).items():
+            view = result[name] = _with_new_heartbeats(views[name], recent)
+            leaders = recent.intersection(self._rounds[-1][1][name]["leading_peers"])
             if view["role"] == "follower" and view["leader_id"] is None and len(leaders) == 1:
-                result[name]["leader_id"] = leaders.pop()
+                view["leader_id"] = leaders.pop()
         return result
+
+    def _recent_peers(self, views: t.Mapping[str, View]) -> dict[str, set[str]]:
+        """Return each node's peers with a recent heartbeat in the newest round, without those that do not respond."""
+        limit = min(RECENT_HEARTBEAT_SECONDS, self.window)
+        unresponsive = {name for name, view in views.items() if not view["answers"]}
+        return {name: recent_peers(self._rounds[-1][1][name], limit) - unresponsive for name in views}
+
+    def heartbeat_senders(self) -> set[str]:
+        """Return the nodes from which another one has received a new heartbeat within the window."""
+        state = evaluate_cluster(self.views(), self.expected, self.voters)
+        return {name for name, node in state["nodes"].items() if node["seen_by"]}
 
     def views_for_rejoin(self, node: str) -> dict[str, View]:
         """Return the views in which the followers other than `node` already report the leader that they will adopt.

@@ -196,6 +196,7 @@ class ServiceResult(t.TypedDict, total=False):
     started_after: float | None
     joined_after: float | None
     stable_for: float | None
+    heartbeats_from: list[str]
     leader: str | None
     before: OrchestratorStatus | None
     after: OrchestratorStatus | None

@@ -93,9 +93,9 @@ class Voters:
         """Return whether this node reports that it is the leader."""
         return t.cast(Role, (self.health()[0] or {}).get("role")) == "leader"
 
-    def _new_watch(self) -> ClusterMonitor:
+    def _new_watch(self, heartbeats_before: t.Collection[str] = ()) -> ClusterMonitor:
         voters = [name for names in self.voter_lists for name in names]
-        return ClusterMonitor(voters, voters, window=self.parameters["window"])
+        return ClusterMonitor(voters, voters, window=self.parameters["window"], heartbeats_before=heartbeats_before)
 
     def _uncached(self, awaited_for: float) -> list[str]:
         """Return the nodes whose cache is bypassed, if a new heartbeat could have ended a wait for so many seconds."""
@@ -255,7 +255,9 @@ class Voters:
     def wait_until_joined(self, before_retry: t.Callable[[], object]) -> None:
         """Wait until another voter sees this node. Call `before_retry` after a failed check. Raises StepFailure."""
         parameters, began = self.parameters, self.clock.now()
-        watch = self._new_watch()
+        # The guard's heartbeats only count for the stable period, and never for the verdict.
+        seen_by_guard = self._watch.heartbeat_senders() - {self.node}
+        watch = self._new_watch(seen_by_guard)
         while True:
             self._query(watch, self.endpoints, self._uncached(self.clock.now() - began) if watch.samples else ())
             verdict = guard.check_joined(
@@ -270,6 +272,7 @@ class Voters:
                 self.result["leader"] = verdict["leader"]
                 self.result["joined_after"] = round(elapsed, 3)
                 self.result["stable_for"] = round(watch.stable_for, 3)
+                self.result["heartbeats_from"] = sorted(seen_by_guard | watch.heartbeat_senders())
                 return
             if elapsed > parameters["join_timeout"]:
                 raise StepFailure(

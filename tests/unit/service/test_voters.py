@@ -354,6 +354,40 @@ def test_a_rejoin_waits_unless_the_other_follower_is_sure_to_adopt_the_same_lead
     assert step == "join" and "do not agree on a leader" in message
 
 
+class ClusterWithRareHeartbeats(ClusterWithGap):
+    """RingRift's orchestrators. Each node in `last_heartbeats` has sent no heartbeat since that time."""
+
+    def __init__(self):
+        super().__init__(None)
+        self.last_heartbeats = {}
+
+    def body(self, name):
+        body = super().body(name)
+        for peer, record in body["peers"].items():
+            record.update(effective_timeout=90, last_heartbeat=self.last_heartbeats.get(peer, self.time))
+        return body
+
+
+@pytest.mark.parametrize(("guarded", "senders", "stable_for"), [(True, THREE, 0.5), (False, ["a"], 0.0)])
+def test_a_rejoin_reports_the_heartbeats_that_it_or_the_guard_has_seen(guarded, senders, stable_for):
+    cluster = ClusterWithRareHeartbeats()
+    voters = cluster.voters()
+    if guarded:
+        voters.check_guard()
+    cluster.last_heartbeats = dict.fromkeys("bc", cluster.time)
+    voters.wait_until_joined(list)
+    assert (voters.result["heartbeats_from"], voters.result["stable_for"]) == (senders, stable_for)
+
+
+def test_a_heartbeat_from_before_the_restart_is_no_rejoin():
+    cluster = ClusterWithRareHeartbeats()
+    voters = cluster.voters(join_timeout=1.0)
+    voters.check_guard()
+    cluster.last_heartbeats = {"a": cluster.time}
+    step, message = failure_of(voters.wait_until_joined, list)
+    assert step == "join" and "no other voter" in message and voters.result["heartbeats_from"] == []
+
+
 def test_the_guard_still_needs_every_voter_to_report_the_leader():
     step, message = failure_of(ClusterWithGap("c").voters().check_guard)
     assert step == "guard" and "do not agree on one leader" in message

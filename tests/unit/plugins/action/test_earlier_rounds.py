@@ -103,6 +103,23 @@ def test_earlier_seconds_only_count_while_the_cluster_stays_healthy(
     assert result["reached"] and next(rounds)["time"] == last_second + 1
 
 
+@pytest.mark.parametrize(
+    ("seen", "heartbeat", "refusing", "is_stable"),
+    [("ab", 0, "", True), ("a", 0, "", False), ("", 0, "", False), ("ab", -21, "", False), ("ab", 0, "b", False)],
+    ids=["both seen", "one seen", "none seen", "too old by the end", "no response"],
+)
+def test_an_earlier_heartbeat_only_counts_while_it_is_recent_and_its_node_responds(
+    seen, heartbeat, refusing, is_stable
+):
+    parameters = cluster_health.validate({**OPTIONS, "window": 180, "heartbeats_before": list(seen)})[0]
+    watch = cluster_health.health_wait.watch_of(parameters)
+    for second in range(11):
+        sampled = upstream_round(second, heartbeat=heartbeat)
+        sampled["nodes"].update({name: {"time": second, "error": "refused"} for name in refusing})
+        state = cluster_health.check_stability(watch.add(sampled), 10)
+    assert state["reached"] is is_stable
+
+
 @pytest.fixture
 def clock(monkeypatch):
     clock = types.SimpleNamespace(now=0.0)
