@@ -248,7 +248,7 @@ class Restart:
                 self.stop(guarded, is_original)
             else:
                 if guarded:
-                    self.result["guard_age"] = self.voters.refresh_guard()
+                    self.refresh_guard()
                 self.check_run()
                 self.end_maintenance()
         except (StepFailure, *NODE_ERRORS):
@@ -270,6 +270,12 @@ class Restart:
             if not had_firewall:
                 self.processes.start_firewall_trial()
             self.rejoin()
+
+    def refresh_guard(self) -> None:
+        """Repeat the guard's check if its responses are too old, and count that as waiting. Raises StepFailure."""
+        began = self.clock.now()
+        self.result["guard_age"] = self.voters.refresh_guard()
+        self.result["waited"] = round((self.result["waited"] or 0.0) + self.clock.now() - began, 3)
 
     # --- untested files ---
 
@@ -492,7 +498,7 @@ class Restart:
         unmanaged_pids = [pid for pid in remaining if pid != state.pid and pid not in keepers_children]
         # Nothing slow may come between this check and the signal, because the voters' responses get old.
         if guarded:
-            self.result["guard_age"] = self.voters.refresh_guard()
+            self.refresh_guard()
         self.check_run()
         self.end_maintenance()
         # This only reads /proc. It follows the guard so that a node whose restart is refused stays protected.

@@ -270,6 +270,20 @@ def test_a_delayed_stop_asks_the_voters_again():
     assert world.asked[-1] == "stop" and attempt.result["guard_age"] <= 2
 
 
+def test_a_repeated_check_of_the_guard_counts_as_waiting():
+    world = World()
+    attempt, marks = restart(world), []
+
+    def delay():
+        world.sleep(5)
+        world.down |= {"e"}
+        marks.append(attempt.result["waited"])
+
+    world.before_stop = delay
+    attempt.run()
+    assert attempt.result["waited"] >= marks[0] + 3
+
+
 def test_a_delayed_stop_is_refused_if_voters_were_lost_meanwhile():
     world = World()
     attempt = restart(world)
