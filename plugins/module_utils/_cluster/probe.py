@@ -326,7 +326,9 @@ def sample_view(
             stalls.measure(SAMPLE_TIMEOUT)
         stalls.requested()
         is_ending = queried_at + interval / 2 >= started + watch.duration
-        response = http.sample_node([node_address], SAMPLE_TIMEOUT, uncached=is_short_wait and is_ending)
+        # A request that has timed out still fills the cache, and another uncached one would prolong a stall.
+        uncached = is_short_wait and is_ending and not failures_in_a_row
+        response = http.sample_node([node_address], SAMPLE_TIMEOUT, uncached=uncached)
         status = response.get("status") or status
         loops = self_report.loops_of(status) or loops
         sample = views.reduce_sample(response)

@@ -96,6 +96,22 @@ def test_only_the_end_of_a_short_wait_bypasses_the_cache(window, max_seconds, by
     assert (uncached[0], uncached[-1]) == (False, bypasses)
 
 
+def test_a_request_that_has_timed_out_is_repeated_without_bypassing_the_cache(monkeypatch):
+    delays, requests = [], []
+
+    def respond_only_from_the_cache(_addresses, timeout, uncached):
+        requests.append(uncached)
+        delays.append(timeout if uncached else 0.0)
+        return {"time": sum(delays), **({"error": "timed out"} if uncached else {"status": {"node_id": "a"}})}
+
+    monkeypatch.setattr(probe, "time", types.SimpleNamespace(monotonic=lambda: sum(delays), sleep=delays.append))
+    monkeypatch.setattr(probe.http, "sample_node", respond_only_from_the_cache)
+    monkeypatch.setattr(probe.http, "loop_delay", lambda *_arguments: 0.0)
+    monkeypatch.setattr(probe.http, "get_json", lambda *_arguments: (None, None, "timed out"))
+    probe.sample_view("127.0.0.1:1", probe.ObserverWatch("a", ["a", "b"], 180.0, max_seconds=1.0))
+    assert requests == [False, False, True, False]
+
+
 @pytest.mark.parametrize(
     ("waits", "is_stall"),
     [({}, True), ({7: 2.0}, False), ({7: 1.0, 8: 1.0}, False), ({8: 1.0, 9: 1.0, 10: 1.0}, True)],
