@@ -27,6 +27,8 @@ BUG_MESSAGE = re.compile(
     r"|cannot unpack|values to unpack|index out of range|object (is not|has no)|invalid literal|unhashable type"
     r"|\b(Attribute|Name|Type|Key|Index|Syntax|Import|UnboundLocal|ZeroDivision)Error\b"
 )
+# The leader logs these if it can't fetch the model of a finished training.
+LOST_MODEL = re.compile(r"\[ModelFetch\] |Deferring TRAINING_COMPLETED")
 _ENTRY = re.compile(r" - (?P<logger>\S+) - (?P<level>DEBUG|INFO|WARNING|ERROR|CRITICAL) - (?P<message>.*)")
 _FAILED_REQUEST = re.compile(r'"(?P<request>[A-Z]+ /[^ ?"]*)\S* HTTP/[\d.]+" (?P<status>400|5\d\d) ')
 _SEVERE = ("ERROR", "CRITICAL")
@@ -86,14 +88,14 @@ def summarize(logs: t.Iterable[t.Iterable[str]], oldest: float) -> list[LoggedEr
         times = {entry["last"] for entry in entries if entries[-1]["last"] - entry["last"] <= COUNTED_SECONDS}
         # A background loop only logs the traceback of its first failure.
         traced = next((entry for entry in reversed(entries) if entry["exception"] or entry["place"]), entries[-1])
-        if len(times) > 1 or traced["level"] == "error" or _is_bug(traced):
+        if len(times) > 1 or traced["level"] == "error" or _matters_once(traced):
             errors.append({**traced, "count": len(times), "first": min(times), "last": max(times)})
-    errors.sort(key=lambda error: (error["level"] == "warning" and not _is_bug(error), -error["count"]))
+    errors.sort(key=lambda error: (error["level"] == "warning" and not _matters_once(error), -error["count"]))
     return errors[:MAX_REPORTED]
 
 
-def _is_bug(entry: LoggedError) -> bool:
-    return bool(BUG_MESSAGE.search(f"{entry['message']} {entry['exception']}"))
+def _matters_once(entry: LoggedError) -> bool:
+    return bool(BUG_MESSAGE.search(f"{entry['message']} {entry['exception']}") or LOST_MODEL.match(entry["message"]))
 
 
 def _group_of(entry: LoggedError) -> str:

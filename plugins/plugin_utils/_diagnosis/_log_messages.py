@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ...module_utils._observation.logged_errors import BUG_MESSAGE
+from ...module_utils._observation.logged_errors import BUG_MESSAGE, LOST_MODEL
 
 
 class Cause(t.NamedTuple):
@@ -48,6 +48,11 @@ CAUSES = (
         "Add the node to the leader's hosts file and restart the leader, or stop the node's orchestrator.",
     ),
     BUG,
+    Cause(
+        LOST_MODEL.pattern,
+        "The leader cannot fetch a trained model",
+        "Check that the leader reaches that node over SSH. Unless the model has arrived through S3, copy it by hand.",
+    ),
 )
 # A healthy leader logs the first two: it lacks Prometheus, and gets no lease unless it is a voter. The others belong to
 # elections or to the cleanup of jobs that have already ended, or have findings of their own, on this node or on the one
@@ -86,7 +91,7 @@ LOST_WORK = re.compile(
     r"|Unknown work type|Skipping (local selfplay|export) job|Local (selfplay|training) (failed|timed out)"
     r"|Training data (not found|export failed|export timed out)|NPZ export (failed|error|timed out)"
     r"|Gauntlet work \S+ (0 games|Model not found|No model_path)|Failed to add work"
-    r"|Deferring TRAINING_COMPLETED|Failed to report training completion"
+    r"|Failed to report training completion"
 )
 # After such a failure, the leader may hand out no training for a long time, so a quiet log proves nothing.
 FAILED_TRAINING = re.compile(r"^Training (failed: |data (not found|too small|still corrupt))|^Refusing from-random")
@@ -97,6 +102,7 @@ IMPAIRED = re.compile(
     r"|\[LeaderOps\] (Cycle|Batch) hit|Memory CRITICAL|PyTorch not available for GPU check"
     r"|failed (preflight|GPU health) check|\[ForwardToLeader\] (Failed|No URL|Leader)"
     r"|\[heartbeat\] (Missing required field|Validation error|JSON parse error)|HTTP server restart attempt"
+    rf"|{LOST_MODEL.pattern}"
 )
 # The orchestrator logs these once, and then runs without that part until it restarts.
 GIVEN_UP = re.compile(

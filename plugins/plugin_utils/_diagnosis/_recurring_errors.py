@@ -14,6 +14,7 @@ import re
 import typing as t
 
 from ...module_utils._cluster.self_report import FailingLoop, SelfReport
+from ...module_utils._observation.logged_errors import LOST_MODEL
 from ...module_utils._observation.schema import LoggedError, Observation
 from .._base import _text
 from .._findings import _findings
@@ -52,9 +53,9 @@ POPULATOR = "queue_populator"
 QUIET_SECONDS, QUIET_INTERVALS = 120.0, 2.5
 # The orchestrator has started all its loops after this many seconds.
 STARTUP_SECONDS = 60.0
-# A bug that was logged only once is a minor finding for this many seconds, because its code may run rarely.
-# So are trainings that have failed MIN_COUNT times.
-SINGLE_BUG_SECONDS = 1800.0
+# A bug or a lost model that was only logged a few times is a minor finding for this many seconds, because its code may
+# run rarely. So are trainings that have failed MIN_COUNT times.
+RARE_ERROR_SECONDS = 1800.0
 SHOWN_ERRORS = 3
 
 
@@ -171,9 +172,8 @@ def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]
         what = logged["message"] if is_quoted or not exception else f"{logged['message']} ({exception})"
         text = f"{logged['logger']} {logged['message']} {exception} {logged['place'] or ''}"
         where = f", in {logged['place']}" if logged["place"] else ""
-        is_single = logged["last"] - logged["first"] < MIN_SECONDS and now - logged["last"] <= SINGLE_BUG_SECONDS
-        if is_final(logged) or (is_single and _counts_at_once(logged, text)):
-            ago = _text.format_duration(max(0.0, now - logged["last"]))
+        ago = _text.format_duration(max(0.0, now - logged["last"]))
+        if is_final(logged) or (_is_recent_and_rare(logged, now) and _counts_at_once(logged, text)):
             errors.append(_Error(text, f"{ago} ago{where}: {what}", is_rare=not is_final(logged)))
         elif _recurs(logged, text, now):
             duration = _text.format_duration(logged["last"] - logged["first"])
@@ -181,19 +181,27 @@ def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]
             evidence = f"{logged['count']} times in {duration}{where}: {what}{warning}"
             errors.append(_Error(f"{text} {warning}", evidence, is_rare=not (cause_of(text) or _is_frequent(logged))))
         elif logged in trainings and sum(entry["count"] for entry in trainings) >= MIN_COUNT:
-            ago = _text.format_duration(max(0.0, now - logged["last"]))
             count = _text.pluralize(logged["count"], "time")
             errors.append(_Error(text, f"{count}, last {ago} ago{where}: {what}", is_rare=True))
     return errors
 
 
 def _is_failed_training(logged: LoggedError, now: float) -> bool:
-    is_recent_error = logged["level"] != "warning" and now - logged["last"] <= SINGLE_BUG_SECONDS
+    is_recent_error = logged["level"] != "warning" and now - logged["last"] <= RARE_ERROR_SECONDS
     return is_recent_error and bool(FAILED_TRAINING.search(logged["message"]))
 
 
+def _is_recent_and_rare(logged: LoggedError, now: float) -> bool:
+    """Return whether an entry is recent, does not recur now, and was too rare for its absence to show a fix."""
+    is_burst = logged["last"] - logged["first"] < MIN_SECONDS
+    is_rare = is_burst or logged["count"] < MIN_UNKNOWN_COUNT
+    return is_rare and not _is_current(logged, now) and now - logged["last"] <= RARE_ERROR_SECONDS
+
+
 def _counts_at_once(logged: LoggedError, text: str) -> bool:
-    """Return whether an entry shows a bug. A warning about a single lost job does not, because most may succeed."""
+    """Return whether an entry shows a bug or a lost model. A warning about one lost job does not: most may succeed."""
+    if LOST_MODEL.match(logged["message"]):
+        return True
     is_lost_job = logged["level"] == "warning" and LOST_WORK.search(text)
     return cause_of(text) is BUG and not is_lost_job and HARMLESS_BUG not in text
 

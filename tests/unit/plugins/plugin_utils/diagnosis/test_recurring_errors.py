@@ -22,6 +22,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_f
 
 BUG = "A bug in the orchestrator's code keeps a part of it from working"
 GENERAL = "A part of the orchestrator keeps failing"
+NO_MODEL = "The leader cannot fetch a trained model"
 OFTEN = (90, 75, 60, 45, 30)
 TRACEBACK = [
     "Traceback (most recent call last):",
@@ -104,7 +105,14 @@ def found(cluster, code="RECURRING_ERROR"):
         ("ERROR", "Training failed: no data", (1400, 700, 10), ("medium", GENERAL)),
         ("ERROR", "Job dispatch failed: no data", (700, 10), None),
         ("ERROR", "Training failed: no data", (700, 10), ("medium", GENERAL)),
-        ("WARNING", "Deferring TRAINING_COMPLETED for hex8_2p", (1400, 700, 10), ("medium", GENERAL)),
+        ("WARNING", "Deferring TRAINING_COMPLETED for hex8_2p", (1400, 700, 10), ("medium", NO_MODEL)),
+        ("WARNING", "Deferring TRAINING_COMPLETED for hex8_2p", (900,), ("medium", NO_MODEL)),
+        ("WARNING", "Deferring TRAINING_COMPLETED for hex8_2p", (1900,), None),
+        ("WARNING", "[ModelFetch] No IP for gpu-1", (900,), ("medium", NO_MODEL)),
+        ("ERROR", "[ModelFetch] rsync failed for hex8_2p from a: Connection reset", (9,), ("medium", NO_MODEL)),
+        ("INFO", "[ModelFetch] Fetching candidate model from gpu-1", (9,), None),
+        ("ERROR", "sync: name 'x' is not defined", (660, 630, 600), ("medium", BUG)),
+        ("ERROR", "sync: name 'x' is not defined", (720, 690, 660, 630, 600), None),
         ("WARNING", "Work rejected due to backpressure: full", (1400, 700, 10), None),
         ("WARNING", "Unknown job type: GUMBEL_SELFPLAY", OFTEN, None),
         ("WARNING", "[JobMgmt] consolidate_selfplay_data timed out after 15.0s, skipping", OFTEN, None),
