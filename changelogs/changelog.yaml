@@ -733,10 +733,10 @@ releases:
         a dead man's switch.
       - Work - the new findings ``NO_WORK`` and ``WORK_STUCK`` report idle GPUs and
         hung jobs (``p2p_idle_limit``), trainings that run twice, nodes that the leader
-        gives no work, a leader that holds back work, and work that waits or keeps
-        failing. ``RECURRING_ERROR`` reports a part of an orchestrator that keeps
-        failing, with the error from its log. A check that runs on the Mac that leads
-        reads the leader's log too.
+        gives no work, a leader that holds back work or creates none, and work that
+        waits or keeps failing. ``RECURRING_ERROR`` reports a part of an orchestrator
+        that keeps failing, with the error from its log. A check that runs on the
+        Mac that leads reads the leader's log too.
       minor_changes:
       - Alerts - a dead or stalled leader alerts at the first check, and a problem
         that keeps returning opens an alert. The daily message lists the outages and
@@ -778,10 +778,10 @@ releases:
         (``brief_without_leader``). ``cluster_health``, ``follow_leader``, ``node_evidence``,
         ``orchestrator_checkout``, ``orchestrator_service``, ``orchestrator_watch``,
         ``restart_lease``, ``stale_locks``, and ``node_config`` without a ``secret``,
-        start faster, and no longer log their calls to the node's syslog. The last
-        voter's rejoining counts towards the stable period (``stable_before`` of ``cluster_health``).
-        Nodes whose files a run has written keep the compiled code of the checks in
-        ``/var/lib/ringrift-p2p/bytecode.cache``.
+        start faster, and no longer log their calls to the node's syslog. What the
+        last voter's restart has observed counts towards the stable period (``stable_before``
+        and ``heartbeats_before`` of ``cluster_health``). Nodes whose files a run
+        has written keep the compiled code of the checks in ``/var/lib/ringrift-p2p/bytecode.cache``.
       - Speed - a repair of two leaders restarts Raft's leader last, and does not
         repeat the guard's window if the orchestrator can't transfer its leadership.
         The stable period passes while the followers adopt their leader (``health``

@@ -47,6 +47,7 @@ class WorkType(t.TypedDict):
     reserved_for: dict[str, int]
     # Of a queue that is too long to read, this is a lower bound, or None if that says little.
     oldest_waiting_age: float | None
+    last_created_age: float | None
     last_completed_age: float | None
     # For each node, this many of its last items have completed within INSTANT_SECONDS of being claimed.
     completed_at_once: dict[str, int]
@@ -137,6 +138,7 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
 
     statuses: list[_Status] = [item["status"] for item in items]
     waiting, completed = ages("pending", "created_at"), ages("completed", "completed_at")
+    created = [epoch_seconds(item.get("created_at")) for item in items]
     failures = sorted([*ages("failed", "completed_at"), *ages("timeout", "completed_at")])
     failed = [failure for failure in failures if not completed or failure[0] < completed[0][0]]
     started = sorted([*ages("claimed", "claimed_at"), *ages("running", "started_at")])
@@ -159,6 +161,7 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
         "oldest_waiting_age": waiting[-1][0]
         if waiting and (has_all_waiting or waiting[-1][0] >= LONG_WAIT_SECONDS)
         else None,
+        "last_created_age": min((max(0.0, now - moment) for moment in created if moment), default=None),
         "last_completed_age": completed[0][0] if completed else None,
         "completed_at_once": _completed_at_once(items),
         "failed": len(failed),

@@ -30,6 +30,8 @@ from ._activity import Activity, LeadersList, Period
 # Work is stuck if none has run or completed for this many seconds, and an item has waited for long. It is a minor
 # finding from DELAYED_SECONDS, because the leader drops a waiting item after 90 minutes.
 STUCK_SECONDS, DELAYED_SECONDS = 3 * 3600.0, 3600.0
+# The leader's populator runs every minute, and at least this often after timeouts.
+POPULATOR_SECONDS = 300.0
 # What the leader's reasons for refusing an item to a node mean.
 REFUSALS = {
     "policy": "its node policies deny that type of work",
@@ -54,6 +56,7 @@ KEEPS_FAILING = "A type of work keeps failing"
 QUEUE_FAILS = "The leader's work queue fails"
 QUEUE_HANGS = "The leader responds, but its work queue does not, so requests for work probably time out"
 RESERVED = "Work is reserved for a node that cannot take it"
+NOT_FILLED = "The leader has stopped creating work"
 LOST_TRAINING = "The leader waits for a training on this node, but none runs there"
 
 LeadersQueue = tuple[str, WorkQueue]
@@ -86,6 +89,28 @@ def unreadable_queue(leader: str | None, report: SelfReport | None, queue: Leade
     remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
     evidence = [f"{leader}: {report['queue_error']}"]
     return [_findings.make("WORK_STUCK", None, evidence, summary=QUEUE_FAILS, remedy=remedy, first=_catalogue.DIAGNOSE)]
+
+
+def unfilled_queue(queue: LeadersQueue, report: SelfReport | None, limit: float) -> list[Finding]:
+    """Return a minor finding if the leader means to fill its empty queue, but has added nothing for `limit` seconds.
+
+    It also sends self-play to the nodes directly, so their GPUs may be busy while no model is trained or evaluated.
+    """
+    leader, types = queue[0], queue[1]["types"].values()
+    ages = [items["last_created_age"] for items in types if items["last_created_age"] is not None]
+    seconds = min([queue[1]["leader_uptime"] or 0.0, *ages])
+    is_overdue = limit > 0 and seconds >= max(limit, POPULATOR_SECONDS)
+    if not (report and report["unmet_targets"] and is_overdue) or any(items["waiting"] for items in types):
+        return []
+    evidence = [
+        f"its queue is empty, and has no item from the last {_text.format_duration(seconds)}",
+        f"its queue populator is enabled and has {_text.pluralize(report['unmet_targets'], 'Elo target')} to meet",
+    ]
+    remedy = f"Search the orchestrator's log on {leader} for `QueuePopulator`, and fix the reason that it gives."
+    first = _catalogue.DIAGNOSE
+    return [
+        _findings.make("WORK_STUCK", None, evidence, severity="medium", summary=NOT_FILLED, remedy=remedy, first=first)
+    ]
 
 
 def leaders_queue(leader: str | None, observations: Observations) -> LeadersQueue | None:

@@ -26,7 +26,6 @@ from . import (
     _gpus,
     _leader_condition,
     _log_messages,
-    _mac_commands,
     _machine,
     _misjudged_cluster,
     _queue,
@@ -136,9 +135,15 @@ def find(
         busy = _busy_without_work(name, observation, stays_unused, activity, idle_limit)
         selfplay_jobs, show_log = observation["jobs"].get("selfplay") or 0, _machine.log_command(observation)
         misused = _wrong_work.disabled_selfplay(name, cluster["hosts"][name], selfplay_jobs, show_log)
+        misused = misused or (_wrong_work.disabled_training(name, cluster, queue, nodes) if queue else None)
         finding = finding or _most_severe(busy, obstacle, misused)
         findings += [finding] if finding else []
-    return findings + (_queue.find(queue, activity, now, cluster, nodes) if queue else []), activity
+    if queue is None:
+        return findings, activity
+    is_explained = any(finding["summary"] == CREATES_NONE for finding in findings)
+    if not (is_explained or _queue.has_just_taken_over(leaders_list, now)):
+        findings += _queue.unfilled_queue(queue, leaders_report, idle_limit)
+    return findings + _queue.find(queue, activity, now, cluster, nodes), activity
 
 
 def is_cluster_halted(cluster: Cluster, nodes: Observations, leader: str | None) -> bool:
@@ -356,16 +361,9 @@ def _refused(name: str, cluster: Cluster, known: LeadersList | None, nodes: Obse
     if name in known["disabled"] and not enabled:
         return None
     change = f"the file enabled {' and '.join(enabled)} for this node" if enabled else "this node was added"
-    remedy = f"Restart the orchestrator on {leader}, once its own hosts file has the change."
-    command = None
-    if leader in nodes:
-        command = _findings.with_node_names(_catalogue.RESTART_NODE, [leader])
-    elif _mac_commands.is_mac(leader, cluster):
-        remedy, command = f"{remedy} Run this there:", _mac_commands.RESTART
+    remedy, command = _wrong_work.leader_restart(leader, cluster, nodes)
     evidence = f"{leader} read the hosts file when it started, before {change}"
-    return _findings.make(
-        "NO_WORK", name, [evidence], summary=REFUSED, remedy=remedy, first=command or _catalogue.DIAGNOSE
-    )
+    return _findings.make("NO_WORK", name, [evidence], summary=REFUSED, remedy=remedy, first=command)
 
 
 def _idle(

@@ -5,16 +5,22 @@
 
 from __future__ import annotations
 
+from ...module_utils._cluster.work_queue import ABANDONED_SECONDS
 from ...module_utils._observation.schema import Observation
+from .._base import _text
 from .._base._host import Host
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
-from . import _gpus
+from .._hosts_file._types import Cluster
+from .._observation._facts import Observations
+from . import _gpus, _mac_commands
+from ._queue import LeadersQueue
 
 # Fewer jobs may be other programs with `selfplay` in their command line, such as an export.
 MIN_SELFPLAY_JOBS = 3
 UNSEEN_GPU = "The orchestrator has not found the node's GPU, so it gets no work for it"
 DISABLED_SELFPLAY = "Self-play takes up a node that is reserved for other work"
+DISABLED_TRAINING = "The leader gives trainings to a node that is reserved for other work"
 
 
 def unseen_gpu(name: str, observation: Observation, host: Host) -> Finding | None:
@@ -47,3 +53,31 @@ def disabled_selfplay(name: str, host: Host | None, jobs: int, command: str | No
         "read in its log what starts them.",
         first=command,
     )
+
+
+def disabled_training(name: str, cluster: Cluster, queue: LeadersQueue, nodes: Observations) -> Finding | None:
+    """Return a minor finding if the running leader has given the node a training, although its entry forbids that."""
+    leader, items = queue
+    age = items["types"]["training"]["running_on"].get(name) if "training" in items["types"] else None
+    is_from_this_process = age is not None and age < min(items["leader_uptime"] or 0.0, ABANDONED_SECONDS)
+    if not is_from_this_process or cluster["hosts"][name]["training_enabled"] is not False:
+        return None
+    evidence = [
+        f"{leader} gave it a training {_text.format_duration(age or 0.0)} ago, "
+        "although its entry has `training_enabled: false`",
+        "the leader only reads that setting when it starts",
+    ]
+    remedy, command = leader_restart(leader, cluster, nodes)
+    return _findings.make(
+        "NO_WORK", name, evidence, severity="medium", summary=DISABLED_TRAINING, remedy=remedy, first=command
+    )
+
+
+def leader_restart(leader: str, cluster: Cluster, nodes: Observations) -> tuple[str, str]:
+    """Return the remedy and the command that make the leader's queue use a changed hosts file."""
+    remedy = f"Restart the orchestrator on {leader}, once its own hosts file has the change."
+    if leader in nodes:
+        return remedy, _findings.with_node_names(_catalogue.RESTART_NODE, [leader])
+    if _mac_commands.is_mac(leader, cluster):
+        return f"{remedy} Run this there:", _mac_commands.RESTART
+    return remedy, _catalogue.DIAGNOSE

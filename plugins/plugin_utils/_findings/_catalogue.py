@@ -830,7 +830,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "medium at first if its jobs only use the CPU, "
         "and low or medium if one of several jobs hangs, if a training runs twice, if the node merely has no "
         "leader or the wrong one, or if the leader leaves it out or waits for a training that no longer runs there; "
-        "medium for a GPU that its orchestrator has not found, and for self-play that its entry disables",
+        "medium for a GPU that its orchestrator has not found, and for work that its entry disables",
     ),
     "WORK_STUCK": CatalogueEntry(
         "high",
@@ -846,7 +846,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         first="curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'",
         other_severity="medium for waiting or failing items until none has completed for three hours, or three items "
         "in a row have failed or completed at once, for items that are reserved for a node that cannot take them, "
-        "and for a leader that only doubts its quorum or connections",
+        "for a leader that creates no work, and for one that only doubts its quorum or connections",
     ),
     "RECURRING_ERROR": CatalogueEntry(
         "medium",
@@ -854,7 +854,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Fix the error in the evidence. If you know that it is harmless, mute this finding for the node.",
         "A logged error is resolved after two minutes without it, or 2.5 times its usual interval if that is longer, "
         "or by a restart. A background loop must run without errors again. A part that the orchestrator has given up "
-        "on needs a restart. Failed trainings, and a bug that was logged only once, are resolved after 30 minutes.",
+        "on needs a restart. Failed trainings, a model that could not be fetched, and a bug that was logged fewer than "
+        "five times are resolved after 30 minutes.",
         traits=Trait.NEEDS_CONNECTION,
         probes=("journal", "view"),
         first=SHOW_LOG,

@@ -778,13 +778,43 @@ def test_a_voter_that_names_no_leader_is_no_dispute(cluster):
 
 
 @pytest.mark.parametrize(
-    ("is_enabled", "unmet", "severity"), [(True, 12, "high"), (True, 0, "low"), (False, 12, "low")]
+    ("is_enabled", "unmet", "at_first", "severity"),
+    [(True, 12, ["medium"], "high"), (True, 0, [], "low"), (False, 12, [], "low")],
 )
-def test_an_empty_queue_is_a_fault_if_the_leader_means_to_fill_it(cluster, is_enabled, unmet, severity):
+def test_an_empty_queue_is_a_fault_if_the_leader_means_to_fill_it(cluster, is_enabled, unmet, at_first, severity):
     loop = {"enabled": True, "populator": {"enabled": is_enabled, "configs_unmet": unmet}}
     report = self_report.summarize({}, {"background_loops": {"queue_populator": loop}}, None)
     cluster[WORKER]["self_reports"] = {MAC: report}
-    assert idle_checks(cluster, 3) == [[], [], [severity]]
+    assert idle_checks(cluster, 3) == [at_first, at_first, [severity]]
+
+
+def with_populator(cluster, unmet=12):
+    loop = {"enabled": True, "populator": {"enabled": True, "configs_unmet": unmet}}
+    report = self_report.summarize({}, {"background_loops": {"queue_populator": loop}}, None)
+    cluster[WORKER]["self_reports"] = {MAC: report}
+
+
+@pytest.mark.parametrize(
+    ("unmet", "status", "age", "uptime", "limit", "is_reported"),
+    [
+        (12, None, 0, 10 * HOUR, HOUR, True),
+        (12, "running", 2 * HOUR, 10 * HOUR, HOUR, True),
+        (12, "running", HOUR / 2, 10 * HOUR, HOUR, False),
+        (12, "pending", 0.9 * HOUR, 10 * HOUR, HOUR / 2, False),
+        (12, "running", 120, 10 * HOUR, 60, False),
+        (12, None, 0, HOUR / 2, HOUR, False),
+        (0, None, 0, 10 * HOUR, HOUR, False),
+        (12, None, 0, 10 * HOUR, 0, False),
+    ],
+    ids=["empty", "an old item", "a new item", "waiting", "between two runs", "new leader", "targets met", "no limit"],
+)
+def test_busy_gpus_do_not_hide_a_leader_that_creates_no_work(cluster, unmet, status, age, uptime, limit, is_reported):
+    with_populator(cluster, unmet)
+    cluster.leader_started = cluster.now - uptime
+    if status:
+        cluster.add("training", status, age)
+    findings = cluster.check(settings={"p2p_idle_limit": limit})
+    assert [(item["summary"], item["severity"]) for item in findings] == [(_queue.NOT_FILLED, "medium")] * is_reported
 
 
 @pytest.mark.parametrize("error", ["timed out", "responded with status 500", "responded with status 504"])

@@ -97,3 +97,24 @@ def test_a_few_failures_do_not_hide_work_that_is_not_done():
     for age in (20, 10):
         cluster.add("gauntlet", "failed", age, "no model")
     assert [finding["severity"] for finding in cluster.check()] == ["high", "medium"]
+
+
+@pytest.mark.parametrize(
+    ("is_enabled", "status", "age", "reported"),
+    [
+        (False, "running", 600, True),
+        (True, "running", 600, False),
+        (False, "completed", 600, False),
+        (False, "running", 11 * 3600, False),
+    ],
+    ids=["disabled", "enabled", "finished", "from before the leader's restart"],
+)
+def test_a_training_for_a_node_whose_entry_disables_it(monkeypatch, is_enabled, status, age, reported):
+    content = yaml.safe_load(test_failover.hosts(MAC))
+    content["hosts"][WORKER]["training_enabled"] = is_enabled
+    cluster = WorkingCluster()
+    cluster.add("training", status, age)
+    cluster.items[-1].update(claimed_by=WORKER, started_at=cluster.now - age)
+    monkeypatch.setattr(test_failover, "hosts", lambda *arguments: yaml.safe_dump(content))
+    found = [(finding["node"], finding["summary"], finding["severity"]) for finding in cluster.check()]
+    assert found == [(WORKER, _wrong_work.DISABLED_TRAINING, "medium")] * reported
