@@ -97,7 +97,7 @@ def observed_heartbeats(state: RunState, awaited: t.Collection[str], now: float)
     """Return the nodes whose new heartbeats the last restart has just seen, so that the wait needs no further one.
 
     The heartbeat with which a node rejoins does not show that it keeps sending them. So the restarted voter is only
-    listed if its guard has seen a later one from another voter that this run has restarted.
+    listed if its restart has seen a later one from another voter that this run has restarted.
     """
     name = _voter_just_restarted(state, awaited, now)
     if name is None:
