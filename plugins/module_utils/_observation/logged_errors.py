@@ -40,13 +40,16 @@ _EXCEPTION = re.compile(r"[\w.]*(?:Error|Exception)\b")
 _VARIABLE = re.compile(r"[\w./:-]*\d[\w./:-]*")
 # Such an entry goes on with the output of a job. Its first line is arbitrary, and often a harmless warning.
 _FAILED_JOB = re.compile(
-    r"(?P<job>Training failed: .*?(?=, output=)|(?:Selfplay|Canonical selfplay|NPZ export) job \S+ failed"
+    r"(?P<job>Training failed: .*?(?=, output=)|(?:DB merge|JSONL\S+NPZ \w+) failed(?: for \w+)?(?: \(rc=-?\d+\))?"
+    r"|(?:Selfplay|Canonical selfplay|NPZ export|Parity validation) job \S+ failed"
     r"(?: \(exit code -?\d+\))?)(?:, output=|: )(?P<output>.*)"
 )
 _JOB_CRASH = re.compile(r"^Traceback|\.py: error:|python[\d.]*: ")
 _JOB_ERROR = re.compile(r"\b(ERROR|CRITICAL|FATAL)\b|[Ee]rror:|Exception:")
 # The job has exited by itself, so its last line may say why.
-_EXIT_STATUS = re.compile(r"(exit code |returncode=)[1-9]")
+_EXIT_STATUS = re.compile(r"(exit code |returncode=|rc=)[1-9]")
+# RingRift often logs only the first 500 characters of that output.
+_CUT_TRACEBACK = "its traceback is cut off before the exception"
 # RingRift may cut off the start of that output, and with it the name of a secret. So a word like this one is masked.
 _CUT_SECRET = re.compile(
     r"^(?!\d{4}-\d\d-|\S*(?:Error|Exception):)(\S{0,40}?[ =:\"']+)??"
@@ -132,7 +135,9 @@ def _entries(lines: t.Iterable[str]) -> list[LoggedError]:
 
 def _add_line(entry: LoggedError, line: str, is_job_output: bool) -> None:
     """Keep the last exception and frame. Without an exception, a job's last error or line takes its place."""
-    if _EXCEPTION.match(line) or (is_job_output and _is_better_reason(line, entry)):
+    if is_job_output and line.startswith("Traceback") and not _EXCEPTION.match(entry["exception"] or ""):
+        entry["exception"] = entry["exception"] if _JOB_ERROR.search(entry["exception"] or "") else _CUT_TRACEBACK
+    elif _EXCEPTION.match(line) or (is_job_output and _is_better_reason(line, entry)):
         entry["exception"] = line
     if (frame := _FRAME.match(line)) and "/lib/python" not in frame["path"]:
         entry["place"] = f"{frame['function']} ({frame['path']}:{frame['line']})"
@@ -140,7 +145,7 @@ def _add_line(entry: LoggedError, line: str, is_job_output: bool) -> None:
 
 def _is_better_reason(line: str, entry: LoggedError) -> bool:
     known = entry["exception"] or ""
-    if _EXCEPTION.match(known):
+    if _EXCEPTION.match(known) or (known == _CUT_TRACEBACK and line.startswith(" ")):
         return False
     # A job that may have been killed also logs errors about single games.
     if not _EXIT_STATUS.search(entry["message"]):

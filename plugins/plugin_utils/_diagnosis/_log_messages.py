@@ -24,6 +24,12 @@ BUG = Cause(
     "A bug in the orchestrator's code keeps a part of it from working",
     "Fix the code and update the nodes, or add `-e orchestrator_revision=<commit>` to return to an earlier one.",
 )
+# A worker only logs this after its last attempt.
+LOST_RESULT = Cause(
+    r"Failed to report training completion after",
+    "The leader was not notified of a finished training",
+    "Check that the node reaches the leader's port. If the training has succeeded, its model is still on the node.",
+)
 CAUSES = (
     Cause(
         r"database is locked|database disk image|is not a database|no such (table|column)|has no column named"
@@ -48,6 +54,7 @@ CAUSES = (
         "Add the node to the leader's hosts file and restart the leader, or stop the node's orchestrator.",
     ),
     BUG,
+    LOST_RESULT,
     Cause(
         LOST_MODEL.pattern,
         "The leader cannot fetch a trained model",
@@ -91,7 +98,7 @@ LOST_WORK = re.compile(
     r"|Unknown work type|Skipping (local selfplay|export) job|Local (selfplay|training) (failed|timed out)"
     r"|Training data (not found|export failed|export timed out)|NPZ export (failed|error|timed out)"
     r"|Gauntlet work \S+ (0 games|Model not found|No model_path)|Failed to add work"
-    r"|Failed to report training completion"
+    r"|Failed to report training completion|DB merge failed|NPZ conversion failed|Parity validation job \S+ failed \S"
 )
 # After such a failure, the leader may hand out no training for a long time, so a quiet log proves nothing.
 FAILED_TRAINING = re.compile(r"^Training (failed: |data (not found|too small|still corrupt))|^Refusing from-random")

@@ -29,6 +29,7 @@ from ._log_messages import (
     GIVEN_UP,
     HARMLESS_BUG,
     IMPAIRED,
+    LOST_RESULT,
     LOST_WORK,
     NO_FAULT,
     REFUSAL_LINES,
@@ -199,8 +200,8 @@ def _is_recent_and_rare(logged: LoggedError, now: float) -> bool:
 
 
 def _counts_at_once(logged: LoggedError, text: str) -> bool:
-    """Return whether an entry shows a bug or a lost model. A warning about one lost job does not: most may succeed."""
-    if LOST_MODEL.match(logged["message"]):
+    """Return whether an entry shows a bug or a lost result. A warning about one lost job does not: most may succeed."""
+    if LOST_MODEL.match(logged["message"]) or cause_of(text) is LOST_RESULT:
         return True
     is_lost_job = logged["level"] == "warning" and LOST_WORK.search(text)
     return cause_of(text) is BUG and not is_lost_job and HARMLESS_BUG not in text
@@ -226,7 +227,8 @@ def _recurs(logged: LoggedError, text: str, now: float) -> bool:
     is_error = logged["level"] != "warning" or bool(LOST_WORK.search(text))
     if _is_frequent(logged):
         return is_error or bool(IMPAIRED.search(text))
-    return is_error and logged["count"] >= MIN_WORK_COUNT and bool(WORK.search(text)) and not BUSY.search(text)
+    is_about_work = bool(WORK.search(text) or LOST_WORK.search(text))
+    return is_error and logged["count"] >= MIN_WORK_COUNT and is_about_work and not BUSY.search(text)
 
 
 def _is_frequent(logged: LoggedError) -> bool:

@@ -110,6 +110,8 @@ def found(cluster, code="RECURRING_ERROR"):
         ("WARNING", "Deferring TRAINING_COMPLETED for hex8_2p", (1900,), None),
         ("WARNING", "[ModelFetch] No IP for gpu-1", (900,), ("medium", NO_MODEL)),
         ("ERROR", "[ModelFetch] rsync failed for hex8_2p from a: Connection reset", (9,), ("medium", NO_MODEL)),
+        ("ERROR", "Failed to report training completion after 3 attempts: ", (900,), ("medium", "The leader was not")),
+        ("WARNING", "Failed to report training completion (attempt 1): , retrying in 5.0s", (900,), None),
         ("INFO", "[ModelFetch] Fetching candidate model from gpu-1", (9,), None),
         ("ERROR", "sync: name 'x' is not defined", (660, 630, 600), ("medium", BUG)),
         ("ERROR", "sync: name 'x' is not defined", (720, 690, 660, 630, 600), None),
@@ -421,3 +423,21 @@ def test_the_advice_for_a_killed_training_fits_the_cleaner(cluster, prefix, advi
 def test_an_error_message_that_is_advertised_as_an_address_is_quoted(cluster, key, text, count):
     cluster[WORKER]["self_reports"] = {WORKER: self_report.summarize({}, {"self": {key: text}}, None)}
     assert [text in finding["evidence"][0] for finding in found(cluster, "ENGINE_UNSAFE")] == [True] * count
+
+
+@pytest.mark.parametrize(
+    "job",
+    [
+        "DB merge failed (rc=1)",
+        "JSONL->NPZ conversion failed for hex8_2p",
+        "JSONL→NPZ export failed for hex8_2p (rc=1)",
+        "Parity validation job j1 failed",
+        "Selfplay job j1 failed (exit code 1)",
+    ],
+)
+@pytest.mark.parametrize(("end", "reason"), [(TRACEBACK[-1], "KeyError"), ('  File "/ro', "traceback is cut off")])
+def test_a_harmless_first_line_of_a_crashed_job_is_not_its_cause(cluster, job, end, reason):
+    entries = lines(cluster, "WARNING", f"{job}: optional: No module named 'swim'", (900, 500, 100))
+    (finding,) = with_log(cluster, [line for entry in entries for line in (entry, *TRACEBACK[:-1], end)])
+    assert reason in finding["evidence"][0] and "in merge" in finding["evidence"][0]
+    assert "swim" not in finding["evidence"][0] and "import" not in finding["summary"]
