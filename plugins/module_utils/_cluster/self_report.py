@@ -66,6 +66,8 @@ class SelfReport(t.TypedDict):
     loops: Loops | None
     # As leader, it creates work for this many board configurations. 0 if that is disabled or not reported.
     unmet_targets: int
+    # Its queue holds this many items in memory, including finished ones.
+    queue_size: int
     # It could not subscribe to these groups of events when it started, so it does not react to them.
     failed_events: list[str]
     # It counts too few of its peers, or too few voters, as alive.
@@ -144,6 +146,7 @@ def summarize(
         "found_no_gpu": as_mapping(status.get("self")).get("has_gpu") is False,
         "loops": loops,
         "unmet_targets": _unmet_targets(status),
+        "queue_size": int(_count(status.get("work_queue_size"))),
         "failed_events": [group for group in EVENT_GROUPS if events.get(group) is False],
         "is_partitioned": as_mapping(status.get("partition")).get("partition_status") in ("minority", "isolated"),
         "lacks_quorum": status.get("voter_quorum_ok") is False,

@@ -218,6 +218,7 @@ class _Diagnosis:
         findings += _leader_condition.find(leader, cluster, report, settings, log, activity["leaders_list"])
         if not _work.is_cluster_halted(cluster, connected, leader):
             findings += _queue.unreadable_queue(leader, report, queue)
+            findings += _leader_condition.out_of_reach(leader, cluster, observed)
             if leader and report and leader == self.state["leader"]:
                 findings += _misjudged_cluster.find_on_leader(leader, report, self.state["quorum"]["ok"])
         return findings, {**activity, "leaders_delays": delays, "check_times": check_times}

@@ -11,6 +11,7 @@ from .._base._settings import Settings
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
+from .._observation import _facts, _failure_detector, _presence
 from .._observation._facts import Observations
 from . import _crashes, _machine, _recurring_errors, _wrong_work
 from ._activity import LeadersList
@@ -20,6 +21,7 @@ from ._leader_log import LeaderLog
 MEMORY_PERCENT = 90.0
 LOW_MEMORY = "The leader is running out of memory"
 RESTARTS = "The leader keeps restarting"
+OUT_OF_REACH = "The voters cannot connect to the leader, so workers probably cannot ask it for work"
 
 
 def report_of(leader: str | None, observations: Observations) -> SelfReport | None:
@@ -72,6 +74,35 @@ def find(
         *_recurring_errors.evaluate(leader, log.errors, log.read_at, report, log.search_command),
         *_restarts(leader, report, log, known, log.search_command()),
         *findings,
+    ]
+
+
+def out_of_reach(leader: str | None, cluster: Cluster, observations: Observations) -> list[Finding]:
+    """Return a finding if only the leader's heartbeats arrive. Workers claim work at its port, and use no relay.
+
+    Only voters are witnesses, because a worker without Tailscale may never reach the leader.
+    """
+    host = cluster["hosts"].get(leader or "")
+    if not (leader and host) or leader in observations or not _facts.runs_upstream(observations, {}):
+        return []
+    attempts = {name: node["others"][leader] for name, node in observations.items() if leader in node["others"]}
+    witnesses = [
+        name for name in sorted(attempts) if name in cluster["voters"] and "others" not in observations[name]["errors"]
+    ]
+    if any(attempts.values()) or len(witnesses) < _failure_detector.MIN_WITNESSES:
+        return []
+    if _presence.presence_of(leader, _presence.responding_views(observations)) is not _presence.Presence.HEARTBEAT_ONLY:
+        return []
+    evidence = [
+        f"its heartbeats arrive, but {_text.join_names(witnesses)} could not connect to its port {host['port']}",
+        "its work queue could not be checked",
+    ]
+    remedy = (
+        f"Unless it has just restarted, check the firewall and Tailscale on {leader}, and its addresses in the hosts "
+        "file. Then check again."
+    )
+    return [
+        _findings.make("PROBE_FAILED", leader, evidence, summary=OUT_OF_REACH, remedy=remedy, first=_catalogue.DIAGNOSE)
     ]
 
 

@@ -57,6 +57,7 @@ QUEUE_FAILS = "The leader's work queue fails"
 QUEUE_HANGS = "The leader responds, but its work queue does not, so requests for work probably time out"
 RESERVED = "Work is reserved for a node that cannot take it"
 NOT_FILLED = "The leader has stopped creating work"
+NO_HISTORY = "The leader's queue has items, but its database lists none"
 LOST_TRAINING = "The leader waits for a training on this node, but none runs there"
 
 LeadersQueue = tuple[str, WorkQueue]
@@ -89,6 +90,21 @@ def unreadable_queue(leader: str | None, report: SelfReport | None, queue: Leade
     remedy = f"Read the error in the orchestrator's log on {leader}, and fix it."
     evidence = [f"{leader}: {report['queue_error']}"]
     return [_findings.make("WORK_STUCK", None, evidence, summary=QUEUE_FAILS, remedy=remedy, first=_catalogue.DIAGNOSE)]
+
+
+def lacks_history(queue: LeadersQueue, report: SelfReport | None) -> bool:
+    """Return whether the queue only seems empty. The leader responds to a database error with an empty history."""
+    return bool(report and report["queue_size"] and not queue[1]["types"])
+
+
+def missing_history(leader: str) -> Finding:
+    """Return the minor finding for `lacks_history`. The leader may still hand out the items in its memory."""
+    evidence = [f"/status of {leader} counts items, but /work/history is empty, so stuck work would go unnoticed"]
+    remedy = f"Search the orchestrator's log on {leader} for `work history` and `work item`, and fix the error."
+    remedy += " A queue that is stored in Raft looks the same."
+    return _findings.make(
+        "WORK_STUCK", None, evidence, severity="medium", summary=NO_HISTORY, remedy=remedy, first=_catalogue.DIAGNOSE
+    )
 
 
 def unfilled_queue(queue: LeadersQueue, report: SelfReport | None, limit: float) -> list[Finding]:

@@ -141,7 +141,9 @@ def find(
     if queue is None:
         return findings, activity
     is_explained = any(finding["summary"] == CREATES_NONE for finding in findings)
-    if not (is_explained or _queue.has_just_taken_over(leaders_list, now)):
+    if _queue.lacks_history(queue, leaders_report):
+        findings.append(_queue.missing_history(queue[0]))
+    elif not (is_explained or _queue.has_just_taken_over(leaders_list, now)):
         findings += _queue.unfilled_queue(queue, leaders_report, idle_limit)
     return findings + _queue.find(queue, activity, now, cluster, nodes), activity
 
@@ -377,7 +379,9 @@ def _idle(
     evidence = [f"it had no job at any check in the last {_text.format_duration(seconds)}"]
     health, show_log = observation["health"], _machine.log_command(observation)
     report = observation["self_reports"].get(name)
-    waiting = sum(items["waiting"] for items in queue[1]["types"].values()) if queue else None
+    waiting = None
+    if queue and not _queue.lacks_history(queue, leaders_report):
+        waiting = sum(items["waiting"] for items in queue[1]["types"].values())
     if health and health["healthy"] is False:
         evidence.append("it tells the leader that it is unhealthy, probably because of its load")
     elif counted := report["jobs"] if report else 0:

@@ -17,7 +17,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema i
     JobTime,
     LoggedError,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity, _queue, _work
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity, _leader_condition, _queue, _work
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _headline,
     _history,
@@ -788,9 +788,9 @@ def test_an_empty_queue_is_a_fault_if_the_leader_means_to_fill_it(cluster, is_en
     assert idle_checks(cluster, 3) == [at_first, at_first, [severity]]
 
 
-def with_populator(cluster, unmet=12):
+def with_populator(cluster, unmet=12, **status):
     loop = {"enabled": True, "populator": {"enabled": True, "configs_unmet": unmet}}
-    report = self_report.summarize({}, {"background_loops": {"queue_populator": loop}}, None)
+    report = self_report.summarize({}, {"background_loops": {"queue_populator": loop}, **status}, None)
     cluster[WORKER]["self_reports"] = {MAC: report}
 
 
@@ -844,3 +844,48 @@ def test_the_details_of_one_type_of_work_do_not_hide_another(cluster):
         finding["evidence"] += ["one detail", "another detail"]
     screen = " ".join(_screen.report_lines(cluster.report))
     assert "1 gauntlet item waiting" in screen and "1 training item waiting" in screen
+
+
+def close_leaders_port(cluster):
+    for seen in cluster.all():
+        seen["others"] = {MAC: None}
+    return cluster
+
+
+def out_of_reach(cluster):
+    cluster.check(60, has_queue=False)
+    findings = cluster.report["after"]["findings"]
+    return [item["node"] for item in findings if item["summary"] == _leader_condition.OUT_OF_REACH]
+
+
+def test_a_leader_with_a_closed_port_is_not_healthy_until_it_responds(cluster):
+    assert out_of_reach(close_leaders_port(cluster)) == [MAC]
+    assert "healthy" not in " ".join(_headline.lines(cluster.report))
+    cluster[VOTERS[0]]["others"] = {MAC: cluster.mac}
+    cluster.check(60)
+    assert _resolution.is_resolved(f"PROBE_FAILED {MAC}", cluster.report)
+
+
+@pytest.mark.parametrize("event", [Cluster.mac_died, Cluster.mac_stalls])
+def test_a_dead_or_stalled_leader_has_no_closed_port(cluster, event):
+    assert not out_of_reach(event(cluster))
+
+
+@pytest.mark.parametrize("change", [{"others": {}}, {"errors": {"others": "no result within 40 s"}}])
+def test_workers_and_one_voter_do_not_prove_that_the_leaders_port_is_closed(cluster, change):
+    close_leaders_port(cluster)
+    for name in VOTERS[1:]:
+        cluster[name].update(change)
+    assert not out_of_reach(cluster)
+
+
+@pytest.mark.parametrize("jobs", [0, 1])
+@pytest.mark.parametrize(("size", "term"), [(40, "`work history`"), (0, "`QueuePopulator`")])
+def test_an_unreadable_history_is_not_blamed_on_the_populator(cluster, jobs, size, term):
+    with_populator(cluster, work_queue_size=size)
+    cluster.run_jobs(jobs, gpu_mib=9000 * jobs)
+    cluster.check()
+    findings = cluster.check(HOUR)
+    assert any(term in item["remedy"] for item in findings)
+    assert any("populator" in " ".join(item["evidence"]) for item in findings) is (size == 0)
+    assert _work.NOTHING_WAITS not in [item["summary"] for item in findings]
