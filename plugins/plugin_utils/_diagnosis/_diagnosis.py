@@ -52,6 +52,7 @@ from . import (
     _stalls,
     _tailscale,
     _tokens,
+    _unmanaged_leader,
     _unreachable,
     _vitals,
     _voters,
@@ -310,7 +311,7 @@ class _Diagnosis:
                 nodes_by_code.setdefault(finding["code"], set()).add(finding["node"])
         outside_limit = set(self.members).difference(self.context.scope or self.members, self.context.maintenance)
         findings += _leader.check_agreement(state, self.views, cluster, plan, observed, nodes_by_code, outside_limit)
-        findings = [_leader_log.with_exit_reason(finding, leader, self.leader_log) for finding in findings]
+        findings = [_unmanaged_leader.with_log(finding, leader, self.leader_log) for finding in findings]
         if self._only_leader_is_unverified():
             findings = [finding for finding in findings if finding["code"] != "LEADER_DISAGREEMENT"]
         findings = _voters.with_replacements(findings, cluster, state, self.active, bool(observed))

@@ -25,6 +25,10 @@ STOP_MESSAGES = ("Shutdown requested", "Restarting orchestrator to apply updates
 REQUEST_LOGGER, REQUEST_INTERVAL = " - aiohttp.access - ", 10.0
 # A longer time without any request is a stall.
 SILENCE_SECONDS = 25.0
+# A running orchestrator has logged a request or an error within this many seconds.
+ACTIVE_SECONDS = REQUEST_INTERVAL + 2
+# Jobs write to the same files with other loggers, and may outlive the orchestrator.
+_OWN_ENTRY = re.compile(r" - (p2p_orchestrator|scripts\.p2p\.\S+|aiohttp\.\w+|asyncio) - ")
 # An exception may explain an exit if it is among this many lines before it.
 LAST_LINES = 20
 # The orchestrator's own watchdog exits without an exception.
@@ -60,6 +64,8 @@ class LeaderLog(t.NamedTuple):
     # For how many seconds each process ran that has exited in the last hour without a requested stop.
     crashed_after: t.Sequence[float] = ()
     exit_reason: str | None = None
+    # Whether the orchestrator has just written an entry.
+    is_active: bool = False
     # For each node to which it has recently refused work, the last reason.
     refusals: t.Mapping[str, str] = {}
 
@@ -88,15 +94,9 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
         stalls=_stalls(log, started_at),
         crashed_after=_lifetimes(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
+        is_active=_is_active(log),
         refusals=_refusals(log),
     )
-
-
-def with_exit_reason(finding: Finding, leader: str | None, log: LeaderLog) -> Finding:
-    """Add the last exception to the finding about a leader that is down."""
-    if not (log.exit_reason and finding.get("dead_leader") == leader):
-        return finding
-    return {**finding, "evidence": [f"near the end of its log: {log.exit_reason}", *finding["evidence"]]}
 
 
 def with_refusals(finding: Finding, log: LeaderLog) -> Finding:
@@ -112,6 +112,12 @@ def with_refusals(finding: Finding, log: LeaderLog) -> Finding:
     # The terminal only shows the first three lines.
     evidence = finding["evidence"]
     return {**finding, "evidence": [*evidence[:2], *refusals[:SHOWN_REFUSALS], *evidence[2:]]}
+
+
+def _is_active(log: LocalLog) -> bool:
+    last_entries = (next(filter(_OWN_ENTRY.search, reversed(lines)), "") for lines in log.files.values())
+    times = filter(None, map(orchestrator_log.time_of, last_entries))
+    return any(abs(log.read_at - moment) <= ACTIVE_SECONDS for moment in times)
 
 
 def _refusals(log: LocalLog) -> dict[str, str]:

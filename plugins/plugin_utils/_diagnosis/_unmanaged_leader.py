@@ -19,6 +19,9 @@ from .._observation._presence import Presence
 from .._plan import _leader_succession
 from .._plan._types import ClusterPlan
 from . import _mac_commands
+from ._leader_log import LeaderLog
+
+STALLED = "The leader is stalled"
 
 
 def failover_command(node: str | None) -> str:
@@ -35,6 +38,27 @@ def find(
     if plan["leader"]:
         return _second_leaders(plan["leader"], cluster, observations)
     return _missing_leader(cluster, plan, observations, outside_limit)
+
+
+def with_log(finding: Finding, leader: str | None, log: LeaderLog) -> Finding:
+    """Add what its log shows to the finding about a leader that does not respond.
+
+    A leader that still writes its log may come back at any time, so a failover would end with two leaders.
+    """
+    if not leader or finding.get("dead_leader") != leader:
+        return finding
+    if log.exit_reason:
+        finding = {**finding, "evidence": [f"near the end of its log: {log.exit_reason}", *finding["evidence"]]}
+    if not log.is_active or finding["summary"] == STALLED:
+        return finding
+    return {
+        **finding,
+        "summary": "No node reaches the leader, but it still writes its log",
+        "headline": f"The leader {leader} runs or is restarting, but no node reaches it.",
+        "remedy": f"Check Tailscale and the firewall on {leader}, fix any error in its log, and check again. To "
+        f"replace the leader instead, stop it first with `{_mac_commands.STOP}`.",
+        "first": log.search_command(),
+    }
 
 
 def _missing_leader(
@@ -97,7 +121,7 @@ def _stalled_leader(name: str, quiet_for: float | None, standby: str | None, clu
         "LEADER_DOWN",
         None,
         [f"{name} accepts connections, but requests time out", heartbeat],
-        summary="The leader is stalled",
+        summary=STALLED,
         headline=f"The leader {name} is stalled.",
         remedy=f"Most stalls end within minutes, so check again. If it lasts, restart the orchestrator on "
         f"{name}{restart}. To replace the leader instead, stop it first, and then run "

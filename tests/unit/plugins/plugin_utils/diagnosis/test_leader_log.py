@@ -236,3 +236,23 @@ def test_a_gap_between_requests_is_a_stall(mac, gap, uptime, is_logged, severiti
     findings = mac.findings(uptime)
     assert [(item["code"], item["severity"]) for item in findings] == [("LOOP_BLOCKED", one) for one in severities]
     assert all(item["evidence"][0].startswith("at least 1 stall ") for item in findings)
+
+
+@pytest.mark.parametrize(
+    ("logger", "age", "runs"),
+    [
+        ("asyncio", 0, True),
+        ("aiohttp.access", 5, True),
+        ("p2p_orchestrator", 20, False),
+        ("p2p_orchestrator", -3600, False),
+        ("app.training.train", 0, False),
+    ],
+)
+def test_no_failover_is_advised_while_the_leader_writes_its_log(mac, logger, age, runs):
+    mac.log("Too many open files", age, logger=logger)
+    findings = mac.cluster.mac_died().judge(local_logs=_local_logs.read(str(mac.home)))["before"]["findings"]
+    (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
+    assert down["severity"] == "critical"
+    assert ("is down" in down["headline"], "p2p_leader=" in down["first"]) == (not runs, not runs)
+    if runs:
+        assert "Too many open files" in subprocess.check_output(["sh", "-c", down["first"]], text=True)
