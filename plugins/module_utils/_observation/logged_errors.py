@@ -19,6 +19,7 @@ COUNTED_SECONDS = 1800.0
 # systemd's journal is only read this far back, because it is slow.
 JOURNAL_SECONDS = 3600.0
 MAX_REPORTED, MAX_LENGTH = 40, 300
+REJECTED_ARGUMENTS = "has rejected its arguments"
 # The texts of Python's exceptions for mistakes in the code.
 BUG_MESSAGE = re.compile(
     r"has no attribute|is not defined|cannot access local variable|referenced before assignment|cannot import name"
@@ -26,6 +27,7 @@ BUG_MESSAGE = re.compile(
     r"|unsupported operand|not supported between|can't be used in 'await'|unrecognized arguments|invalid choice"
     r"|cannot unpack|values to unpack|index out of range|object (is not|has no)|invalid literal|unhashable type"
     r"|\b(Attribute|Name|Type|Key|Index|Syntax|Import|UnboundLocal|ZeroDivision)Error\b"
+    rf"|{REJECTED_ARGUMENTS}"
 )
 # The leader logs these if it can't fetch the model of a finished training.
 LOST_MODEL = re.compile(r"\[ModelFetch\] |Deferring TRAINING_COMPLETED")
@@ -50,6 +52,8 @@ _JOB_ERROR = re.compile(r"\b(ERROR|CRITICAL|FATAL)\b|[Ee]rror:|Exception:")
 _EXIT_STATUS = re.compile(r"(exit code |returncode=|rc=)[1-9]")
 # RingRift often logs only the first 500 characters of that output.
 _CUT_TRACEBACK = "its traceback is cut off before the exception"
+# A script prints its usage before the argument that it has rejected.
+_USAGE = re.compile(r"usage: (?P<script>\S+)")
 # RingRift may cut off the start of that output, and with it the name of a secret. So a word like this one is masked.
 _CUT_SECRET = re.compile(
     r"^(?!\d{4}-\d\d-|\S*(?:Error|Exception):)(\S{0,40}?[ =:\"']+)??"
@@ -137,6 +141,8 @@ def _add_line(entry: LoggedError, line: str, is_job_output: bool) -> None:
     """Keep the last exception and frame. Without an exception, a job's last error or line takes its place."""
     if is_job_output and line.startswith("Traceback") and not _EXCEPTION.match(entry["exception"] or ""):
         entry["exception"] = entry["exception"] if _JOB_ERROR.search(entry["exception"] or "") else _CUT_TRACEBACK
+    elif is_job_output and (usage := _USAGE.match(line)):
+        entry["exception"] = f"{usage['script']} {REJECTED_ARGUMENTS}"
     elif _EXCEPTION.match(line) or (is_job_output and _is_better_reason(line, entry)):
         entry["exception"] = line
     if (frame := _FRAME.match(line)) and "/lib/python" not in frame["path"]:
@@ -145,7 +151,7 @@ def _add_line(entry: LoggedError, line: str, is_job_output: bool) -> None:
 
 def _is_better_reason(line: str, entry: LoggedError) -> bool:
     known = entry["exception"] or ""
-    if _EXCEPTION.match(known) or (known == _CUT_TRACEBACK and line.startswith(" ")):
+    if _EXCEPTION.match(known) or (known.endswith((_CUT_TRACEBACK, REJECTED_ARGUMENTS)) and line.startswith(" ")):
         return False
     # A job that may have been killed also logs errors about single games.
     if not _EXIT_STATUS.search(entry["message"]):

@@ -165,6 +165,7 @@ def _is_current(logged: LoggedError, now: float) -> bool:
 
 def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]:
     errors, trainings = [], [logged for logged in entries if _is_failed_training(logged, now)]
+    failed_trainings = sum(logged["count"] for logged in trainings)
     for logged in entries:
         if NO_FAULT.search(logged["message"]):
             continue
@@ -181,7 +182,7 @@ def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]
             warning = "" if cause_of(text) else _companion(logged, entries)
             evidence = f"{logged['count']} times in {duration}{where}: {what}{warning}"
             errors.append(_Error(f"{text} {warning}", evidence, is_rare=not (cause_of(text) or _is_frequent(logged))))
-        elif logged in trainings and sum(entry["count"] for entry in trainings) >= MIN_COUNT:
+        elif (logged in trainings and failed_trainings >= MIN_COUNT) or _has_lost_many_jobs(logged, text, now):
             count = _text.pluralize(logged["count"], "time")
             errors.append(_Error(text, f"{count}, last {ago} ago{where}: {what}", is_rare=True))
     return errors
@@ -190,6 +191,12 @@ def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]
 def _is_failed_training(logged: LoggedError, now: float) -> bool:
     is_recent_error = logged["level"] != "warning" and now - logged["last"] <= RARE_ERROR_SECONDS
     return is_recent_error and bool(FAILED_TRAINING.search(logged["message"]))
+
+
+def _has_lost_many_jobs(logged: LoggedError, text: str, now: float) -> bool:
+    """Return whether a bug has recently ended many jobs. It may affect only one board, so a pause shows no fix."""
+    is_recent = now - logged["last"] <= RARE_ERROR_SECONDS
+    return is_recent and logged["count"] >= MIN_UNKNOWN_COUNT and cause_of(text) is BUG and bool(LOST_WORK.search(text))
 
 
 def _is_recent_and_rare(logged: LoggedError, now: float) -> bool:

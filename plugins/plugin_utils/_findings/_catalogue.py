@@ -855,7 +855,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "A logged error is resolved after two minutes without it, or 2.5 times its usual interval if that is longer, "
         "or by a restart. A background loop must run without errors again. A part that the orchestrator has given up "
         "on needs a restart. Failed trainings, a model that could not be fetched, and a bug that was logged fewer than "
-        "five times are resolved after 30 minutes.",
+        "five times or has ended five jobs are resolved after 30 minutes.",
         traits=Trait.NEEDS_CONNECTION,
         probes=("journal", "view"),
         first=SHOW_LOG,

@@ -441,3 +441,18 @@ def test_a_harmless_first_line_of_a_crashed_job_is_not_its_cause(cluster, job, e
     (finding,) = with_log(cluster, [line for entry in entries for line in (entry, *TRACEBACK[:-1], end)])
     assert reason in finding["evidence"][0] and "in merge" in finding["evidence"][0]
     assert "swim" not in finding["evidence"][0] and "import" not in finding["summary"]
+
+
+@pytest.mark.parametrize("job", ["Selfplay job j1 failed", "Selfplay job j1 failed (exit code 2)"])
+@pytest.mark.parametrize(
+    ("end", "reason"),
+    [("   [--", "play.py has rejected its arguments"), ("play.py: error: invalid choice: 'hex'", "choice: 'hex'")],
+)
+@pytest.mark.parametrize(
+    ("count", "age", "severities"), [(5, 10, ["high"]), (5, 600, ["medium"]), (4, 600, []), (5, 1900, [])]
+)
+def test_jobs_that_reject_their_arguments(cluster, job, end, reason, count, age, severities):
+    entries = lines(cluster, "WARNING", f"{job}: usage: play.py [-h]", [age + 30 * n for n in reversed(range(count))])
+    findings = with_log(cluster, [line for entry in entries for line in (entry, "   [--board {hex8}]", end)])
+    assert [finding["severity"] for finding in findings] == severities
+    assert all(reason in finding["evidence"][0] for finding in findings)
