@@ -142,7 +142,8 @@ def _add_line(entry: LoggedError, line: str, is_job_output: bool) -> None:
     if is_job_output and line.startswith("Traceback") and not _EXCEPTION.match(entry["exception"] or ""):
         entry["exception"] = entry["exception"] if _JOB_ERROR.search(entry["exception"] or "") else _CUT_TRACEBACK
     elif is_job_output and (usage := _USAGE.match(line)):
-        entry["exception"] = f"{usage['script']} {REJECTED_ARGUMENTS}"
+        if not (_EXCEPTION.match(entry["exception"] or "") or _JOB_ERROR.search(entry["exception"] or "")):
+            entry["exception"] = f"{usage['script']} {REJECTED_ARGUMENTS}"
     elif _EXCEPTION.match(line) or (is_job_output and _is_better_reason(line, entry)):
         entry["exception"] = line
     if (frame := _FRAME.match(line)) and "/lib/python" not in frame["path"]:

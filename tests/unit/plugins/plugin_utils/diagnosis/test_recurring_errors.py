@@ -456,3 +456,10 @@ def test_jobs_that_reject_their_arguments(cluster, job, end, reason, count, age,
     findings = with_log(cluster, [line for entry in entries for line in (entry, "   [--board {hex8}]", end)])
     assert [finding["severity"] for finding in findings] == severities
     assert all(reason in finding["evidence"][0] for finding in findings)
+
+
+@pytest.mark.parametrize("error", ["FileNotFoundError: no model for hex8", "ERROR no model for hex8"])
+def test_a_usage_text_does_not_replace_the_error_before_it(cluster, error):
+    entries = lines(cluster, "WARNING", f"Selfplay job j1 failed (exit code 2): {error}", [130, 100, 70, 40, 10])
+    (finding,) = with_log(cluster, [line for entry in entries for line in (entry, "usage: play.py [-h]", "   [--")])
+    assert "no model for hex8" in finding["evidence"][0]
