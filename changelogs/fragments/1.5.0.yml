@@ -58,7 +58,7 @@ minor_changes:
     ``follow_leader``, ``node_evidence``, ``orchestrator_checkout``, ``orchestrator_service``, ``orchestrator_watch``, ``restart_lease``,
     ``stale_locks``, and ``node_config`` without a ``secret``, start faster, and no longer log their calls to the node's syslog.
     What the last voter's restart has observed counts towards the stable period (``stable_before`` and ``heartbeats_before`` of
-    ``cluster_health``). Nodes whose files a run has written keep the compiled code of the checks in ``/var/lib/ringrift-p2p/bytecode.cache``.
+    ``cluster_health``). Nodes whose files a run has written keep the collection's compiled code in ``/var/lib/ringrift-p2p/bytecode.cache``.
   - >-
     Speed - a repair of two leaders restarts Raft's leader last, and does not repeat the guard's window if the orchestrator can't transfer its
     leadership. The stable period passes while the followers adopt their leader (``health`` of ``follow_leader``, ``earlier_rounds`` of
@@ -164,7 +164,8 @@ bugfixes:
     such as ``test_p2p_orchestrator.py`` is not taken for one.
   - >-
     Leaders - every change of leader has the same checks, so an edit of ``preferred_leader`` while the Mac leads and the rollback of a failover no
-    longer end with two leaders. A stalled leader is not reported as down, and is not replaced. The failover proposes the node with
+    longer end with two leaders. A leader that is stalled, or still writes its log on the controller, is not reported as down, and is not
+    replaced. The failover proposes the node with
     ``role: standby_coordinator``. The command for a returned Mac fetches the current hosts file.
   - >-
     Output - ``next`` keeps the run's ``-e`` settings, and no longer repeats a command that has made no progress. A saved plan is no longer

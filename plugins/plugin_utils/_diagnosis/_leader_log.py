@@ -94,7 +94,7 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
         stalls=_stalls(log, started_at),
         crashed_after=_lifetimes(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
-        is_active=_is_active(log),
+        is_active=is_active(log),
         refusals=_refusals(log),
     )
 
@@ -114,7 +114,8 @@ def with_refusals(finding: Finding, log: LeaderLog) -> Finding:
     return {**finding, "evidence": [*evidence[:2], *refusals[:SHOWN_REFUSALS], *evidence[2:]]}
 
 
-def _is_active(log: LocalLog) -> bool:
+def is_active(log: LocalLog) -> bool:
+    """Return whether the orchestrator has just written an entry."""
     last_entries = (next(filter(_OWN_ENTRY.search, reversed(lines)), "") for lines in log.files.values())
     times = filter(None, map(orchestrator_log.time_of, last_entries))
     return any(abs(log.read_at - moment) <= ACTIVE_SECONDS for moment in times)

@@ -12,7 +12,7 @@ from __future__ import annotations
 import typing as t
 
 from .._base import _providers
-from .._diagnosis import _mac_commands
+from .._diagnosis import _leader_log, _mac_commands
 from .._hosts_file._types import Cluster
 from .._node_files._desired_state import DesiredNode
 from .._observation import _facts, _presence
@@ -47,6 +47,8 @@ class Obstacles(t.NamedTuple):
     # The nodes that only this run's limit, tags or playbook exclude, and the command that would include them.
     excluded: t.Collection[str] = ()
     unlimited_command: str = ""
+    # The result of `cut_off_leader`.
+    cut_off: str | None = None
 
 
 class Refusal(t.NamedTuple):
@@ -99,6 +101,14 @@ def current_leaders(observations: Observations, cluster: Cluster, requested: str
     return frozenset(leaders)
 
 
+def cut_off_leader(observations: Observations, local_logs: t.Mapping[str, _leader_log.LocalLog]) -> str | None:
+    """Return the nodes' preferred leader if none of them reaches it, but it still writes its log on the controller."""
+    name = preferred_by_nodes(observations)
+    if not name or name not in local_logs or not _leader_log.is_active(local_logs[name]):
+        return None
+    return name if _presence.presence_of(name, _presence.responding_views(observations)) is Presence.SILENT else None
+
+
 def repair_effects(
     nodes: t.Mapping[str, DesiredNode], work: WorkPlan, preferred: str | None, planned: str | None, is_edited: bool
 ) -> Effects:
@@ -138,7 +148,9 @@ def refusals(
         found = [Refusal("the nodes have a newer hosts file (HOSTS_FILE_OLDER).")]
     elif added:
         stepping_down = effects.stepping_down - obstacles.jobs.keys()
-        found = [_why_still_leading(name, obstacles, cluster, observations) for name in sorted(leaders - stepping_down)]
+        # A leader that is cut off can't be relied on to lead, so it is not among `leaders`. But it may come back.
+        remaining = {*leaders, *filter(None, [obstacles.cut_off])} - stepping_down - added
+        found = [_why_still_leading(name, obstacles, cluster, observations) for name in sorted(remaining)]
         if len(added) > 1:
             found.append(Refusal(f"{' and '.join(sorted(added))} would lead side by side."))
     else:
@@ -188,6 +200,11 @@ def _why_still_leading(name: str, obstacles: Obstacles, cluster: Cluster, observ
             reason = (
                 f"{name} is stalled, and leads again when it continues. Stop its orchestrator there or switch the "
                 "machine off, then run again."
+            )
+        elif name == obstacles.cut_off:
+            reason = (
+                f"{name} still writes its log, and leads again when the nodes reach it. Stop its orchestrator there, "
+                f"wait {_leader_log.ACTIVE_SECONDS:g} s, then run again."
             )
         if not _mac_commands.is_mac(name, cluster):
             return Refusal(reason)

@@ -108,6 +108,7 @@ def leader_refusals(
         unchanged,
         jobs=blocking_jobs(survey.leaders & nodes.keys(), survey, nodes),
         outdated_file=bool(survey.older_file and is_edit and not survey.is_rollback),
+        cut_off=_leader_change.cut_off_leader(survey.observations, survey.inputs.local_logs),
         excluded=excluded,
         unlimited_command="" if survey.is_rollback else unlimited,
     )

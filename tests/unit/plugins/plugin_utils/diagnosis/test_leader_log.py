@@ -17,7 +17,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _resolution
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _local_logs
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import WorkingCluster
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, WORKER
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, NEW, WORKER
 
 BUG = "[queue_populator] name 'depth' is not defined"
 START = "Initializing P2P orchestrator: node_id=mac"
@@ -256,3 +256,25 @@ def test_no_failover_is_advised_while_the_leader_writes_its_log(mac, logger, age
     assert ("is down" in down["headline"], "p2p_leader=" in down["first"]) == (not runs, not runs)
     if runs:
         assert "Too many open files" in subprocess.check_output(["sh", "-c", down["first"]], text=True)
+
+
+@pytest.mark.parametrize("change", [{"leader": NEW}, {"preferred": NEW}], ids=["option", "hosts file"])
+@pytest.mark.parametrize(("age", "runs"), [(0, True), (20, False)])
+def test_no_run_replaces_a_leader_that_still_writes_its_log(mac, change, age, runs):
+    mac.log("Too many open files", age, logger="asyncio")
+    run_plan = mac.cluster.mac_died().judge(**change, local_logs=_local_logs.read(str(mac.home)))
+    assert bool(run_plan["waves"]) is not runs
+    assert (f"{MAC} still writes its log" in str(run_plan.get("refusals"))) is runs
+    assert ("launchctl" in str(run_plan["required_step"])) is runs
+
+
+def test_a_log_does_not_qualify_a_node_that_is_cut_off_as_leader(mac):
+    mac.log("Too many open files", 0, logger="asyncio")
+    run_plan = mac.cluster.mac_died().judge(leader=MAC, local_logs=_local_logs.read(str(mac.home)))
+    assert "no node receives its heartbeats" in run_plan["refusals"][0]
+
+
+def test_the_log_of_a_former_leader_does_not_block_its_successor(mac):
+    mac.log("Too many open files", 0, logger="asyncio")
+    run_plan = mac.cluster.mac_died().spread(NEW).judge(NEW, local_logs=_local_logs.read(str(mac.home)))
+    assert [NEW] in run_plan["waves"] and not run_plan.get("refusals")
