@@ -30,15 +30,12 @@ class ActionModule(node_info.ActionModule):
     """
 
     MODULE = _direct_call.MODULE
-    _saves_bytecode = False
 
     def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
         task_vars = task_vars or {}
         name, state = task_vars["inventory_hostname"], RunState.load(task_vars)
         if name not in state.setup["scope"]:
             return {"changed": False, "outside_run": True, "msg": "This host is not part of the run."}
-        # A check leaves nothing on a node, unless its run has written files there anyway.
-        self._saves_bytecode = state.node(name).outcome.has_written_files
         result = super().run(tmp, task_vars)
         if "observation" in result and not _direct_call.has_configured_python(task_vars):
             result["ansible_facts"] = {_direct_call.SYSTEM_PYTHON_FACT: True}
@@ -48,7 +45,7 @@ class ActionModule(node_info.ActionModule):
         # The keeper gets the interpreter of the check, which must not change because a newer Python was discovered.
         shebang = _direct_call.shebang_for(task_vars or {}, system_python_works=True)
         with _direct_call.prepared(self, ENTRY_POINT, arguments, shebang) as call:
-            return super()._query({**call, "saves_bytecode": self._saves_bytecode}, task_vars)
+            return super()._query({**call, "saves_bytecode": _direct_call.saves_bytecode(task_vars or {})}, task_vars)
 
     def options_for(self, task_vars: Variables) -> Arguments:
         _validation, arguments = self.validate_argument_spec(OPTIONS)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps the compiled code of a check on a managed node, because compiling takes a third of the check's CPU time.
+"""Keeps the compiled code of direct calls on a managed node, because compiling takes a third of their CPU time.
 
 Like `__pycache__`, the file is disposable. An entry is only used for exactly the source that the controller has sent.
 """
@@ -75,7 +75,7 @@ class Cache:
         return self._used[source, path]
 
     def save(self) -> None:
-        """Replace the file with the modules that this process has used, if any is new. Never create the folder."""
+        """Add the modules that this process has compiled, in place of their other versions. Never create the folder."""
         _attempt(self._write)
 
     def _write(self) -> None:
@@ -83,7 +83,9 @@ class Cache:
         used, temporary = dict(self._used), f"{self._path}.new"
         if used.keys() <= self._stored.keys() or not _is_private(os.lstat(self._folder)):
             return
-        content = marshal.dumps({key: marshal.dumps(code) for key, code in used.items()})
+        used_paths = {path for _source, path in used}
+        others = {(source, path): code for (source, path), code in self._stored.items() if path not in used_paths}
+        content = marshal.dumps({**others, **{key: marshal.dumps(code) for key, code in used.items()}})
         try:
             with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as stream:
                 stream.write(_header(content) + b"\n" + content)

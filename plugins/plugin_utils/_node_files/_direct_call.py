@@ -21,6 +21,7 @@ from ansible.plugins.action import ActionBase
 
 from ...module_utils._observation import bootstrap
 from .._base._module_action import ActionResult, Arguments, ModuleAction, Variables, documented_keys
+from .._base._outcome import OUTCOME_VARIABLE, NodeOutcome
 from . import _packed_code
 
 # Ansible replaces the first with the configured or discovered interpreter, and leaves the second as it is.
@@ -51,6 +52,11 @@ def shebang_for(host_variables: Variables, system_python_works: bool) -> bytes:
     """Return the shebang for a node. Its `ansible_python_interpreter` always applies."""
     is_configured = "ansible_python_interpreter" in host_variables
     return SYSTEM_PYTHON if system_python_works and not is_configured else ANSIBLE_PYTHON
+
+
+def saves_bytecode(host_variables: Variables) -> bool:
+    """Return whether a call may keep its compiled code on a node: only if its run has written files there anyway."""
+    return NodeOutcome.from_variable(host_variables.get(OUTCOME_VARIABLE)).has_written_files
 
 
 def _needs_module(options: t.Mapping[str, t.Any], arguments: t.Mapping[str, object]) -> bool:
@@ -89,8 +95,12 @@ class DirectAction(ModuleAction):
         # The module reports errors in Ansible's usual words.
         if validated.error_messages or _needs_module(self.OPTIONS, arguments):
             return super().run_module(arguments, task_vars)
+        saves = not self._task.delegate_to and saves_bytecode(task_vars or {})
         with prepared(self, self.ENTRY_POINT, validated.validated_parameters, self._shebang(task_vars or {})) as call:
-            return self.filter_result(self._execute_module(module_name=MODULE, module_args=call, task_vars=task_vars))
+            result = self._execute_module(
+                module_name=MODULE, module_args={**call, "saves_bytecode": saves}, task_vars=task_vars
+            )
+        return self.filter_result(result)
 
     def _shebang(self, task_vars: Variables) -> bytes:
         variables = task_vars

@@ -45,6 +45,13 @@ def test_other_source_is_compiled_and_replaces_the_old_entry(file):
     assert list(file.parent.iterdir()) == [file] and file.stat().st_mode & 0o777 == 0o600
 
 
+def test_a_call_keeps_the_modules_of_other_calls(file):
+    cache, size = bytecode.Cache(str(file.parent)), file.stat().st_size
+    cache.compile("other = 1", "b.py")
+    cache.save()
+    assert value_of(file.parent) == "stored" and file.stat().st_size > size
+
+
 def test_a_current_file_is_not_written_again(file):
     inode = file.stat().st_ino
     save(file.parent)

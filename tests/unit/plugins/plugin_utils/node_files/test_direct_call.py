@@ -23,6 +23,7 @@ from ansible_collections.ringrift.p2p.plugins.action import (
     stale_locks,
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.lease import identity
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OUTCOME_VARIABLE, NodeOutcome
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _packed_code
 
 
@@ -140,3 +141,21 @@ def test_a_check_does_not_override_the_interpreter_in_the_configuration(monkeypa
     variables = {"inventory_hostname": "a", "p2p_begun": {"scope": ["a"]}}
     result = object.__new__(observe.ActionModule).run(task_vars=variables)
     assert ("ansible_facts" in result) is skips_discovery
+
+
+@pytest.mark.parametrize(
+    ("files", "delegate", "saves"),
+    [
+        ({"changed": True}, None, True),
+        ({"changed": False}, None, False),
+        ({"changed": True, "failed": True}, None, False),
+        ({"changed": True}, "voter", False),
+    ],
+)
+def test_compiled_code_only_stays_on_a_node_whose_files_the_run_has_written(files, delegate, saves):
+    action, calls = object.__new__(stale_locks.ActionModule), []
+    action._task = types.SimpleNamespace(action="ringrift.p2p.stale_locks", delegate_to=delegate)
+    action._shared_loader_obj = types.SimpleNamespace(module_loader=types.SimpleNamespace(add_directory=str))
+    action._execute_module = lambda module_args, **_others: calls.append(module_args) or {}
+    action.run_module({"coordination_dir": "/data"}, {OUTCOME_VARIABLE: NodeOutcome(files=files).to_variable()})
+    assert [call["saves_bytecode"] for call in calls] == [saves]
