@@ -210,6 +210,7 @@ class ServiceResult(t.TypedDict, total=False):
 
 # This introduces the entry of `done` that lists killed jobs.
 KILLED_JOBS = "killed running jobs:"
+KILLED_ORCHESTRATOR = "killed because it did not stop"
 # After a failure at one of these steps, the node is unchanged.
 STEPS_BEFORE_CHANGE: tuple[RestartStep, ...] = ("parameters", "lease", "guard", "jobs", "leader", "startup")
 # After a failure at one of these, the node runs no orchestrator, or one that has not joined the cluster.
@@ -292,7 +293,7 @@ def summary(result: ServiceResult, stop: bool, start: bool, waited_for_jobs: boo
     if times:
         text += f" ({times})"
     if result["killed"]:
-        text += ", killed because it did not stop"
+        text += f", {KILLED_ORCHESTRATOR}"
     if result["jobs"] and waited_for_jobs:
         text += f", after waiting for {describe_jobs(result['jobs'])}"
     elif result["jobs"]:

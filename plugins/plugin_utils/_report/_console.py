@@ -9,7 +9,7 @@ import re
 import typing as t
 
 from ...module_utils._generation.entries import EDITED_SOURCE
-from ...module_utils._service.operation import KILLED_JOBS, STEPS_BEFORE_CHANGE
+from ...module_utils._service.operation import KILLED_JOBS, KILLED_ORCHESTRATOR, STEPS_BEFORE_CHANGE
 from .._base import _text
 from .._base._task_results import RestartResult
 from . import _report, _snapshot
@@ -303,11 +303,10 @@ def change_lines(report: Report) -> list[str]:
         (node, _text.one_line(change))
         for node, changes in report["changes"].items()
         for change in changes
-        if change.startswith(PROMINENT_CHANGES)
+        if _is_prominent(change)
     )
     others = {
-        node: [change for change in changes if not change.startswith(PROMINENT_CHANGES)]
-        for node, changes in report["changes"].items()
+        node: [change for change in changes if not _is_prominent(change)] for node, changes in report["changes"].items()
     }
     lines = []
     for kind, changes_by_node in _report.change_groups(others):
@@ -319,6 +318,11 @@ def change_lines(report: Report) -> list[str]:
         else:
             lines += [f"{node}: {_text.one_line(change)}" for change in changes]
     return [*(f"{_text.compact_names(nodes)}: {change}" for nodes, change in prominent), *shortened(lines, "changes")]
+
+
+def _is_prominent(change: str) -> bool:
+    """Return whether a change is always shown in full. A killed orchestrator may not have saved its state."""
+    return change.startswith(PROMINENT_CHANGES) or KILLED_ORCHESTRATOR in change
 
 
 def reason_lines(reasons: t.Iterable[str]) -> list[str]:

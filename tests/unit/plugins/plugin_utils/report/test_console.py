@@ -224,6 +224,14 @@ def test_killed_jobs_are_the_first_change_and_are_never_shortened():
     assert lines[0] == "n19: killed running jobs: 2 training" and "more changes" in lines[-1]
 
 
+def test_a_killed_orchestrator_is_not_hidden_among_other_restarts():
+    restart = "restarted the orchestrator (stopped after {} s)"
+    killed = f"{restart.format(100)}, killed because it did not stop"
+    changes = {"a": [restart.format(1)], "b": [killed], "c": [restart.format(2)]}
+    lines = _console.change_lines(_report.build(cases.sick(), None, changes, cases.RUN))
+    assert lines == [f"b: {killed}", "restarted the orchestrator: a, c"]
+
+
 def test_equal_reasons_of_many_nodes_share_one_line():
     lines = _console.reason_lines([*(f"n{number} is skipped: no password" for number in range(9)), "no majority"])
     assert lines == ["each of n{0..8} is skipped: no password", "no majority"]
