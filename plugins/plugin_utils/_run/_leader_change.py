@@ -102,11 +102,16 @@ def current_leaders(observations: Observations, cluster: Cluster, requested: str
 
 
 def cut_off_leader(observations: Observations, local_logs: t.Mapping[str, _leader_log.LocalLog]) -> str | None:
-    """Return the nodes' preferred leader if none of them reaches it, but it still writes its log on the controller."""
-    name = preferred_by_nodes(observations)
-    if not name or name not in local_logs or not _leader_log.is_active(local_logs[name]):
-        return None
-    return name if _presence.presence_of(name, _presence.responding_views(observations)) is Presence.SILENT else None
+    """Return the leader if no node reaches it, but it still writes its log on the controller.
+
+    Followers go on reporting a former leader, so their reports only count if their hosts files prefer no node.
+    """
+    views, preferred = _presence.responding_views(observations), preferred_by_nodes(observations)
+    candidates = {preferred} if preferred else _presence.reported_leaders(views)
+    for name in sorted(local_logs.keys() & candidates):
+        if _leader_log.is_active(local_logs[name]) and _presence.presence_of(name, views) is Presence.SILENT:
+            return name
+    return None
 
 
 def repair_effects(

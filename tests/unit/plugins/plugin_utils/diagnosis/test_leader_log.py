@@ -278,3 +278,9 @@ def test_the_log_of_a_former_leader_does_not_block_its_successor(mac):
     mac.log("Too many open files", 0, logger="asyncio")
     run_plan = mac.cluster.mac_died().spread(NEW).judge(NEW, local_logs=_local_logs.read(str(mac.home)))
     assert [NEW] in run_plan["waves"] and not run_plan.get("refusals")
+
+
+def test_a_reported_leader_is_not_replaced_if_the_nodes_prefer_none(mac):
+    mac.log("Too many open files", 0, logger="asyncio")
+    run_plan = mac.cluster.mac_died().spread(None).judge(leader=NEW, local_logs=_local_logs.read(str(mac.home)))
+    assert not run_plan["waves"] and f"{MAC} still writes its log" in run_plan["refusals"][0]
