@@ -64,12 +64,12 @@ def main(arguments: "dict[str, object]") -> None:
     importer.compile = cache.compile
     entry_point = importlib.import_module(f"ringrift_node.{arguments['entry_point']}")
     sys.stdout.write(json.dumps(entry_point.run(arguments["parameters"], bool(arguments.get("_ansible_check_mode")))))
+    sys.stdout.flush()
     if arguments.get("saves_bytecode") and not arguments.get("_ansible_check_mode"):
         cache.save()
 
 
 if __name__ == "__main__":
     main(json.loads(r"""<<INCLUDE_ANSIBLE_MODULE_JSON_ARGS>>"""))
-    sys.stdout.flush()
     # There is nothing to clean up, and a hung probe must not delay the exit.
     os._exit(0)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps the compiled code of direct calls on a managed node, because compiling takes a third of their CPU time.
+"""Keeps the compiled code of direct calls on a managed node, because compiling takes a third of a check's CPU time.
 
 Like `__pycache__`, the file is disposable. An entry is only used for exactly the source that the controller has sent.
 """
