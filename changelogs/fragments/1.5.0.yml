@@ -79,6 +79,8 @@ security_fixes:
     If a run skips a node for this reason, although that user should run the orchestrator, set ``orchestrator_user`` for the node.
 bugfixes:
   - >-
+    Output - if several nodes restart, the terminal names each orchestrator that was killed because it did not stop.
+  - >-
     ``rollback`` restores the hosts file even if the folder of reports also has runs that edited another cluster's hosts file.
   - >-
     ``make demo`` and the lab write their reports to ``.work/lab/reports``. In ``reports``, they counted as runs on your own cluster, which could
