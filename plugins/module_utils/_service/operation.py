@@ -211,6 +211,7 @@ class ServiceResult(t.TypedDict, total=False):
 # This introduces the entry of `done` that lists killed jobs.
 KILLED_JOBS = "killed running jobs:"
 KILLED_ORCHESTRATOR = "killed because it did not stop"
+UNTRACKED_TRAINING = "the cluster may assign this training again"
 # After a failure at one of these steps, the node is unchanged.
 STEPS_BEFORE_CHANGE: tuple[RestartStep, ...] = ("parameters", "lease", "guard", "jobs", "leader", "startup")
 # After a failure at one of these, the node runs no orchestrator, or one that has not joined the cluster.
@@ -308,6 +309,6 @@ def describe_killed_jobs(result: ServiceResult) -> str:
         return f"which may kill {jobs}"
     if not ended:
         # RingRift's orchestrator loses track of a training that outlives it.
-        warning = "; the cluster may assign this training again" if result["jobs"].get("training") else ""
+        warning = f"; {UNTRACKED_TRAINING}" if result["jobs"].get("training") else ""
         return f"without killing {jobs}{warning}"
     return f"which killed {jobs if ended >= total else f'{ended} of {total} jobs'}"

@@ -9,7 +9,7 @@ import re
 import typing as t
 
 from ...module_utils._generation.entries import EDITED_SOURCE
-from ...module_utils._service.operation import KILLED_JOBS, KILLED_ORCHESTRATOR, STEPS_BEFORE_CHANGE
+from ...module_utils._service.operation import KILLED_JOBS, KILLED_ORCHESTRATOR, STEPS_BEFORE_CHANGE, UNTRACKED_TRAINING
 from .._base import _text
 from .._base._task_results import RestartResult
 from . import _report, _snapshot
@@ -317,7 +317,11 @@ def change_lines(report: Report) -> list[str]:
             lines.append(f"{KIND_LABELS.get(kind, kind)}: {len(changes)} changes on {node}")
         else:
             lines += [f"{node}: {_text.one_line(change)}" for change in changes]
-    return [*(f"{_text.compact_names(nodes)}: {change}" for nodes, change in prominent), *shortened(lines, "changes")]
+    lines = shortened(lines, "changes")
+    untracked = [node for node, changes in others.items() if any(UNTRACKED_TRAINING in change for change in changes)]
+    if untracked and not any(UNTRACKED_TRAINING in line for line in lines):
+        prominent.append((untracked, f"a training outlives the restart; {UNTRACKED_TRAINING}"))
+    return [*(f"{_text.compact_names(nodes)}: {change}" for nodes, change in prominent), *lines]
 
 
 def _is_prominent(change: str) -> bool:

@@ -232,6 +232,17 @@ def test_a_killed_orchestrator_is_not_hidden_among_other_restarts():
     assert lines == [f"b: {killed}", "restarted the orchestrator: a, c"]
 
 
+def test_the_warning_about_surviving_trainings_is_shown_once():
+    warning = "the cluster may assign this training again"
+    plain = "restarted the orchestrator (stopped after 1 s)"
+    busy = f"{plain}, without killing 1 training job; {warning}"
+    lines = _console.change_lines(
+        _report.build(cases.sick(), None, {"a": [busy], "b": [plain], "c": [busy]}, cases.RUN)
+    )
+    assert lines == [f"a, c: a training outlives the restart; {warning}", "restarted the orchestrator: a, b, c"]
+    assert _console.change_lines(_report.build(cases.sick(), None, {"a": [busy]}, cases.RUN)) == [f"a: {busy}"]
+
+
 def test_equal_reasons_of_many_nodes_share_one_line():
     lines = _console.reason_lines([*(f"n{number} is skipped: no password" for number in range(9)), "no majority"])
     assert lines == ["each of n{0..8} is skipped: no password", "no majority"]
