@@ -79,6 +79,9 @@ security_fixes:
     If a run skips a node for this reason, although that user should run the orchestrator, set ``orchestrator_user`` for the node.
 bugfixes:
   - >-
+    Restarts - when the keeper restarts an orchestrator that is still starting, the run no longer waits 100 seconds for a shutdown that can't
+    finish in that time. A run that restarts several nodes names those whose training the cluster may assign again.
+  - >-
     Output - if several nodes restart, the terminal names each orchestrator that was killed because it did not stop.
   - >-
     ``rollback`` restores the hosts file even if the folder of reports also has runs that edited another cluster's hosts file.

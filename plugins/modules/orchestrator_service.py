@@ -210,7 +210,10 @@ options:
     type: float
     default: 20
   stop_timeout:
-    description: Seconds to wait for the orchestrator to end before it is killed. RingRift's own one may need V(90).
+    description:
+      - Seconds to wait for the orchestrator to end before it is killed.
+      - RingRift's own one needs more than V(120) while it is still starting. With a shorter time, a restart may kill it
+        as soon as it has recognized that.
     type: float
     default: 100
   start_timeout:

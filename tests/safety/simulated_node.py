@@ -289,6 +289,9 @@ class Web(Part):
     def get_json(self, address, path, timeout):
         return (200, self._body(NAME), None) if self._responds(NAME) else (None, None, "connection refused")
 
+    def keep_awake(self, address):
+        pass
+
     def try_connect(self, address, timeout):
         return bool(self.node.orchestrators), None
 

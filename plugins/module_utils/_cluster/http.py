@@ -38,6 +38,8 @@ _LEADER_QUERY_TIMEOUT = 0.5
 # RingRift's orchestrator caches its status, because computing it can block a busy node. So a wait only bypasses the
 # cache for a while, and not after a slow response.
 UNCACHED_SECONDS, SLOW_RESPONSE_SECONDS = 20.0, 0.25
+# An event loop is woken at most this often, and with this many seconds in between.
+_WAKE_COUNT, _WAKE_INTERVAL = 30, 0.1
 _JSON_HEADERS = {"Accept": "application/json"}
 # No orchestrator has this route, so a request to it can't change anything.
 _UNKNOWN_PATH = "/ringrift-p2p-token-check"
@@ -288,6 +290,23 @@ class ConnectResult(t.NamedTuple):
 def try_connect(address: str, timeout: float) -> ConnectResult:
     """Try to open a TCP connection, and close it again."""
     return _open(address, timeout)[0]
+
+
+def keep_awake(address: str) -> None:
+    """Connect to a port in the background for a few seconds, or until it is closed.
+
+    RingRift's signal handler does not wake its event loop, so a shutdown only begins with the next event.
+    """
+
+    def wake() -> None:
+        for _attempt in range(_WAKE_COUNT):
+            time.sleep(_WAKE_INTERVAL)
+            if not try_connect(address, _WAKE_INTERVAL).opened:
+                return
+
+    # A node that has run out of threads must still be restarted.
+    with contextlib.suppress(RuntimeError):
+        threading.Thread(target=wake, daemon=True).start()
 
 
 def _open(address: str, timeout: float, keep: bool = False) -> tuple[ConnectResult, socket.socket | None]:

@@ -13,7 +13,7 @@ from signal import SIGKILL, SIGTERM
 from .._cluster import lease
 from .._node import launch, maintenance
 from .._starts import tokens, watchdog_detection
-from . import local_processes, survival
+from . import local_processes, stuck_shutdown, survival
 from .job_processes import Job, count_jobs
 from .local_node import NODE_ERRORS, LocalNode
 from .manager import ServiceState
@@ -506,6 +506,8 @@ class Restart:
             self.processes.stop_watchers()
         began = self.clock.now()
         self.result["touched"] = True
+        if self.responded:
+            self.web.keep_awake(self.voters.own_address)
         for pid in unmanaged_pids:
             self.signalled = True
             self.processes.signal(pid, remaining[pid], SIGTERM)
@@ -542,7 +544,7 @@ class Restart:
         Only orchestrators are killed, not the jobs that they have started.
         """
         timeout = self.parameters["stop_timeout"]
-        deadline = began + timeout
+        deadline, next_check = began + timeout, self.clock.now() + stuck_shutdown.CHECK_INTERVAL
         while True:
             remaining = {pid: ticks for pid, ticks in remaining.items() if self.processes.start_ticks(pid) == ticks}
             if not remaining:
@@ -552,7 +554,11 @@ class Restart:
                     return
                 # Something else has started an orchestrator since.
                 self.stop_strays(*self.inspect()[:2])
-            if remaining and not self.result["killed"] and self.clock.now() > deadline:
+            is_overdue = self.clock.now() > deadline
+            if remaining and not is_overdue and self.clock.now() >= next_check:
+                is_overdue = self.cannot_stop_in_time(began)
+                next_check = self.clock.now() + stuck_shutdown.CHECK_INTERVAL
+            if remaining and not self.result["killed"] and is_overdue:
                 self.result["killed"] = True
                 deadline = self.clock.now()
                 for pid, ticks in remaining.items():
@@ -563,6 +569,15 @@ class Restart:
                     reason = f"port {self.parameters['port']} is still open"
                 raise StepFailure("stop", f"{self.name} did not stop within {timeout:g} s: {reason}.")
             self.clock.sleep(POLL)
+
+    def cannot_stop_in_time(self, began: float) -> bool:
+        """Return whether waiting would only delay the kill. The start that follows clears the locks that it leaves."""
+        return (
+            self.is_restart
+            and self.keeps_service
+            and self.parameters["stop_timeout"] <= stuck_shutdown.STUCK_SECONDS
+            and stuck_shutdown.is_stuck(self.web, self.voters.own_address, self.clock.now() - began)
+        )
 
     # --- starting ---
 
@@ -620,7 +635,8 @@ class Restart:
         try:
             self.retrying(self.manager.prepare)
             self.retrying(self.manager.find_successor)
-            if self.parameters["enabled"]:
+            # Enabling makes systemd read all units again.
+            if self.parameters["enabled"] and not self.retrying(self.manager.state).enabled:
                 self.retrying(self.manager.enable)
             self.retrying(self.manager.start)
         except NODE_ERRORS as error:

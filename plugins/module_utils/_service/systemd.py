@@ -73,7 +73,8 @@ class Systemd:
             restarts=int(restarts) if restarts.isdigit() else None,
             pid=pid,
             exit_status=None if status is None else f"{properties.get('Result')}, {status}",
-            enabled=properties.get("UnitFileState", "").startswith("enabled"),
+            # A unit that is `enabled-runtime` does not start after a reboot.
+            enabled=properties.get("UnitFileState") == "enabled",
             ends_jobs=properties.get("KillMode") in CGROUP_KILL_MODES,
         ).with_keeper(keeper.of_unit(properties), self._planned)
 

@@ -34,6 +34,9 @@ class Web(t.Protocol):
     def try_connect(self, address: str, timeout: float) -> http.ConnectResult:
         """Open and close a connection."""
 
+    def keep_awake(self, address: str) -> None:
+        """Wake an event loop repeatedly, in the background."""
+
     def sample_round(
         self, endpoints: http.Endpoints, timeout: float, now: t.Callable[[], float], uncached: t.Collection[str]
     ) -> SampleRound:

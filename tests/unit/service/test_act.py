@@ -87,6 +87,9 @@ class World(simulated.Processes, simulated.Manager):
         self.forced.discard("a")
         return 200, {}, None
 
+    def keep_awake(self, address):
+        pass
+
     def try_connect(self, address, timeout):
         return "a" not in self.down or self.time < self.port_closed_at, None
 
