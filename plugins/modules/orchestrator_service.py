@@ -431,7 +431,7 @@ stable_for:
   version_added: 1.5.0
 heartbeats_from:
   description: The nodes whose new heartbeats the guard or that wait has seen; empty without that wait. For this node,
-    only a heartbeat after its start counts.
+    and for a leader that is not queried, only a heartbeat after this node's start counts.
   returned: always
   type: list
   elements: str

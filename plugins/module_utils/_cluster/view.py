@@ -653,9 +653,12 @@ class ClusterMonitor:
         unresponsive = {name for name, view in views.items() if not view["answers"]}
         return {name: recent_peers(self._rounds[-1][1][name], limit) - unresponsive for name in views}
 
-    def heartbeat_senders(self) -> set[str]:
-        """Return the nodes from which another one has received a new heartbeat within the window."""
-        state = evaluate_cluster(self.views(), self.expected, self.voters)
+    def heartbeat_senders(self, leader: str | None = None) -> set[str]:
+        """Return the nodes from which another one has received a new heartbeat within the window.
+
+        `leader` is considered too, even if it is neither expected nor queried.
+        """
+        state = evaluate_cluster(self.views(), _unique([*self.expected, leader]), self.voters)
         return {name for name, node in state["nodes"].items() if node["seen_by"]}
 
     def views_for_rejoin(self, node: str) -> dict[str, View]:

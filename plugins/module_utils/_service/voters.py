@@ -275,7 +275,7 @@ class Voters:
                 self.result["leader"] = verdict["leader"]
                 self.result["joined_after"] = round(elapsed, 3)
                 self.result["stable_for"] = round(watch.stable_for, 3)
-                self.result["heartbeats_from"] = sorted(seen_by_guard | watch.heartbeat_senders())
+                self.result["heartbeats_from"] = sorted(seen_by_guard | watch.heartbeat_senders(verdict["leader"]))
                 return
             if elapsed > parameters["join_timeout"]:
                 raise StepFailure(

@@ -379,6 +379,17 @@ def test_a_rejoin_reports_the_heartbeats_that_it_or_the_guard_has_seen(guarded, 
     assert (voters.result["heartbeats_from"], voters.result["stable_for"]) == (senders, stable_for)
 
 
+@pytest.mark.parametrize("keeps_sending", [True, False])
+def test_the_heartbeat_of_a_leader_that_is_not_queried_only_counts_after_the_start(keeps_sending):
+    cluster = ClusterWithRareHeartbeats()
+    voters = cluster.voters(leader_required=False)
+    cluster.names, cluster.leader = [*THREE, "mac"], "mac"
+    voters.check_guard()
+    cluster.last_heartbeats = {} if keeps_sending else {"mac": cluster.time}
+    voters.wait_until_joined(list)
+    assert voters.result["heartbeats_from"] == THREE + ["mac"] * keeps_sending
+
+
 def test_a_heartbeat_from_before_the_restart_is_no_rejoin():
     cluster = ClusterWithRareHeartbeats()
     voters = cluster.voters(join_timeout=1.0)
