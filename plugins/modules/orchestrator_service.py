@@ -212,8 +212,8 @@ options:
   stop_timeout:
     description:
       - Seconds to wait for the orchestrator to end before it is killed.
-      - RingRift's own one needs more than V(120) while it is still starting. With a shorter time, a restart may kill it
-        as soon as it has recognized that.
+      - RingRift's orchestrator needs over 120 seconds to stop while it is still starting. Unless this option allows
+        that much, a restart may kill it early.
     type: float
     default: 100
   start_timeout:

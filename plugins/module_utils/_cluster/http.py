@@ -38,7 +38,7 @@ _LEADER_QUERY_TIMEOUT = 0.5
 # RingRift's orchestrator caches its status, because computing it can block a busy node. So a wait only bypasses the
 # cache for a while, and not after a slow response.
 UNCACHED_SECONDS, SLOW_RESPONSE_SECONDS = 20.0, 0.25
-# An event loop is woken at most this often, and with this many seconds in between.
+# An event loop is woken at most this many times, with this many seconds in between.
 _WAKE_COUNT, _WAKE_INTERVAL = 30, 0.1
 _JSON_HEADERS = {"Accept": "application/json"}
 # No orchestrator has this route, so a request to it can't change anything.

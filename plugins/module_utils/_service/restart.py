@@ -555,8 +555,10 @@ class Restart:
                 # Something else has started an orchestrator since.
                 self.stop_strays(*self.inspect()[:2])
             is_overdue = self.clock.now() > deadline
-            if remaining and not is_overdue and self.clock.now() >= next_check:
-                is_overdue = self.cannot_stop_in_time(began)
+            # Only one process responds on the port. Another one may be saving its data.
+            if len(remaining) == 1 and not is_overdue and self.clock.now() >= next_check:
+                if self.cannot_stop_in_time(began):
+                    is_overdue, timeout = True, round(self.clock.now() - began)
                 next_check = self.clock.now() + stuck_shutdown.CHECK_INTERVAL
             if remaining and not self.result["killed"] and is_overdue:
                 self.result["killed"] = True
@@ -636,11 +638,18 @@ class Restart:
             self.retrying(self.manager.prepare)
             self.retrying(self.manager.find_successor)
             # Enabling makes systemd read all units again.
-            if self.parameters["enabled"] and not self.retrying(self.manager.state).enabled:
+            if self.parameters["enabled"] and not self.is_known_to_be_enabled():
                 self.retrying(self.manager.enable)
             self.retrying(self.manager.start)
         except NODE_ERRORS as error:
             raise StepFailure("start", f"{self.name} could not be started: {error}") from error
+
+    def is_known_to_be_enabled(self) -> bool:
+        """Return whether the service is known to start at boot. A failed query must not prevent its start."""
+        try:
+            return bool(self.manager.state().enabled)
+        except NODE_ERRORS:
+            return False
 
     def health_error(self, pid: int | None) -> str | None:
         """Return why the process `pid` does not respond under the node's name, or None if it does."""

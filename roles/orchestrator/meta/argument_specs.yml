@@ -220,8 +220,8 @@ argument_specs:
           - How many seconds a stop may take before systemd or supervisord kills the process. The default is 20 for the
             embedded orchestrator, and otherwise 100, unless the node keeps its own unit. A run itself kills the process
             after this time or 100 seconds, whichever is longer. The keeper kills an orchestrator with jobs at once, so
-            that it can't stop them. Up to 120, a run may also kill RingRift's orchestrator early if it was still
-            starting, because it could not stop in time.
+            that it can't stop them. RingRift's orchestrator needs over 120 seconds to stop while it is still starting.
+            Unless this setting allows that much, a run may kill it early.
         type: int
       orchestrator_watchdog_seconds:
         description: systemd restarts the embedded orchestrator if it doesn't respond for this many seconds.

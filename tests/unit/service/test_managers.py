@@ -56,6 +56,10 @@ def test_a_unit_that_waits_for_the_lock_guard_counts_as_active():
         assert not Systemd("ringrift-p2p", Tool(show=ended)).state().active
 
 
+def test_a_unit_that_is_only_enabled_until_the_next_reboot_is_not_enabled():
+    assert Systemd("ringrift-p2p", Tool(show=SHOWN.replace("=enabled", "=enabled-runtime"))).state().enabled is False
+
+
 def test_systemd_reloads_only_changed_files():
     newer, known = Tool(show=SHOWN), Tool(show=SHOWN.replace("NeedDaemonReload=yes", "NeedDaemonReload=no"))
     Systemd("ringrift-p2p", newer).prepare()

@@ -14,7 +14,13 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
 from ansible_collections.ringrift.p2p.tests.unit.service import recorded_node
-from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import REFUSED, RecordedNode, part
+from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import (
+    BROKEN,
+    REFUSED,
+    RecordedNode,
+    failed,
+    part,
+)
 
 exact_polling = recorded_node.exact_polling
 RUNNING = (200, {"health": {"loops_running": 47, "total_loops": 47}}, None)
@@ -63,6 +69,27 @@ def test_only_a_stuck_shutdown_is_ended_before_the_timeout(uptime, loops, timeou
     part(node.turn("second", stop_timeout=timeout), killed=True, jobs_ended=0, failed_at=None)
     assert node.arguments("Processes.signal") == [(pid, pid, SIGKILL)]
     assert node.times("Processes.signal") == [killed_at]
+
+
+def test_the_response_of_one_orchestrator_does_not_get_another_killed():
+    node = node_that_does_not_stop(12, RUNNING)
+    node.orchestrators.append(simulated.Process(900, simulated.KEEPER, "first", True))
+    node.turn("second", stop_timeout=100)
+    assert node.times("Processes.signal") == [100.5, 100.5]
+
+
+def test_a_process_that_survives_an_early_kill_is_reported_with_the_time_that_it_had():
+    node = node_that_does_not_stop(12, RUNNING)
+    node.responses["Processes.signal"] = None
+    failed(node.turn("second", stop_timeout=100), "stop", "did not stop within 5 s")
+
+
+def test_a_service_whose_state_cannot_be_read_is_enabled_and_started():
+    node = RecordedNode(generations=["first"])
+    node.responses["Manager.find_successor"] = lambda: node.responses.update({"Manager.state": BROKEN})
+    node.responses["Manager.enable"] = lambda: node.responses.pop("Manager.state")
+    part(node.turn("second", enabled=True), failed_at=None)
+    assert node.order("Manager.enable", "Manager.start") == ["Manager.enable", "Manager.start"]
 
 
 @pytest.mark.parametrize(("state", "call"), [("restarted", "Manager.reload"), ("stopped", "Manager.stop")])
