@@ -13,7 +13,7 @@ major_changes:
     unchanged, and ``report.json`` only has new keys.
   - >-
     Work - the new findings ``NO_WORK`` and ``WORK_STUCK`` report idle GPUs and hung jobs (``p2p_idle_limit``), trainings that run twice,
-    nodes that the leader gives no work, a leader that holds back work or creates none, and work that waits or keeps failing.
+    nodes that the leader gives no work, a leader that holds back work or creates none, and work that waits, keeps failing or has no results.
     ``RECURRING_ERROR`` reports a part of an orchestrator that keeps failing, with the error from its log. A check that runs on the Mac that
     leads reads the leader's log too.
   - >-

@@ -59,6 +59,8 @@ class SelfReport(t.TypedDict):
     # It asks for no work while it counts a training, or measures a high GPU utilization.
     training_jobs: int
     gpu_percent: float | None
+    # With as many self-play jobs as slots, it only asks for trainings and gauntlets. Older revisions ask for nothing.
+    has_full_slots: bool
     # The self-play jobs that it has a record of. `jobs` comes from `pgrep`, which may count another `pgrep`.
     selfplay_jobs: int
     # It only looks for a GPU when it starts.
@@ -142,6 +144,7 @@ def summarize(
         ),
         "training_jobs": int(_count(as_mapping(status.get("self")).get("training_jobs"))),
         "gpu_percent": percentage(as_mapping(status.get("self")).get("gpu_percent")),
+        "has_full_slots": _has_full_slots(as_mapping(status.get("self"))),
         "selfplay_jobs": _recorded_selfplay(status),
         "found_no_gpu": as_mapping(status.get("self")).get("has_gpu") is False,
         "loops": loops,
@@ -168,6 +171,10 @@ def percentage(value: object) -> float | None:
 
 def _count(value: object) -> float:
     return min(max(as_number(value) or 0.0, 0.0), _MAX_NUMBER)
+
+
+def _has_full_slots(node: t.Mapping[str, object]) -> bool:
+    return 0 < _count(node.get("max_selfplay_slots")) <= _count(node.get("selfplay_jobs"))
 
 
 def _unmet_targets(status: Json) -> int:

@@ -29,6 +29,8 @@ ABANDONED_SECONDS = 12 * 3600.0
 LONG_WAIT_SECONDS = 900.0
 # A training or a gauntlet cannot even load its model within this many seconds.
 INSTANT_SECONDS = 2.0
+# The leader reads from these keys of a result how much was done.
+_AMOUNTS = {"training": ("training_samples",), "gauntlet": ("games_played", "total_games")}
 _REFUSAL_PREFIX = "rejected_by_"
 _Status = t.Literal["pending", "claimed", "running", "completed", "failed", "timeout"]
 
@@ -48,9 +50,13 @@ class WorkType(t.TypedDict):
     # Of a queue that is too long to read, this is a lower bound, or None if that says little.
     oldest_waiting_age: float | None
     last_created_age: float | None
+    # This is the age of the last item from the leader's queue populator. Other programs add items too.
+    last_populated_age: float | None
     last_completed_age: float | None
     # For each node, this many of its last items have completed within INSTANT_SECONDS of being claimed.
     completed_at_once: dict[str, int]
+    # For each node, this many of its last items have completed without any training samples or games in their result.
+    completed_empty: dict[str, int]
     # These have failed or timed out since the last one completed.
     failed: int
     # An item only fails after several attempts. This also counts those of items that are being tried again.
@@ -138,7 +144,7 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
 
     statuses: list[_Status] = [item["status"] for item in items]
     waiting, completed = ages("pending", "created_at"), ages("completed", "completed_at")
-    created = [epoch_seconds(item.get("created_at")) for item in items]
+    populated = [item for item in items if as_mapping(item.get("config")).get("source") == "queue_populator"]
     failures = sorted([*ages("failed", "completed_at"), *ages("timeout", "completed_at")])
     failed = [failure for failure in failures if not completed or failure[0] < completed[0][0]]
     started = sorted([*ages("claimed", "claimed_at"), *ages("running", "started_at")])
@@ -161,9 +167,11 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
         "oldest_waiting_age": waiting[-1][0]
         if waiting and (has_all_waiting or waiting[-1][0] >= LONG_WAIT_SECONDS)
         else None,
-        "last_created_age": min((max(0.0, now - moment) for moment in created if moment), default=None),
+        "last_created_age": _newest_age(items, now),
+        "last_populated_age": _newest_age(populated, now),
         "last_completed_age": completed[0][0] if completed else None,
-        "completed_at_once": _completed_at_once(items),
+        "completed_at_once": _last_completed(items, _is_instant),
+        "completed_empty": _last_completed(items, _is_empty),
         "failed": len(failed),
         "failed_attempts": ATTEMPTS_PER_ITEM * len(failed) + attempts,
         "last_failed_age": failed[0][0] if failed else None,
@@ -171,16 +179,29 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
     }
 
 
-def _completed_at_once(items: t.Iterable[Json]) -> dict[str, int]:
+def _newest_age(items: t.Iterable[Json], now: float) -> float | None:
+    created = (epoch_seconds(item.get("created_at")) for item in items)
+    return min((max(0.0, now - moment) for moment in created if moment), default=None)
+
+
+def _last_completed(items: t.Iterable[Json], matches: t.Callable[[Json], bool]) -> dict[str, int]:
+    """Count for each node how many of its last completed items match in a row."""
     counts: dict[str, int] = {}
-    completed = [
-        (epoch_seconds(item.get("completed_at")) or 0.0, item) for item in items if item["status"] == "completed"
-    ]
-    for completed_at, item in sorted(completed, key=lambda pair: pair[0]):
-        node, claimed_at = str(item.get("claimed_by") or "")[:80], epoch_seconds(item.get("claimed_at"))
-        is_instant = claimed_at and 0 <= completed_at - claimed_at < INSTANT_SECONDS
-        counts[node] = counts.get(node, 0) + 1 if is_instant else 0
+    completed = (item for item in items if item["status"] == "completed")
+    for item in sorted(completed, key=lambda item: epoch_seconds(item.get("completed_at")) or 0.0):
+        node = str(item.get("claimed_by") or "")[:80]
+        counts[node] = counts.get(node, 0) + 1 if matches(item) else 0
     return {node: count for node, count in counts.items() if node and count}
+
+
+def _is_instant(item: Json) -> bool:
+    claimed_at, completed_at = epoch_seconds(item.get("claimed_at")), epoch_seconds(item.get("completed_at"))
+    return bool(claimed_at and completed_at and 0 <= completed_at - claimed_at < INSTANT_SECONDS)
+
+
+def _is_empty(item: Json) -> bool:
+    result, keys = item.get("result"), _AMOUNTS.get(item["work_type"])
+    return bool(keys and isinstance(result, dict) and not any(result.get(key) for key in keys))
 
 
 def _attempts(item: Json) -> int:

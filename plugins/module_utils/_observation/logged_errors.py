@@ -32,7 +32,12 @@ BUG_MESSAGE = re.compile(
 # The leader logs these if it can't fetch the model of a finished training.
 LOST_MODEL = re.compile(r"\[ModelFetch\] |Deferring TRAINING_COMPLETED")
 _ENTRY = re.compile(r" - (?P<logger>\S+) - (?P<level>DEBUG|INFO|WARNING|ERROR|CRITICAL) - (?P<message>.*)")
-_FAILED_REQUEST = re.compile(r'"(?P<request>[A-Z]+ /[^ ?"]*)\S* HTTP/[\d.]+" (?P<status>400|5\d\d) ')
+_FAILED_REQUEST = re.compile(r'"(?P<request>[A-Z]+ /[^ ?"]*)\S* HTTP/[\d.]+" (?P<status>[45]\d\d) ')
+# Other client errors are normal: elections get 403, busy nodes get 429, and anyone may request an unknown path.
+_HARMFUL_STATUS = re.compile(
+    r".* (400|5\d\d)|POST /(work/add(_batch)?|dispatch_selfplay) 401"
+    r"|(GET /work/claim|POST /(work/\w+|start_job|(relay/)?heartbeat|gossip)) (404|405|413)"
+)
 _SEVERE = ("ERROR", "CRITICAL")
 # The orchestrator logs many exceptions at a low level. They count as warnings.
 _FAILURE = re.compile(r"[Ee]rror|[Ff]ailed|[Ee]xception")
@@ -63,7 +68,7 @@ _CUT_SECRET = re.compile(
 # The orchestrator prints some lines itself, with this prefix.
 _PRINTED = "[P2P]"
 # This selects the lines of systemd's journal that `_entries` can use.
-_JOURNAL_PATTERN = rf' - (WARNING|ERROR|CRITICAL) - |" (400|5\d\d) |^\s+File "|{_FAILURE.pattern}'
+_JOURNAL_PATTERN = rf' - (WARNING|ERROR|CRITICAL) - |" (40[0145]|413|5\d\d) |^\s+File "|{_FAILURE.pattern}'
 
 
 def of_running_process(node: ObservedNode) -> list[LoggedError]:
@@ -165,7 +170,7 @@ def _entry(match: re.Match[str], line: str) -> LoggedError | None:
     message = match["message"]
     if match["logger"] == "aiohttp.access":
         request = _FAILED_REQUEST.search(message)
-        if not request:
+        if not (request and _HARMFUL_STATUS.fullmatch(f"{request['request']} {request['status']}")):
             return None
         level, message = "request", f"{request['request']} failed with status {request['status']}"
     elif match["level"] in ("DEBUG", "INFO") and not _FAILURE.search(message):

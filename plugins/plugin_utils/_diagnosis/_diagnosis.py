@@ -203,7 +203,7 @@ class _Diagnosis:
         cluster, observed, settings = self.cluster, self.observed, self.settings
         connected = {name: item for name, item in self.active.items() if self.state["nodes"][name]["connected"]}
         findings, activity = _work.find(
-            cluster, connected, queue, earlier, settings["p2p_idle_limit"], self.plan["nat"]
+            cluster, connected, queue, earlier, settings["p2p_idle_limit"], self.plan["nat"], self.leader_log
         )
         leader, log = self.leader, self.leader_log
         findings = [_leader_log.with_refusals(finding, log) for finding in findings]

@@ -15,18 +15,14 @@ from ...module_utils._observation import journal, logged_errors, orchestrator_lo
 from ...module_utils._observation.schema import LoggedError, Stall
 from .._findings._catalogue import CATALOGUE, DIAGNOSE
 from .._findings._findings import Finding
-from . import _crashes, _machine
+from . import _access_log, _crashes, _machine
 from ._log_messages import ERROR_LINES
 
 # The orchestrator logs these when it starts, and when it stops for a signal or for an update.
 START_MESSAGE = "Initializing P2P orchestrator"
 STOP_MESSAGES = ("Shutdown requested", "Restarting orchestrator to apply updates")
-# The event loop logs each request. Besides those of its peers, it gets one from itself after this many seconds.
-REQUEST_LOGGER, REQUEST_INTERVAL = " - aiohttp.access - ", 10.0
-# A longer time without any request is a stall.
-SILENCE_SECONDS = 25.0
 # A running orchestrator has logged a request or an error within this many seconds.
-ACTIVE_SECONDS = REQUEST_INTERVAL + 2
+ACTIVE_SECONDS = _access_log.PROBE_INTERVAL + 2
 # Jobs write to the same files with other loggers, and may outlive the orchestrator.
 _OWN_ENTRY = re.compile(r" - (p2p_orchestrator|scripts\.p2p\.\S+|aiohttp\.\w+|asyncio) - ")
 # An exception may explain an exit if it is among this many lines before it.
@@ -36,7 +32,9 @@ _EXIT_REASON = re.compile(r"^([\w.]*(Error|Exception)\b|Fatal Python error).*|\[
 # The leader refuses these requests for work before they reach its queue, so its statistics lack them. Work that is
 # disabled in the hosts file, or needs a GPU that the node lacks, is refused all the time.
 _REFUSAL = re.compile(r"\[capacity\] (?P<node>\S+) rejected(?: for \w+)?: (?!\w+_enabled=false|no GPU)(?P<reason>.*)")
-REFUSAL_SECONDS, SHOWN_REFUSALS = 300.0, 2
+SHOWN_REFUSALS = 2
+# Refusals, and the errors of a leader that does not respond, are quoted for this many seconds.
+RECENT_SECONDS = 300.0
 # This stands for the node of an agent that could not be read.
 UNKNOWN_NODE = ""
 
@@ -68,6 +66,11 @@ class LeaderLog(t.NamedTuple):
     is_active: bool = False
     # For each node to which it has recently refused work, the last reason.
     refusals: t.Mapping[str, str] = {}
+    # The log has the requests since this time, and among them the last one for work from each node.
+    first_request_at: float | None = None
+    claims: t.Mapping[str, _access_log.Claim] = {}
+    # If the leader does not respond, these are its recent errors, whichever process has logged them.
+    last_errors: t.Sequence[LoggedError] = ()
 
     @property
     def exit_evidence(self) -> list[str]:
@@ -85,17 +88,22 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
     log = logs.get(leader or UNKNOWN_NODE) or logs.get(UNKNOWN_NODE, LocalLog())
     # The leader has the same clock as its log, but may have responded minutes before the log was read.
     started_at = ((report["reported_at"] if report else None) or log.read_at) - (uptime or 0.0)
+    requests = _access_log.parse(itertools.chain.from_iterable(log.files.values()), started_at)
+    recent = [] if report else logged_errors.summarize(log.files.values(), log.read_at - RECENT_SECONDS)
     return LeaderLog(
         read_at=log.read_at,
         started_at=started_at,
         paths=list(log.files),
         read_error=log.error,
         errors=[logged_errors.masked(error) for error in logged_errors.summarize(log.files.values(), started_at)],
-        stalls=_stalls(log, started_at),
+        stalls=_stalls(log, requests, started_at),
         crashed_after=_lifetimes(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
         is_active=is_active(log),
         refusals=_refusals(log),
+        first_request_at=requests[0].time if requests else None,
+        claims=_access_log.last_claims(requests),
+        last_errors=[logged_errors.masked(error) for error in recent],
     )
 
 
@@ -125,7 +133,7 @@ def _refusals(log: LocalLog) -> dict[str, str]:
     reasons = {}
     for line in itertools.chain.from_iterable(log.files.values()):
         match = _REFUSAL.search(line)
-        if match and log.read_at - (orchestrator_log.time_of(line) or 0.0) <= REFUSAL_SECONDS:
+        if match and log.read_at - (orchestrator_log.time_of(line) or 0.0) <= RECENT_SECONDS:
             reasons[match["node"]] = match["reason"]
     return {name: secrets.mask_text(reason)[: logged_errors.MAX_LENGTH] for name, reason in reasons.items()}
 
@@ -136,18 +144,10 @@ def _lines_with(text: str, log: LocalLog, oldest: float) -> dict[float, str]:
     return {moment: line for line in matching if (moment := orchestrator_log.time_of(line)) and moment >= oldest}
 
 
-def _stalls(log: LocalLog, started_at: float) -> list[Stall]:
-    """Return the logged stalls, and the gaps between requests. The orchestrator itself misses most stalls."""
+def _stalls(log: LocalLog, requests: t.Sequence[_access_log.Request], started_at: float) -> list[Stall]:
     oldest = max(started_at, log.read_at - journal.MAX_STALL_AGE)
     logged = journal.parse_stalls(_lines_with(journal.STALL_MESSAGE, log, oldest).items())
-    gaps: list[Stall] = []
-    for began, ended in itertools.pairwise(sorted(_lines_with(REQUEST_LOGGER, log, started_at))):
-        if ended >= oldest and ended - began >= SILENCE_SECONDS:
-            same = [stall for stall in logged if began < stall["time"] <= ended + REQUEST_INTERVAL]
-            logged = [stall for stall in logged if stall not in same]
-            seconds = max([ended - began - REQUEST_INTERVAL, *(stall["seconds"] for stall in same)])
-            gaps.append({"time": ended, "seconds": seconds, "overloaded": None})
-    return [*logged, *gaps]
+    return [stall for stall in _access_log.with_gaps(logged, requests) if stall["time"] >= oldest]
 
 
 def _lifetimes(log: LocalLog) -> list[float]:

@@ -30,6 +30,12 @@ LOST_RESULT = Cause(
     "The leader was not notified of a finished training",
     "Check that the node reaches the leader's port. If the training has succeeded, its model is still on the node.",
 )
+NO_RESOURCE = Cause(
+    r"No space left|quota exceeded|Read-only file system|Errno 13\]|Too many open files|can't start new thread"
+    r"|Cannot allocate memory|out of memory|MemoryError",
+    "The orchestrator or its jobs lack a resource or a permission",
+    "Free the resource that the error names, raise its limit, or correct the permissions.",
+)
 CAUSES = (
     Cause(
         r"database is locked|database disk image|is not a database|no such (table|column)|has no column named"
@@ -37,12 +43,7 @@ CAUSES = (
         "The orchestrator cannot use one of its databases",
         "If the database is locked, stop the process that holds it. If it is damaged, restore it or move it aside.",
     ),
-    Cause(
-        r"No space left|quota exceeded|Read-only file system|Errno 13\]|Too many open files|can't start new thread"
-        r"|Cannot allocate memory|out of memory|MemoryError",
-        "The orchestrator or its jobs lack a resource or a permission",
-        "Free the resource that the error names, raise its limit, or correct the permissions.",
-    ),
+    NO_RESOURCE,
     Cause(
         r"No module named",
         "The orchestrator or its jobs cannot import a module",
@@ -99,6 +100,8 @@ LOST_WORK = re.compile(
     r"|Training data (not found|export failed|export timed out)|NPZ export (failed|error|timed out)"
     r"|Gauntlet work \S+ (0 games|Model not found|No model_path)|Failed to add work"
     r"|Failed to report training completion|DB merge failed|NPZ conversion failed|Parity validation job \S+ failed \S"
+    r"|Training subprocess timed out|exceeded max reassignment attempts|Failed to dispatch work"
+    r"|No games completed in gauntlet|\[EvalWorker\] (Failed to report|Too many consecutive failures)"
 )
 # After such a failure, the leader may hand out no training for a long time, so a quiet log proves nothing.
 FAILED_TRAINING = re.compile(r"^Training (failed: |data (not found|too small|still corrupt))|^Refusing from-random")
@@ -109,6 +112,7 @@ IMPAIRED = re.compile(
     r"|\[LeaderOps\] (Cycle|Batch) hit|Memory CRITICAL|PyTorch not available for GPU check"
     r"|failed (preflight|GPU health) check|\[ForwardToLeader\] (Failed|No URL|Leader)"
     r"|\[heartbeat\] (Missing required field|Validation error|JSON parse error)|HTTP server restart attempt"
+    r"|\[http_server_health\] Health probe failed|denies being leader|Insufficient disk space on"
     rf"|{LOST_MODEL.pattern}"
 )
 # The orchestrator logs these once, and then runs without that part until it restarts.

@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import re
 import shlex
+import typing as t
 
 from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._cluster.work_queue import (
@@ -24,12 +26,15 @@ from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._observation._facts import Observations, has_no_job, has_only_selfplay, process_age
 from .._plan import _reachability
-from . import _activity, _log_messages, _machine, _recurring_errors, _stuck_jobs
+from . import _activity, _log_messages, _machine, _recurring_errors, _stuck_jobs, _unclaimed_work
 from ._activity import Activity, LeadersList, Period
+from ._leader_log import LeaderLog
 
 # Work is stuck if none has run or completed for this many seconds, and an item has waited for long. It is a minor
 # finding from DELAYED_SECONDS, because the leader drops a waiting item after 90 minutes.
 STUCK_SECONDS, DELAYED_SECONDS = 3 * 3600.0, 3600.0
+# A lower `p2p_idle_limit` shortens that delay, down to this many seconds.
+MIN_DELAYED_SECONDS = 300.0
 # The leader's populator runs every minute, and at least this often after timeouts.
 POPULATOR_SECONDS = 300.0
 # What the leader's reasons for refusing an item to a node mean.
@@ -51,6 +56,11 @@ LOST_TRAINING_SECONDS = 1800.0
 RUN_AS_PROCESS = ("selfplay", "training")
 # Self-play counts as completed when it is launched, but these types only when they have ended.
 AWAITED = ("training", "gauntlet")
+# A single result may be empty because its output could not be parsed.
+MIN_EMPTY_RESULTS = 2
+# With these errors, only the worker's log has the reason.
+_NO_REASON = re.compile(r":rc=|^execution_failed$")
+NO_RESULTS = "Work is reported as completed, but its results are empty"
 NOT_DONE = "Work is reported as completed without being done"
 KEEPS_FAILING = "A type of work keeps failing"
 QUEUE_FAILS = "The leader's work queue fails"
@@ -63,18 +73,39 @@ LOST_TRAINING = "The leader waits for a training on this node, but none runs the
 LeadersQueue = tuple[str, WorkQueue]
 
 
-def find(queue: LeadersQueue, activity: Activity, now: float, cluster: Cluster, nodes: Observations) -> list[Finding]:
-    """Return the findings about each type of work. `activity` includes this check."""
+class Workers(t.NamedTuple):
+    """The nodes that take work, and the log that has their requests for it."""
+
+    nodes: Observations
+    leaders_log: LeaderLog
+
+
+def find(queue: LeadersQueue, cluster: Cluster, nodes: Observations) -> list[Finding]:
+    """Return the findings about work that is lost, or that no node may take."""
+    leader, items = cluster["hosts"].get(queue[0]), queue[1]
+    findings = []
+    for work_type, of_type in items["types"].items():
+        findings += _not_done(work_type, of_type, nodes, leader) or _without_results(work_type, of_type, leader)
+    findings += _reserved_items(items, cluster, _history_command(leader, "pending", MAX_WAITING))
+    return findings + _lost_trainings(items, nodes)
+
+
+def find_stuck(
+    queue: LeadersQueue, activity: Activity, now: float, cluster: Cluster, idle_limit: float, workers: Workers
+) -> list[Finding]:
+    """Return a finding for each type of work that waits or keeps failing. `activity` includes this check."""
     leader, items = queue
     show_failures = _history_command(cluster["hosts"].get(leader), "failed")
+    delay = min(max(idle_limit, MIN_DELAYED_SECONDS), DELAYED_SECONDS) if idle_limit else DELAYED_SECONDS
     findings = []
-    for work_type in items["types"]:
-        stuck = _stuck(work_type, items, activity, now, show_failures)
-        if stuck and work_type == "training" and ":rc=" in (items["types"][work_type]["last_error"] or ""):
-            stuck[0]["evidence"] += _recurring_errors.last_training_error(nodes)
-        findings += stuck + _not_done(work_type, items["types"][work_type], nodes, cluster["hosts"].get(leader))
-    findings += _reserved_items(items, cluster, _history_command(cluster["hosts"].get(leader), "pending", MAX_WAITING))
-    return findings + _lost_trainings(items, nodes)
+    for work_type, of_type in items["types"].items():
+        for finding in _stuck(work_type, items, activity, now, delay, show_failures):
+            if _NO_REASON.search(of_type["last_error"] or ""):
+                finding["evidence"] += _recurring_errors.last_job_error(work_type, workers.nodes)
+            if finding["summary"] != KEEPS_FAILING:
+                finding["evidence"] += _unclaimed_work.explain(workers.nodes, workers.leaders_log, work_type)
+            findings.append(finding)
+    return findings
 
 
 def unreadable_queue(leader: str | None, report: SelfReport | None, queue: LeadersQueue | None) -> list[Finding]:
@@ -113,13 +144,14 @@ def unfilled_queue(queue: LeadersQueue, report: SelfReport | None, limit: float)
     It also sends self-play to the nodes directly, so their GPUs may be busy while no model is trained or evaluated.
     """
     leader, types = queue[0], queue[1]["types"].values()
-    ages = [items["last_created_age"] for items in types if items["last_created_age"] is not None]
+    ages = [items["last_populated_age"] for items in types if items["last_populated_age"] is not None]
+    ages = ages or [items["last_created_age"] for items in types if items["last_created_age"] is not None]
     seconds = min([queue[1]["leader_uptime"] or 0.0, *ages])
     is_overdue = limit > 0 and seconds >= max(limit, POPULATOR_SECONDS)
     if not (report and report["unmet_targets"] and is_overdue) or any(items["waiting"] for items in types):
         return []
     evidence = [
-        f"its queue is empty, and has no item from the last {_text.format_duration(seconds)}",
+        f"its queue is empty, and it has added no item in the last {_text.format_duration(seconds)}",
         f"its queue populator is enabled and has {_text.pluralize(report['unmet_targets'], 'Elo target')} to meet",
     ]
     remedy = f"Search the orchestrator's log on {leader} for `QueuePopulator`, and fix the reason that it gives."
@@ -244,6 +276,28 @@ def _not_done(work_type: str, items: WorkType, nodes: Observations, leader: Host
     return [finding]
 
 
+def _without_results(work_type: str, items: WorkType, leader: Host | None) -> list[Finding]:
+    """Return a minor finding if the last items have taken their time, but the leader has got no result from them."""
+    counts = {
+        name: count
+        for name, count in items["completed_empty"].items()
+        if count >= MIN_EMPTY_RESULTS and name not in items["completed_at_once"]
+    }
+    if not counts or (items["last_completed_age"] or 0.0) > STUCK_SECONDS:
+        return []
+    names, amount = _text.join_names(sorted(counts), 3), "samples" if work_type == "training" else "games"
+    finding = _findings.make(
+        "WORK_STUCK",
+        None,
+        [f"the last {sum(counts.values())} {work_type} items of {names} completed with no {amount} in their results"],
+        severity="medium",
+        summary=NO_RESULTS,
+        remedy="Read in the logs of these nodes whether the work was done. The command shows the results.",
+        first=_history_command(leader, "completed", 50),
+    )
+    return [finding]
+
+
 def _reserved_items(queue: WorkQueue, cluster: Cluster, command: str | None) -> list[Finding]:
     """Return a minor finding about items that no member may claim. Other items of their type may still be done."""
     evidence = [
@@ -295,7 +349,9 @@ def _main_refusal(queue: WorkQueue) -> list[str]:
     return [f"the leader has refused an item to a node {count} times, because {REFUSALS[reason]}"] if count else []
 
 
-def _stuck(work_type: str, queue: WorkQueue, activity: Activity, now: float, command: str | None) -> list[Finding]:
+def _stuck(
+    work_type: str, queue: WorkQueue, activity: Activity, now: float, delay: float, command: str | None
+) -> list[Finding]:
     items, period = queue["types"][work_type], activity["waiting"].get(work_type)
     error = [f"last error of {work_type}: {items['last_error']}"] if items["last_error"] else []
     seconds = _seconds_without_progress(work_type, items, activity) if period else 0.0
@@ -308,7 +364,7 @@ def _stuck(work_type: str, queue: WorkQueue, activity: Activity, now: float, com
     # The leader replaces an item that has waited for 90 minutes, so earlier checks may know of a longer wait.
     waited = max(oldest or LONG_WAIT_SECONDS, period["seen"] - period["since"] if period else 0.0)
     is_stuck = seconds >= STUCK_SECONDS and waited >= LONG_WAIT_SECONDS
-    if is_stuck or (min(seconds, oldest or 0.0) >= DELAYED_SECONDS and not keeps_failing):
+    if is_stuck or (min(seconds, oldest or 0.0) >= delay and not keeps_failing):
         waiting = _text.pluralize(items["waiting"], f"{work_type} item")
         evidence = f"{waiting} waiting; none is running, and none has completed for {_text.format_duration(seconds)}"
         if items["abandoned_age"] is not None:

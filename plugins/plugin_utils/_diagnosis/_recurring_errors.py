@@ -32,6 +32,7 @@ from ._log_messages import (
     LOST_RESULT,
     LOST_WORK,
     NO_FAULT,
+    NO_RESOURCE,
     REFUSAL_LINES,
     REFUSED_JOB,
     REFUSES_JOBS,
@@ -140,15 +141,28 @@ def related_entry(observation: Observation, topic: str) -> list[str]:
     return [f"logged {most_frequent['count']} times: {most_frequent['message']}"] if most_frequent else []
 
 
-def last_training_error(nodes: t.Mapping[str, Observation]) -> list[str]:
-    """Return why a training has last failed. The leader's queue only has its exit status."""
+def known_cause(entries: t.Iterable[LoggedError]) -> list[str]:
+    """Return an entry with a known cause, as evidence. A lack of resources comes first, as it causes other errors."""
+    texts = [_quote(logged) for logged in entries if HARMLESS_BUG not in logged["message"]]
+    known = sorted(filter(cause_of, texts), key=lambda text: cause_of(text) is not NO_RESOURCE)
+    return [f"recently logged: {text}" for text in known[:1]]
+
+
+def last_job_error(work_type: str, nodes: t.Mapping[str, Observation]) -> list[str]:
+    """Return why a type of work has last failed on a worker. The leader's queue often lacks the reason."""
     failures = [
-        (logged["last"], f"on {name}: {logged['exception']}")
+        (logged["last"], f"on {name}: {logged['exception'] or logged['message']}")
         for name, observation in nodes.items()
         for logged in observation["journal"]["errors"]
-        if logged["message"].startswith("Training failed") and logged["exception"]
+        if logged["message"].lower().startswith(f"{work_type} ") and not NO_FAULT.search(logged["message"])
     ]
     return [max(failures)[1]] if failures else []
+
+
+def _quote(logged: LoggedError) -> str:
+    exception = logged["exception"] or ""
+    is_quoted = exception.partition(": ")[2] in logged["message"] and ": " in exception
+    return logged["message"] if is_quoted or not exception else f"{logged['message']} ({exception})"
 
 
 def is_final(logged: LoggedError) -> bool:
@@ -169,9 +183,7 @@ def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]
     for logged in entries:
         if NO_FAULT.search(logged["message"]):
             continue
-        exception = logged["exception"] or ""
-        is_quoted = exception.partition(": ")[2] in logged["message"] and ": " in exception
-        what = logged["message"] if is_quoted or not exception else f"{logged['message']} ({exception})"
+        exception, what = logged["exception"] or "", _quote(logged)
         text = f"{logged['logger']} {logged['message']} {exception} {logged['place'] or ''}"
         where = f", in {logged['place']}" if logged["place"] else ""
         ago = _text.format_duration(max(0.0, now - logged["last"]))

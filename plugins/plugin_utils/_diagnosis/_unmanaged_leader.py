@@ -18,7 +18,7 @@ from .._observation._facts import Observations
 from .._observation._presence import Presence
 from .._plan import _leader_succession
 from .._plan._types import ClusterPlan
-from . import _mac_commands
+from . import _mac_commands, _recurring_errors
 from ._leader_log import LeaderLog
 
 STALLED = "The leader is stalled"
@@ -47,8 +47,9 @@ def with_log(finding: Finding, leader: str | None, log: LeaderLog) -> Finding:
     """
     if not leader or finding.get("dead_leader") != leader:
         return finding
-    if log.exit_reason:
-        finding = {**finding, "evidence": [f"near the end of its log: {log.exit_reason}", *finding["evidence"]]}
+    logged = [f"near the end of its log: {log.exit_reason}"] if log.exit_reason else []
+    logged += _recurring_errors.known_cause(log.last_errors)
+    finding = {**finding, "evidence": [*logged, *finding["evidence"]]}
     if not log.is_active or finding["summary"] == STALLED:
         return finding
     return {

@@ -31,10 +31,12 @@ from . import (
     _queue,
     _recurring_errors,
     _stuck_jobs,
+    _unclaimed_work,
     _wrong_work,
 )
 from ._activity import Activity, LeadersList, Period
 from ._crashes import LOOP_SECONDS
+from ._leader_log import LeaderLog
 from ._queue import LeadersQueue
 
 # From these percentages, RingRift's orchestrator reports itself as unhealthy, unless the operator has changed them.
@@ -68,6 +70,7 @@ def find(
     earlier: Activity,
     idle_limit: float,
     nat: t.Mapping[str, NatStatus],
+    log: LeaderLog,
 ) -> tuple[list[Finding], Activity]:
     """Return the findings, and the activity for the next check. `queue` is the result of `_queue.leaders_queue`."""
     nodes = {name: observation for name, observation in connected.items() if is_upstream(observation)}
@@ -124,6 +127,7 @@ def find(
             obstacle = _wrong_work.unseen_gpu(name, observation, cluster["hosts"][name]) or obstacle
         if not finding and 0 < idle_limit <= idle_for:
             finding = _idle(name, observation, idle_for, idle_limit, queue, leaders_report)
+            finding["evidence"] += _unclaimed_work.explain({name: observation}, log)
             if not _activity.spans_checks(earlier["idle"].get(name)):
                 finding["evidence"][0] += " (only two checks; jobs may have run between them)"
             if obstacle and finding["severity"] == "high":
@@ -145,7 +149,9 @@ def find(
         findings.append(_queue.missing_history(queue[0]))
     elif not (is_explained or _queue.has_just_taken_over(leaders_list, now)):
         findings += _queue.unfilled_queue(queue, leaders_report, idle_limit)
-    return findings + _queue.find(queue, activity, now, cluster, nodes), activity
+    workers = {name: node for name, node in active.items() if _takes_work(node, cluster["hosts"][name])}
+    findings += _queue.find_stuck(queue, activity, now, cluster, idle_limit, _queue.Workers(workers, log))
+    return findings + _queue.find(queue, cluster, nodes), activity
 
 
 def is_cluster_halted(cluster: Cluster, nodes: Observations, leader: str | None) -> bool:

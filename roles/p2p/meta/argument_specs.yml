@@ -164,7 +164,8 @@ argument_specs:
         description:
           - With RingRift's orchestrator, a node is reported if every check in this many seconds has found all its
             ready GPUs idle, or if a job has used no CPU time for that long (C(NO_WORK)). The checks must be at most
-            two hours apart. Set it to V(0) while the cluster is idle on purpose.
+            two hours apart. A limit below an hour also reports waiting work sooner (C(WORK_STUCK)). Set it to V(0)
+            while the cluster is idle on purpose.
         type: float
         default: 3600
         version_added: 1.5.0

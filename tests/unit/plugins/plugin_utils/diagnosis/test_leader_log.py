@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import os
 import plistlib
@@ -38,9 +39,10 @@ class Mac:
         self.agent.write_bytes(plistlib.dumps(agent))
 
     def log(self, message, *ages, level="ERROR", logger="p2p"):
+        now = time.time()
         with self.stdout.open("a") as stream:
             for age in ages:
-                stamp = time.strftime("%F %T", time.localtime(time.time() - age))
+                stamp = time.strftime("%F %T", time.localtime(now - age))
                 print(f"{stamp},000 - {logger} - {level} - {message}", file=stream)
 
     def findings(self, uptime=3000, after=None, **health):
@@ -284,3 +286,57 @@ def test_a_reported_leader_is_not_replaced_if_the_nodes_prefer_none(mac):
     mac.log("Too many open files", 0, logger="asyncio")
     run_plan = mac.cluster.mac_died().spread(None).judge(leader=NEW, local_logs=_local_logs.read(str(mac.home)))
     assert not run_plan["waves"] and f"{MAC} still writes its log" in run_plan["refusals"][0]
+
+
+@pytest.mark.parametrize(
+    ("intervals", "client", "agent", "is_stalled"),
+    [
+        ([10, 14, 10] * 3, "127.0.0.1", "Python/3.11 aiohttp/3.13.2", True),
+        ([10, 14, 10] * 2, "127.0.0.1", "Python/3.11 aiohttp/3.13.2", False),
+        ([10, 11, 12] * 9, "127.0.0.1", "Python/3.11 aiohttp/3.13.2", False),
+        ([15] * 9, "127.0.0.1", "Python/3.11 aiohttp/3.13.2", False),
+        ([10, 60, 10] * 3, "127.0.0.1", "Python/3.11 aiohttp/3.13.2", False),
+        ([10, 14, 10] * 3, "192.0.2.1", "Python/3.11 aiohttp/3.13.2", False),
+        ([10, 14, 10] * 3, "127.0.0.1", "curl/8.7.1", False),
+    ],
+    ids=["late", "only twice", "healthy", "a slower program", "failed probes", "a peer", "a watchdog"],
+)
+def test_late_probes_of_its_own_health_are_stalls(mac, intervals, client, agent, is_stalled):
+    access = {"level": "INFO", "logger": "aiohttp.access"}
+    mac.log('192.0.2.2 [date] "POST /heartbeat HTTP/1.1" 200 9', *range(900, 0, -7), **access)
+    ages = itertools.accumulate(intervals, initial=100)
+    mac.log(f'{client} [date] "GET /health HTTP/1.1" 200 350 "-" "{agent}"', *ages, **access)
+    mac.stderr.write_text(mac.stdout.read_text())
+    found = [(item["severity"], item["evidence"][0].partition(";")[0]) for item in mac.findings()]
+    assert found == [("medium", "at least 3 stalls in the last hour, of up to 4 s")] * is_stalled
+
+
+@pytest.mark.parametrize(
+    ("log_age", "ages", "offered", "status", "reason"),
+    [
+        (900, [610], "gauntlet", 200, "no request for work has reached the leader for at least 10 min"),
+        (900, [], "gauntlet", 200, "no request for work has reached the leader for at least 15 min"),
+        (60, [], "gauntlet", 200, None),
+        (900, [20], "gauntlet", 429, "the last request for work got status 429"),
+        (900, [20], "selfplay,training", 200, "the last request for work did not offer gauntlet"),
+        (900, [610, 20], "selfplay%2Cgauntlet", 200, None),
+    ],
+)
+def test_waiting_work_comes_with_the_workers_last_request(mac, log_age, ages, offered, status, reason):
+    access = {"level": "INFO", "logger": "aiohttp.access"}
+    mac.cluster.add("gauntlet", "pending", 20000)
+    mac.log('192.0.2.2 "POST /heartbeat HTTP/1.1" 200 9', *range(log_age, 0, -10), **access)
+    mac.log(f'192.0.2.2 "GET /work/claim?node_id={WORKER}&capabilities={offered} HTTP/1.1" {status} 9', *ages, **access)
+    mac.findings()
+    (stuck,) = (item for item in mac.cluster.report["after"]["findings"] if item["code"] == "WORK_STUCK")
+    assert stuck["evidence"][1:] == ([f"{WORKER}: {reason}"] if reason else [])
+
+
+@pytest.mark.parametrize(("age", "is_quoted"), [(30, True), (900, False)])
+def test_the_finding_about_a_silent_leader_has_the_resource_that_it_lacks(mac, age, is_quoted):
+    mac.log("unable to open database file", age + 2, age + 1, age)
+    mac.log("[Errno 24] Too many open files token=hunter2hunter2", age)
+    findings = mac.cluster.mac_died().judge(local_logs=_local_logs.read(str(mac.home)))["before"]["findings"]
+    (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
+    assert ("Too many open files" in down["evidence"][0]) is is_quoted
+    assert "hunter2" not in str(down)

@@ -119,6 +119,8 @@ def found(cluster, code="RECURRING_ERROR"):
         ("WARNING", "Unknown job type: GUMBEL_SELFPLAY", OFTEN, None),
         ("WARNING", "[JobMgmt] consolidate_selfplay_data timed out after 15.0s, skipping", OFTEN, None),
         ("WARNING", "Rejecting gauntlet work g{}: gauntlet_enabled=false for this node", OFTEN, None),
+        ("WARNING", "Failed to dispatch work to gpu-1: timeout", OFTEN, ("high", GENERAL)),
+        ("WARNING", "[http_server_health] Health probe failed (consecutive: 1/4)", OFTEN, ("medium", GENERAL)),
         ("WARNING", "Unknown work type: sweep", OFTEN, ("high", GENERAL)),
         ("WARNING", "[JobMgmt] manage_cluster_jobs timed out after 15.0s, skipping", OFTEN, ("medium", GENERAL)),
         ("WARNING", "[JobMgmt] manage_cluster_jobs timed out after 15.0s, skipping", (1400, 700, 10), None),
@@ -463,3 +465,22 @@ def test_a_usage_text_does_not_replace_the_error_before_it(cluster, error):
     entries = lines(cluster, "WARNING", f"Selfplay job j1 failed (exit code 2): {error}", [130, 100, 70, 40, 10])
     (finding,) = with_log(cluster, [line for entry in entries for line in (entry, "usage: play.py [-h]", "   [--")])
     assert "no model for hex8" in finding["evidence"][0]
+
+
+@pytest.mark.parametrize(
+    ("request_line", "status", "is_reported"),
+    [
+        ("POST /work/complete", 404, True),
+        ("GET /work/claim?node_id=a", 405, True),
+        ("POST /gossip", 413, True),
+        ("POST /work/add", 401, True),
+        ("POST /heartbeat", 401, False),
+        ("POST /election/lease", 403, False),
+        ("GET /work/claim?node_id=a", 429, False),
+        ("GET /work/history", 404, False),
+        ("POST /ringrift-p2p-token-check", 404, False),
+    ],
+)
+def test_client_errors_only_count_on_the_routes_that_the_cluster_needs(cluster, request_line, status, is_reported):
+    log = lines(cluster, "INFO", f'192.0.2.1 "{request_line} HTTP/1.1" {status} 9', OFTEN, logger="aiohttp.access")
+    assert bool(with_log(cluster, log)) is is_reported

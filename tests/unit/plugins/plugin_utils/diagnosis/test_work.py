@@ -813,6 +813,7 @@ def test_busy_gpus_do_not_hide_a_leader_that_creates_no_work(cluster, unmet, sta
     cluster.leader_started = cluster.now - uptime
     if status:
         cluster.add("training", status, age)
+        cluster.add("training", "completed", 60)
     findings = cluster.check(settings={"p2p_idle_limit": limit})
     assert [(item["summary"], item["severity"]) for item in findings] == [(_queue.NOT_FILLED, "medium")] * is_reported
 
@@ -889,3 +890,64 @@ def test_an_unreadable_history_is_not_blamed_on_the_populator(cluster, jobs, siz
     assert any(term in item["remedy"] for item in findings)
     assert any("populator" in " ".join(item["evidence"]) for item in findings) is (size == 0)
     assert _work.NOTHING_WAITS not in [item["summary"] for item in findings]
+
+
+@pytest.mark.parametrize(("age", "summaries"), [(2 * HOUR, [_queue.NOT_FILLED]), (600, [])])
+def test_items_from_other_programs_do_not_hide_a_populator_that_has_stopped(cluster, age, summaries):
+    with_populator(cluster, 12)
+    cluster.add("selfplay", "completed", age)
+    cluster.items[0].update(created_at=cluster.now - age, config={"source": "queue_populator"})
+    cluster.add("training", "running", 60)
+    assert [item["summary"] for item in cluster.check()] == summaries
+
+
+@pytest.mark.parametrize(
+    ("limit", "age", "is_reported"),
+    [(600, 700, True), (600, 500, False), (60, 200, False), (0, 700, False), (9 * HOUR, 1.1 * HOUR, True)],
+)
+def test_a_lower_idle_limit_also_applies_to_waiting_work(cluster, limit, age, is_reported):
+    cluster.add("gauntlet", "pending", age)
+    assert [item["severity"] for item in cluster.check(settings={"p2p_idle_limit": limit})] == ["medium"] * is_reported
+
+
+@pytest.mark.parametrize(
+    ("work_type", "results", "is_reported"),
+    [
+        ("training", [{"node_id": WORKER}, {"training_samples": 0}], True),
+        ("gauntlet", [{"games_played": 40}, {"games_played": 0}, {}], True),
+        ("gauntlet", [{}, {}, {"total_games": 40}], False),
+        ("training", [{"training_samples": 2200}, {}], False),
+        ("training", [None, None], False),
+        ("selfplay", [{}, {}], False),
+    ],
+)
+def test_work_that_completes_without_results(cluster, work_type, results, is_reported):
+    for number, result in enumerate(results):
+        cluster.add(work_type, "completed", 600 - number)
+        cluster.items[-1].update(claimed_by=WORKER, claimed_at=cluster.now - HOUR, result=result)
+    found = [(item["summary"], item["severity"]) for item in cluster.check()]
+    assert found == [(_queue.NO_RESULTS, "medium")] * is_reported
+
+
+def test_a_failure_without_a_reason_is_explained_by_the_workers_log(cluster):
+    for age in (100, 200, 300):
+        cluster.add("gauntlet", "failed", age, "execution_failed")
+    messages = ["Gauntlet work 8d69: 0 games completed", "Training failed: hex8_2p"]
+    cluster[WORKER]["journal"]["errors"] = [{**empty_record(LoggedError), "message": text} for text in messages]
+    assert cluster.check()[0]["evidence"][-1] == f"on {WORKER}: {messages[0]}"
+
+
+@pytest.mark.parametrize(
+    ("state", "reason"),
+    [
+        ({"selfplay_jobs": 6, "max_selfplay_slots": 6}, "fills all job slots"),
+        ({"selfplay_jobs": 5, "max_selfplay_slots": 6, "gpu_percent": 93}, "GPU utilization"),
+        ({"training_jobs": 1}, "counts a training"),
+        ({"selfplay_jobs": 6, "gpu_percent": 40}, "1 gauntlet item waiting"),
+    ],
+)
+def test_waiting_work_comes_with_what_keeps_the_workers_from_asking(cluster, state, reason):
+    cluster.add("gauntlet", "pending", 6 * HOUR)
+    cluster[WORKER]["self_reports"] = {WORKER: self_report.summarize({}, {"self": state}, None)}
+    (finding,) = cluster.check()
+    assert reason in finding["evidence"][-1]
