@@ -90,6 +90,8 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
     started_at = ((report["reported_at"] if report else None) or log.read_at) - (uptime or 0.0)
     requests = _access_log.parse(itertools.chain.from_iterable(log.files.values()), started_at)
     recent = [] if report else logged_errors.summarize(log.files.values(), log.read_at - RECENT_SECONDS)
+    # A log that has stopped, as on a full disk, does not show that no request has arrived.
+    is_current = bool(requests) and log.read_at - requests[-1].time < _access_log.SILENCE_SECONDS
     return LeaderLog(
         read_at=log.read_at,
         started_at=started_at,
@@ -101,7 +103,7 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
         exit_reason=_exit_reason(log, is_running=report is not None),
         is_active=is_active(log),
         refusals=_refusals(log),
-        first_request_at=requests[0].time if requests else None,
+        first_request_at=requests[0].time if is_current else None,
         claims=_access_log.last_claims(requests),
         last_errors=[logged_errors.masked(error) for error in recent],
     )

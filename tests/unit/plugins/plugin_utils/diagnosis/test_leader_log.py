@@ -340,3 +340,11 @@ def test_the_finding_about_a_silent_leader_has_the_resource_that_it_lacks(mac, a
     (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
     assert ("Too many open files" in down["evidence"][0]) is is_quoted
     assert "hunter2" not in str(down)
+
+
+def test_a_log_that_has_stopped_does_not_blame_the_workers(mac):
+    mac.cluster.add("gauntlet", "pending", 20000)
+    mac.log('192.0.2.2 "POST /heartbeat HTTP/1.1" 200 9', 900, 890, level="INFO", logger="aiohttp.access")
+    mac.findings()
+    (stuck,) = (item for item in mac.cluster.report["after"]["findings"] if item["code"] == "WORK_STUCK")
+    assert stuck["evidence"][1:] == []
