@@ -50,6 +50,8 @@ _VARIABLE_DEFAULT = r"""(?:get|getenv)\(\s*["']%s["']\s*,\s*["']([^"']*)["']"""
 _MODE_FILES = ("app/p2p/constants.py", "scripts/p2p/constants.py", releases.SCRIPT)
 # On a busy machine, the imports of RingRift's orchestrator take at most this many seconds.
 MAX_IMPORT_SECONDS = 60.0
+# Older exits say nothing about the current start.
+MAX_EXIT_AGE = 300.0
 # This matches the last line of a traceback.
 _EXCEPTION = re.compile(r"(\w+(?:Error|Exception|Exit|Interrupt)): (.*)")
 # This finds the module that is missing, or the one that lacks a name, as in a circular import.
@@ -251,6 +253,12 @@ def _add_packages(result: Software, node: ObservedNode, folder: str, interpreter
 def imports(node: ObservedNode) -> Imports:
     """Report whether the imports worked at the last start, based on the last exception in the log."""
     log, result = node.observation["service"]["log"], node.observation["orchestrator"]["imports"]
+    # The end of the log may only have the output of the current start.
+    oldest = max(time.time() - MAX_EXIT_AGE, node.observation["journal"]["requested_at"] or 0.0)
+    exits = [crash for crash in node.observation["journal"]["exits"][-2:] if crash["time"] > oldest]
+    earlier = [crash["error"] or "" for crash in exits if (crash["seconds"] or 0.0) <= MAX_IMPORT_SECONDS]
+    if node.main and len(earlier) == 2 and earlier[0] == earlier[1]:
+        log = [*earlier, *log]
     errors = [match for match in map(_EXCEPTION.match, log) if match]
     failed = [match for match in errors if match[1] in ("ImportError", "ModuleNotFoundError")]
     if node.main:

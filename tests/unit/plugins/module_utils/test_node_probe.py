@@ -534,6 +534,20 @@ def test_a_crash_loop_is_told_by_its_log_while_its_next_process_still_imports() 
     assert imports(600, [error, error])["ok"] and imports(4, [error, error], {})["ok"] and imports(4, [error])["ok"]
 
 
+@pytest.mark.parametrize(
+    "ages, requested, missing",
+    [((30, 15), 999, "aiohttp"), ((15,), 999, None), ((900, 880), 999, None), ((30, 15), 5, None)],
+)
+def test_the_keepers_journal_shows_failed_imports_that_the_end_of_the_log_lacks(ages, requested, missing):
+    seen, now = observed_node.ObservedNode({"node_id": "n"}), time.time()
+    exits = [
+        {"time": now - age, "seconds": 4, "error": "ModuleNotFoundError: No module named 'aiohttp'"} for age in ages
+    ]
+    seen.observation["journal"].update(exits=exits, requested_at=now - requested)
+    seen.main = {"pid": 7, "started_at": now - 2}
+    assert software.imports(seen)["missing"] == missing
+
+
 def test_the_fullest_disk_below_the_orchestrator_counts(
     tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
