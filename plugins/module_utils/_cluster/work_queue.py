@@ -23,6 +23,7 @@ MAX_ITEMS = 200
 MAX_WAITING = 3000
 MAX_TYPES, MAX_TARGETS = 20, 20
 ATTEMPTS_PER_ITEM = 3
+RETRY_SAMPLE = 10
 # An item that has been claimed for this many seconds is abandoned. The leader's own time limits are a few hours.
 ABANDONED_SECONDS = 12 * 3600.0
 # If an item has waited for this many seconds while none of its type runs, the reasons for refused claims are read.
@@ -39,6 +40,8 @@ class WorkType(t.TypedDict):
     """The items of one type of work. Ages are in seconds, and None if no such item is known."""
 
     waiting: int
+    # This is the highest priority of those items. The leader always hands out the highest first.
+    waiting_priority: float | None
     running: int
     # This maps each node with such an item to the age of the last one that it has started.
     running_on: dict[str, float]
@@ -57,6 +60,8 @@ class WorkType(t.TypedDict):
     completed_at_once: dict[str, int]
     # For each node, this many of its last items have completed without any training samples or games in their result.
     completed_empty: dict[str, int]
+    # This counts the errors of earlier attempts among the last RETRY_SAMPLE completed items.
+    completed_after: dict[str, int]
     # These have failed or timed out since the last one completed.
     failed: int
     # An item only fails after several attempts. This also counts those of items that are being tried again.
@@ -159,6 +164,7 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
         running_on[node] = min(max(0.0, now - began), running_on.get(node, ABANDONED_SECONDS))
     return {
         "waiting": statuses.count("pending"),
+        "waiting_priority": _highest_priority(item for item in items if item["status"] == "pending"),
         "running": statuses.count("claimed") + statuses.count("running") - len(abandoned),
         "running_on": running_on,
         "abandoned": len(abandoned),
@@ -172,6 +178,7 @@ def _summary(items: t.Sequence[Json], now: float, has_all_waiting: bool) -> Work
         "last_completed_age": completed[0][0] if completed else None,
         "completed_at_once": _last_completed(items, _is_instant),
         "completed_empty": _last_completed(items, _is_empty),
+        "completed_after": _earlier_errors(items),
         "failed": len(failed),
         "failed_attempts": ATTEMPTS_PER_ITEM * len(failed) + attempts,
         "last_failed_age": failed[0][0] if failed else None,
@@ -184,11 +191,25 @@ def _newest_age(items: t.Iterable[Json], now: float) -> float | None:
     return min((max(0.0, now - moment) for moment in created if moment), default=None)
 
 
+def _highest_priority(items: t.Iterable[Json]) -> float | None:
+    priorities = (as_number(item.get("priority")) for item in items)
+    return max((priority for priority in priorities if priority is not None and 0 <= priority < 1e9), default=None)
+
+
+def _completed_in_order(items: t.Iterable[Json]) -> list[Json]:
+    completed = (item for item in items if item["status"] == "completed")
+    return sorted(completed, key=lambda item: epoch_seconds(item.get("completed_at")) or 0.0)
+
+
+def _earlier_errors(items: t.Iterable[Json]) -> dict[str, int]:
+    errors = (item.get("error") for item in _completed_in_order(items)[-RETRY_SAMPLE:])
+    return dict(collections.Counter(secrets.mask_text(str(error))[:120] for error in errors if error))
+
+
 def _last_completed(items: t.Iterable[Json], matches: t.Callable[[Json], bool]) -> dict[str, int]:
     """Count for each node how many of its last completed items match in a row."""
     counts: dict[str, int] = {}
-    completed = (item for item in items if item["status"] == "completed")
-    for item in sorted(completed, key=lambda item: epoch_seconds(item.get("completed_at")) or 0.0):
+    for item in _completed_in_order(items):
         node = str(item.get("claimed_by") or "")[:80]
         counts[node] = counts.get(node, 0) + 1 if matches(item) else 0
     return {node: count for node, count in counts.items() if node and count}

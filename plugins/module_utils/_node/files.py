@@ -378,6 +378,11 @@ class Files:
         """Return the permission bits of a path, or 0 if it does not exist."""
         return stat.S_IMODE(self._type_and_mode(path))
 
+    def modified(self, path: str) -> float | None:
+        """Return when a file was last written, or None if that is not known."""
+        status = self._status(path)
+        return status.st_mtime if status else None
+
     def owner(self, path: str) -> Actor | None:
         """Return the owner of a path, or None if it does not exist."""
         metadata = self._status(path)

@@ -90,9 +90,14 @@ def masked(error: LoggedError, path_prefix: str = "") -> LoggedError:
 
 
 def summarize(logs: t.Iterable[t.Iterable[str]], oldest: float) -> list[LoggedError]:
-    """Group the entries since `oldest`, errors and bugs first. Several logs may have the same entries. Pure."""
+    """Parse the logs and group their entries. Several logs may have the same entries. Pure."""
+    return grouped((entry for log in logs for entry in _entries(log)), oldest)
+
+
+def grouped(logged: t.Iterable[LoggedError], oldest: float) -> list[LoggedError]:
+    """Group the entries since `oldest`, errors and bugs first. Pure."""
     groups: dict[str, list[LoggedError]] = {}
-    for entry in sorted((entry for log in logs for entry in _entries(log)), key=lambda entry: entry["last"]):
+    for entry in sorted(logged, key=lambda entry: entry["last"]):
         if entry["last"] >= oldest:
             groups.setdefault(_group_of(entry), []).append(entry)
     errors: list[LoggedError] = []

@@ -23,6 +23,7 @@ from . import (
     orchestrator_log,
     process,
     protection,
+    selfplay_crashes,
     software,
     startup_probes,
     storage,
@@ -113,6 +114,7 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
     )
     network.start_candidate_probes(node)
     _run_probes(PROBES, node)
+    _add_selfplay_crashes(node)
     torch_test.start_probe(node)
     node.run_with_timeout("answers", lambda: network.collect_results(node), None, 3600.0 + PROBE_TIMEOUT)
     _run_probes(LAST_PROBES, node)
@@ -129,6 +131,13 @@ def _run_probes(selection: t.Iterable[Probe], node: ObservedNode) -> None:
     for name, probe, timeout in selection:
         if _REQUESTED_AS.get(name, name) in node.requested_probes:
             parts[name] = node.run_with_timeout(name, functools.partial(probe, node), parts[name], timeout)
+
+
+def _add_selfplay_crashes(node: ObservedNode) -> None:
+    """Extend the journal. Their log is in `data`, which may be a hung mount, and that must not cost the journal."""
+    if {"disk", "service"} <= node.requested_probes and not {"disk", "journal"} & set(node.errors):
+        read = functools.partial(selfplay_crashes.of_running_process, node)
+        node.observation["journal"]["errors"] += node.run_with_timeout("disk", read, [])
 
 
 def _initial_observation(node: ObservedNode) -> Observation:

@@ -102,6 +102,7 @@ LOST_WORK = re.compile(
     r"|Failed to report training completion|DB merge failed|NPZ conversion failed|Parity validation job \S+ failed \S"
     r"|Training subprocess timed out|exceeded max reassignment attempts|Failed to dispatch work"
     r"|No games completed in gauntlet|\[EvalWorker\] (Failed to report|Too many consecutive failures)"
+    r"|GPU self-play has crashed"
 )
 # After such a failure, the leader may hand out no training for a long time, so a quiet log proves nothing.
 FAILED_TRAINING = re.compile(r"^Training (failed: |data (not found|too small|still corrupt))|^Refusing from-random")
@@ -121,7 +122,7 @@ GIVEN_UP = re.compile(
     r"|Failed to restart task|Loop registration FAILED"
 )
 # Errors in these parts keep work from being created, handed out or done.
-WORK = re.compile(r"(?<![a-z])(work|worker|queue|jobs?|claim|dispatch|selfplay|training)(?![a-z])", re.IGNORECASE)
+WORK = re.compile(r"(?<![a-z])(work|worker|queue|jobs?|claim|dispatch|self-?play|training)(?![a-z])", re.IGNORECASE)
 
 
 def cause_of(text: str) -> Cause | None:

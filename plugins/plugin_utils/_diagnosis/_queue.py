@@ -37,15 +37,6 @@ STUCK_SECONDS, DELAYED_SECONDS = 3 * 3600.0, 3600.0
 MIN_DELAYED_SECONDS = 300.0
 # The leader's populator runs every minute, and at least this often after timeouts.
 POPULATOR_SECONDS = 300.0
-# What the leader's reasons for refusing an item to a node mean.
-REFUSALS = {
-    "policy": "its node policies deny that type of work",
-    "capability": "the node did not offer that type of work",
-    "requires_gpu": "the node has no GPU",
-    "circuit_breaker": "the node's circuit breaker is open",
-    "exclusion": "the item excludes the node",
-    "target_node": "the item is reserved for another node",
-}
 # Each of these items has already failed three attempts.
 MIN_FAILURES = 3
 # If this many attempts have failed, more than one item is affected. That is a minor finding.
@@ -60,6 +51,11 @@ AWAITED = ("training", "gauntlet")
 MIN_EMPTY_RESULTS = 2
 # With these errors, only the worker's log has the reason.
 _NO_REASON = re.compile(r":rc=|^execution_failed$")
+# A healthy cluster repeats items for these reasons: a job outlasts its claim, or only another node has the data.
+_ROUTINE_RETRY = re.compile(r"timeout$|reset_stale_claimed|no_training_data")
+# RingRift also reports a tournament that it skips for lack of models in this way.
+SKIPPED_TOURNAMENT = ("tournament", "execution_failed")
+RETRIED = "Work keeps failing in the same way before another attempt succeeds"
 NO_RESULTS = "Work is reported as completed, but its results are empty"
 NOT_DONE = "Work is reported as completed without being done"
 KEEPS_FAILING = "A type of work keeps failing"
@@ -74,10 +70,11 @@ LeadersQueue = tuple[str, WorkQueue]
 
 
 class Workers(t.NamedTuple):
-    """The nodes that take work, and the log that has their requests for it."""
+    """The nodes that take work, and what the leader logs and reports."""
 
     nodes: Observations
     leaders_log: LeaderLog
+    leaders_report: SelfReport | None
 
 
 def find(queue: LeadersQueue, cluster: Cluster, nodes: Observations) -> list[Finding]:
@@ -86,6 +83,7 @@ def find(queue: LeadersQueue, cluster: Cluster, nodes: Observations) -> list[Fin
     findings = []
     for work_type, of_type in items["types"].items():
         findings += _not_done(work_type, of_type, nodes, leader) or _without_results(work_type, of_type, leader)
+        findings += _retried(work_type, of_type, leader)
     findings += _reserved_items(items, cluster, _history_command(leader, "pending", MAX_WAITING))
     return findings + _lost_trainings(items, nodes)
 
@@ -101,8 +99,10 @@ def find_stuck(
     for work_type, of_type in items["types"].items():
         for finding in _stuck(work_type, items, activity, now, delay, show_failures):
             if _NO_REASON.search(of_type["last_error"] or ""):
-                finding["evidence"] += _recurring_errors.last_job_error(work_type, workers.nodes)
+                age = of_type["last_failed_age"] or 0.0
+                finding["evidence"] += _recurring_errors.last_job_error(work_type, workers.nodes, age)
             if finding["summary"] != KEEPS_FAILING:
+                finding["evidence"] += _unclaimed_work.explain_by_queue(work_type, items, workers.leaders_report)
                 finding["evidence"] += _unclaimed_work.explain(workers.nodes, workers.leaders_log, work_type)
             findings.append(finding)
     return findings
@@ -298,6 +298,25 @@ def _without_results(work_type: str, items: WorkType, leader: Host | None) -> li
     return [finding]
 
 
+def _retried(work_type: str, items: WorkType, leader: Host | None) -> list[Finding]:
+    """Return a minor finding if other nodes hide the failures of one. An item is lost once it fails three times."""
+    errors = ((count, error) for error, count in items["completed_after"].items() if not _ROUTINE_RETRY.match(error))
+    count, error = max(errors, default=(0, ""))
+    may_be_skipped = (work_type, error) == SKIPPED_TOURNAMENT
+    if count < MIN_FAILURES or may_be_skipped or (items["last_completed_age"] or 0.0) > STUCK_SECONDS:
+        return []
+    finding = _findings.make(
+        "WORK_STUCK",
+        None,
+        [f"{count} recent {work_type} items first failed with: {error}"],
+        severity="medium",
+        summary=RETRIED,
+        remedy="Fix that error, because an item is lost after three failed attempts. The command shows the items.",
+        first=_history_command(leader, "completed", 50),
+    )
+    return [finding]
+
+
 def _reserved_items(queue: WorkQueue, cluster: Cluster, command: str | None) -> list[Finding]:
     """Return a minor finding about items that no member may claim. Other items of their type may still be done."""
     evidence = [
@@ -340,23 +359,13 @@ def _lost_trainings(queue: WorkQueue, nodes: Observations) -> list[Finding]:
     return findings
 
 
-def _main_refusal(queue: WorkQueue) -> list[str]:
-    if queue["dispatch_error"]:
-        return [f"the leader's {queue['dispatch_error']}"]
-    if queue["was_asked"] is False:
-        return ["no request for work has reached the queue: no node asks, or the leader rejects them with 403 or 429"]
-    count, reason = max(((count, key) for key, count in queue["refusals"].items() if key in REFUSALS), default=(0, ""))
-    return [f"the leader has refused an item to a node {count} times, because {REFUSALS[reason]}"] if count else []
-
-
 def _stuck(
     work_type: str, queue: WorkQueue, activity: Activity, now: float, delay: float, command: str | None
 ) -> list[Finding]:
     items, period = queue["types"][work_type], activity["waiting"].get(work_type)
     error = [f"last error of {work_type}: {items['last_error']}"] if items["last_error"] else []
     seconds = _seconds_without_progress(work_type, items, activity) if period else 0.0
-    # RingRift also reports a tournament that it skips for lack of models in this way.
-    may_be_skipped = (work_type, items["last_error"]) == ("tournament", "execution_failed")
+    may_be_skipped = (work_type, items["last_error"]) == SKIPPED_TOURNAMENT
     is_recent = (items["last_failed_age"] or 0.0) <= STUCK_SECONDS
     has_failures = items["failed"] > 0 and is_recent and not may_be_skipped
     keeps_failing = has_failures and items["failed"] >= MIN_FAILURES
@@ -374,7 +383,7 @@ def _stuck(
             holders = _text.join_names(sorted(items["running_on"]), 3)
             error.insert(0, f"{items['running']} more are assigned to {holders}, where no such job runs")
         error += [f"{count} of them are reserved for {name}" for name, count in items["reserved_for"].items()][:1]
-        lines = [evidence, *error, *_main_refusal(queue)]
+        lines = [evidence, *error]
         return [_findings.make("WORK_STUCK", None, lines, severity=None if is_stuck else "medium", first=command)]
     if keeps_failing:
         evidence = f"the last {items['failed']} {work_type} items have failed"

@@ -16,6 +16,7 @@ import typing as t
 from ...module_utils._cluster.self_report import FailingLoop, SelfReport
 from ...module_utils._observation.logged_errors import LOST_MODEL
 from ...module_utils._observation.schema import LoggedError, Observation
+from ...module_utils._observation.selfplay_crashes import FILE as SELFPLAY_LOG
 from .._base import _text
 from .._findings import _findings
 from .._findings._findings import Finding
@@ -58,6 +59,8 @@ STARTUP_SECONDS = 60.0
 # A bug or a lost model that was only logged a few times is a minor finding for this many seconds, because its code may
 # run rarely. So are trainings that have failed MIN_COUNT times.
 RARE_ERROR_SECONDS = 1800.0
+# A worker reports a failed job to the leader within this many seconds.
+REPORT_SECONDS = 300.0
 SHOWN_ERRORS = 3
 
 
@@ -78,7 +81,12 @@ def find(node: str, observation: Observation) -> list[Finding]:
     if observation["halted"]:
         entries = [entry for entry in entries if REFUSED_JOB not in entry["message"]]
     search_log = functools.partial(_machine.log_command, observation)
-    return evaluate(node, entries, observation["time"], observation["self_reports"].get(node), search_log)
+    findings = evaluate(node, entries, observation["time"], observation["self_reports"].get(node), search_log)
+    for finding in findings:
+        if f", in {SELFPLAY_LOG}: " in finding["evidence"][0]:
+            path = f"{observation['orchestrator']['path']}/{SELFPLAY_LOG}"
+            finding["first"] = _findings.command_on_node(["tail", "-n", "50", path])
+    return findings
 
 
 def evaluate(
@@ -148,13 +156,15 @@ def known_cause(entries: t.Iterable[LoggedError]) -> list[str]:
     return [f"recently logged: {text}" for text in known[:1]]
 
 
-def last_job_error(work_type: str, nodes: t.Mapping[str, Observation]) -> list[str]:
-    """Return why a type of work has last failed on a worker. The leader's queue often lacks the reason."""
+def last_job_error(work_type: str, nodes: t.Mapping[str, Observation], age: float) -> list[str]:
+    """Return why a type of work has failed `age` seconds ago, or since. The leader's queue often lacks the reason."""
     failures = [
         (logged["last"], f"on {name}: {logged['exception'] or logged['message']}")
         for name, observation in nodes.items()
         for logged in observation["journal"]["errors"]
-        if logged["message"].lower().startswith(f"{work_type} ") and not NO_FAULT.search(logged["message"])
+        if logged["message"].lower().startswith(f"{work_type} ")
+        and not NO_FAULT.search(logged["message"])
+        and observation["time"] - logged["last"] <= age + REPORT_SECONDS
     ]
     return [max(failures)[1]] if failures else []
 

@@ -150,7 +150,9 @@ def find(
     elif not (is_explained or _queue.has_just_taken_over(leaders_list, now)):
         findings += _queue.unfilled_queue(queue, leaders_report, idle_limit)
     workers = {name: node for name, node in active.items() if _takes_work(node, cluster["hosts"][name])}
-    findings += _queue.find_stuck(queue, activity, now, cluster, idle_limit, _queue.Workers(workers, log))
+    findings += _queue.find_stuck(
+        queue, activity, now, cluster, idle_limit, _queue.Workers(workers, log, leaders_report)
+    )
     return findings + _queue.find(queue, cluster, nodes), activity
 
 

@@ -857,7 +857,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "on needs a restart. Failed trainings, a model that could not be fetched, and a bug that was logged fewer than "
         "five times or has ended five jobs are resolved after 30 minutes.",
         traits=Trait.NEEDS_CONNECTION,
-        probes=("journal", "view"),
+        probes=("journal", "view", "disk"),
         first=SHOW_LOG,
         other_severity="high if an error that lasts has a word such as `work`, `job` or `training`",
     ),

@@ -750,7 +750,7 @@ def test_failed_trainings_come_with_the_exception_from_the_workers_log(cluster):
     for age in (900, 600, 300):
         cluster.add("training", "failed", age, "subprocess_failed:rc=1:hex8_2p")
     entry = {"level": "error", "message": "Training failed: hex8_2p", "exception": "ValueError: stale data"}
-    cluster[WORKER]["journal"]["errors"] = [{**empty_record(LoggedError), **entry}]
+    cluster[WORKER]["journal"]["errors"] = [{**empty_record(LoggedError), **entry, "last": cluster.now - 300}]
     assert cluster.check()[0]["evidence"][-1] == f"on {WORKER}: ValueError: stale data"
 
 
@@ -933,8 +933,12 @@ def test_a_failure_without_a_reason_is_explained_by_the_workers_log(cluster):
     for age in (100, 200, 300):
         cluster.add("gauntlet", "failed", age, "execution_failed")
     messages = ["Gauntlet work 8d69: 0 games completed", "Training failed: hex8_2p"]
-    cluster[WORKER]["journal"]["errors"] = [{**empty_record(LoggedError), "message": text} for text in messages]
+    cluster[WORKER]["journal"]["errors"] = [
+        {**empty_record(LoggedError), "message": text, "last": cluster.now - 110} for text in messages
+    ]
     assert cluster.check()[0]["evidence"][-1] == f"on {WORKER}: {messages[0]}"
+    cluster[WORKER]["journal"]["errors"][0]["last"] -= HOUR
+    assert cluster.check()[0]["evidence"][-1] == "last error of gauntlet: execution_failed"
 
 
 @pytest.mark.parametrize(
@@ -949,5 +953,43 @@ def test_a_failure_without_a_reason_is_explained_by_the_workers_log(cluster):
 def test_waiting_work_comes_with_what_keeps_the_workers_from_asking(cluster, state, reason):
     cluster.add("gauntlet", "pending", 6 * HOUR)
     cluster[WORKER]["self_reports"] = {WORKER: self_report.summarize({}, {"self": state}, None)}
+    (finding,) = cluster.check()
+    assert reason in finding["evidence"][-1]
+
+
+@pytest.mark.parametrize(
+    ("work_type", "errors", "age", "is_reported"),
+    [
+        ("training", ["training_disabled:a", ""] * 3, 600, True),
+        ("training", ["training_disabled:a"] * 2, 600, False),
+        ("training", ["training_disabled:a"] * 3 + [""] * 8, 600, False),
+        ("training", ["training_disabled:a"] * 3, 4 * HOUR, False),
+        ("training", ["timeout", "reset_stale_claimed", "no_training_data:hex8_2p"] * 3, 600, False),
+        ("tournament", ["execution_failed"] * 3, 600, False),
+    ],
+)
+def test_failures_that_a_later_attempt_hides(cluster, work_type, errors, age, is_reported):
+    for number, error in enumerate(errors):
+        cluster.add(work_type, "completed", age - number, error)
+    expected = ("medium", ["3 recent training items first failed with: training_disabled:a"])
+    assert [(item["severity"], item["evidence"]) for item in cluster.check()] == [expected] * is_reported
+
+
+@pytest.mark.parametrize(
+    ("priority", "status", "held", "reason"),
+    [
+        (130, "running", 40, "training items with priority 130 are handed out first; these have at most 50"),
+        (130, "pending", 40, "9 times (counted over all types)"),
+        (50, "running", 0, "9 times (counted over all types)"),
+        (130, "running", 5, "lists 31 waiting items, but its queue holds 5"),
+    ],
+)
+def test_waiting_work_comes_with_the_most_specific_reason_of_the_queue(cluster, priority, status, held, reason):
+    with_populator(cluster, work_queue_size=held)
+    cluster.claims["refusals"] = {"policy": 9}
+    for work_type, age, its_priority in [("selfplay", 2 * HOUR, 50)] * 30 + [("training", 60, priority)]:
+        cluster.add(work_type, "pending", age)
+        cluster.items[-1]["priority"] = its_priority
+    cluster.add("training", status, 60)
     (finding,) = cluster.check()
     assert reason in finding["evidence"][-1]

@@ -1,0 +1,99 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Crashes of GPU self-play, which only show in the log of those jobs."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import time
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import probe_runner, selfplay_crashes
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import WORKER, Cluster
+
+LOGS = "import sys; print(sys.argv[1], '- run_gpu_selfplay - INFO - Starting', flush=True)\n"
+CATCHES = "import traceback\ndef main():\n try: 1 / 0\n except Exception: traceback.print_exc()\nmain()"
+CRASHES = "len(None)"
+
+
+@pytest.fixture
+def node(tmp_path):
+    for folder in ("data/games", "logs"):
+        (tmp_path / folder).mkdir(parents=True)
+    node = ObservedNode({"node_id": WORKER})
+    node.path, node.main = str(tmp_path), {"pid": 0, "started_at": time.time() - 3000}
+    node.requested_probes = {"disk", "service"}
+    return node
+
+
+def run_jobs(node, code, ages):
+    script, log = f"{node.path}/run_gpu_selfplay.py", f"{node.path}/{selfplay_crashes.FILE}"
+    with open(script, "w", encoding="utf-8") as stream:
+        stream.write(code)
+    for age in ages:
+        moment = time.time() - age
+        stamp = time.strftime("%F %T", time.localtime(moment))
+        with open(f"{node.path}/logs/p2p.log", "a", encoding="utf-8") as stream:
+            print(f"{stamp},054 - p2p - INFO - Started gpu_selfplay job 0b75 (PID 26)", file=stream)
+        with open(log, "ab") as stream:
+            size = stream.tell()
+            subprocess.run([sys.executable, "-S", script, stamp], stdout=stream, stderr=stream, check=False)
+        if os.path.getsize(log) > size:
+            os.utime(log, (moment, moment))
+
+
+def findings(node):
+    probe_runner._add_selfplay_crashes(node)
+    assert not node.errors
+    cluster = Cluster()
+    shift = cluster[WORKER]["time"] - time.time()
+    cluster[WORKER]["journal"]["errors"] = [
+        {**error, "first": error["first"] + shift, "last": error["last"] + shift}
+        for error in node.observation["journal"]["errors"]
+    ]
+    return [item for item in cluster.judge()["before"]["findings"] if item["code"] == "RECURRING_ERROR"]
+
+
+@pytest.mark.parametrize(
+    ("code", "error"),
+    [
+        (LOGS + CRASHES, "TypeError"),
+        (LOGS + "raise RuntimeError('CUDA error: busy\\nHint: retry')", "RuntimeError: CUDA error: busy"),
+        ("import torch", "No module named 'torch'"),
+        ("def (", "SyntaxError"),
+        ("import argparse; argparse.ArgumentParser().parse_args()", "unrecognized arguments"),
+    ],
+)
+def test_repeated_crashes_are_reported_with_their_error(node, code, error):
+    run_jobs(node, code, [250, 190, 130, 70, 10])
+    (finding,) = findings(node)
+    assert finding["severity"] == "high" and finding["evidence"][0].startswith("5 times")
+    assert error in finding["evidence"][0] and selfplay_crashes.FILE in finding["first"]
+
+
+@pytest.mark.parametrize(
+    "series",
+    [
+        [(LOGS + CATCHES, [130, 70, 10])],
+        [("raise KeyboardInterrupt", [130, 70, 10])],
+        [(LOGS, [130, 70]), (LOGS + CRASHES, [10])],
+        [(LOGS + CRASHES, [900, 840, 780]), (LOGS, [70, 10])],
+        [(CRASHES, [900, 840, 780]), (LOGS, [70, 10])],
+        [(CRASHES, [900, 840, 780]), ("", [70, 10])],
+    ],
+)
+def test_caught_single_and_past_errors_are_not_reported(node, series):
+    for code, ages in series:
+        run_jobs(node, code, ages)
+    assert not findings(node)
+
+
+def test_the_log_is_not_read_from_storage_that_has_not_responded(node):
+    run_jobs(node, CRASHES, [70, 10])
+    node.errors["disk"] = "timed out"
+    probe_runner._add_selfplay_crashes(node)
+    assert not node.observation["journal"]["errors"]
