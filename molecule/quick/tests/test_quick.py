@@ -174,7 +174,8 @@ def test_one_run_makes_the_cluster_whole(commands: dict[str, str], unit: dict[st
     assert after["connected"] == len(NODES) and after["leader"] in VOTERS and after["quorum"]["ok"]
     assert not {code for code, _node in _found(after)} & {"LEADER_DISAGREEMENT", "SEEDS_OVERLAY_ONLY", "NOT_CONNECTED"}
     assert _commands() != commands
-    assert RENTED in _nodes_with_bytecode() <= _report()["changes"].keys()
+    compiled = _nodes_with_bytecode()
+    assert RENTED in compiled and compiled <= _report()["changes"].keys()
 
 
 def test_the_operators_unit_stays(unit: dict[str, list[str]]) -> None:

@@ -18,8 +18,9 @@ STOPPED = {"queue_populator": {"enabled": True, "running": False}}
 TIMEOUT = {"error": "timeout"}
 
 
-def evidence(cluster, name, uptime, loops=RUNNING):
+def evidence(cluster, name, uptime, loops=None):
     """Check 300 s after the last check, and return the evidence of RECURRING_ERROR."""
+    loops = RUNNING if loops is None else loops
     report = self_report.summarize({"uptime_seconds": uptime}, {}, self_report.loops_of({"background_loops": loops}))
     cluster[WORKER]["self_reports"] = {name: report}
     cluster.check(300)
