@@ -20,6 +20,8 @@ _SCRIPT = r"run_gpu_selfplay\.py"
 _TOP_FRAME = re.compile(rf'\s+File ".*{_SCRIPT}", line \d+(, in <module>)?$')
 _NOT_STARTED = re.compile(rf"{_SCRIPT}: error: |\S+: can't open file .*{_SCRIPT}")
 _EXCEPTION = re.compile(r"[A-Za-z_][\w.]*(: |$)")
+# Python prints these between the tracebacks of one crash.
+_CHAINED = ("During handling of the above exception", "The above exception was the direct cause")
 _TIMESTAMP_LENGTH = len("2026-01-01 00:00:00")
 
 
@@ -62,11 +64,15 @@ def _crashes(lines: t.Iterable[str], starts: t.Sequence[float]) -> list[tuple[fl
     """
     crashes: list[tuple[float, str]] = []
     at_end: list[str] = []
-    logged_at, in_traceback = 0.0, False
+    logged_at, in_traceback, crashes_before = 0.0, False, 0
     for line in lines:
         if moment := orchestrator_log.time_of(line[:_TIMESTAMP_LENGTH]):
             crashes += [(logged_at, error) for error in at_end]
             at_end, logged_at = [], moment
+        elif line.startswith("Traceback"):
+            crashes_before = len(at_end)
+        elif line.startswith(_CHAINED):
+            del at_end[crashes_before:]
         elif _TOP_FRAME.match(line):
             in_traceback = True
         elif _NOT_STARTED.match(line) or (in_traceback and _EXCEPTION.match(line)):

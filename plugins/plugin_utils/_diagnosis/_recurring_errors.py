@@ -83,7 +83,7 @@ def find(node: str, observation: Observation) -> list[Finding]:
     search_log = functools.partial(_machine.log_command, observation)
     findings = evaluate(node, entries, observation["time"], observation["self_reports"].get(node), search_log)
     for finding in findings:
-        if f", in {SELFPLAY_LOG}: " in finding["evidence"][0]:
+        if observation["orchestrator"]["path"] and f", in {SELFPLAY_LOG}: " in finding["evidence"][0]:
             path = f"{observation['orchestrator']['path']}/{SELFPLAY_LOG}"
             finding["first"] = _findings.command_on_node(["tail", "-n", "50", path])
     return findings

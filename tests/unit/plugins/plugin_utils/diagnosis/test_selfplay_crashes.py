@@ -46,10 +46,11 @@ def run_jobs(node, code, ages):
             os.utime(log, (moment, moment))
 
 
-def findings(node):
+def findings(node, path="/as"):
     probe_runner._add_selfplay_crashes(node)
     assert not node.errors
     cluster = Cluster()
+    cluster[WORKER]["orchestrator"]["path"] = path
     shift = cluster[WORKER]["time"] - time.time()
     cluster[WORKER]["journal"]["errors"] = [
         {**error, "first": error["first"] + shift, "last": error["last"] + shift}
@@ -64,6 +65,8 @@ def findings(node):
         (LOGS + CRASHES, "TypeError"),
         (LOGS + "raise RuntimeError('CUDA error: busy\\nHint: retry')", "RuntimeError: CUDA error: busy"),
         ("import torch", "No module named 'torch'"),
+        ("def main():\n try: 1 / 0\n finally: len(None)\nmain()", "TypeError"),
+        ("try: import torch\nexcept ImportError: raise RuntimeError('no backend')", "no backend"),
         ("def (", "SyntaxError"),
         ("import argparse; argparse.ArgumentParser().parse_args()", "unrecognized arguments"),
     ],
@@ -97,3 +100,9 @@ def test_the_log_is_not_read_from_storage_that_has_not_responded(node):
     node.errors["disk"] = "timed out"
     probe_runner._add_selfplay_crashes(node)
     assert not node.observation["journal"]["errors"]
+
+
+def test_the_command_does_not_name_a_log_whose_folder_is_unknown(node):
+    run_jobs(node, CRASHES, [70, 10])
+    (finding,) = findings(node, path=None)
+    assert selfplay_crashes.FILE not in finding["first"]
