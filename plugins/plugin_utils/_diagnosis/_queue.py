@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import collections
 import re
 import shlex
 import typing as t
@@ -53,6 +54,8 @@ MIN_EMPTY_RESULTS = 2
 _NO_REASON = re.compile(r":rc=|^execution_failed$")
 # A healthy cluster repeats items for these reasons: a job outlasts its claim, or only another node has the data.
 _ROUTINE_RETRY = re.compile(r"timeout$|reset_stale_claimed|no_training_data")
+# Most errors contain the board configuration of their item, which says nothing about the cause.
+_BOARD = re.compile(r":\w+_[234]p\b")
 # RingRift also reports a tournament that it skips for lack of models in this way.
 SKIPPED_TOURNAMENT = ("tournament", "execution_failed")
 RETRIED = "Work keeps failing in the same way before another attempt succeeds"
@@ -300,8 +303,12 @@ def _without_results(work_type: str, items: WorkType, leader: Host | None) -> li
 
 def _retried(work_type: str, items: WorkType, leader: Host | None) -> list[Finding]:
     """Return a minor finding if other nodes hide the failures of one. An item is lost once it fails three times."""
-    errors = ((count, error) for error, count in items["completed_after"].items() if not _ROUTINE_RETRY.match(error))
-    count, error = max(errors, default=(0, ""))
+    kinds: dict[str, dict[str, int]] = collections.defaultdict(dict)
+    for error, count in items["completed_after"].items():
+        if not _ROUTINE_RETRY.match(error):
+            kinds[_BOARD.sub("", error)][error] = count
+    totals = ((sum(errors.values()), kind if len(errors) > 1 else min(errors)) for kind, errors in kinds.items())
+    count, error = max(totals, default=(0, ""))
     may_be_skipped = (work_type, error) == SKIPPED_TOURNAMENT
     if count < MIN_FAILURES or may_be_skipped or (items["last_completed_age"] or 0.0) > STUCK_SECONDS:
         return []

@@ -993,3 +993,18 @@ def test_waiting_work_comes_with_the_most_specific_reason_of_the_queue(cluster, 
     cluster.add("training", status, 60)
     (finding,) = cluster.check()
     assert reason in finding["evidence"][-1]
+
+
+@pytest.mark.parametrize(
+    ("errors", "shown"),
+    [
+        ([f"subprocess_failed:rc=1:hex8_{players}p" for players in (2, 3, 4)], ["subprocess_failed:rc=1"]),
+        ([f"npz_corrupt:square19_{players}p:no zip" for players in (2, 2, 3)], ["npz_corrupt:no zip"]),
+        (["npz_corrupt:hex8_2p:no zip"] * 3, ["npz_corrupt:hex8_2p:no zip"]),
+        ([f"subprocess_failed:rc={status}:hex8_2p" for status in (1, 2, -9)], []),
+    ],
+)
+def test_hidden_failures_on_different_boards_count_together(cluster, errors, shown):
+    for number, error in enumerate(errors):
+        cluster.add("training", "completed", 600 - number, error)
+    assert [item["evidence"][0].partition("failed with: ")[2] for item in cluster.check()] == shown
