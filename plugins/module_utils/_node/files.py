@@ -420,6 +420,16 @@ class Files:
         data = self.bytes(path, limit)
         return None if data is None else data.decode("utf-8", "replace")
 
+    def check_readable(self, path: str) -> None:
+        """Raise OSError if a regular file can't be read. The other methods treat such a file as missing."""
+        if self.is_file(path):
+            try:
+                read(self.real(path), 1)
+            except FileNotFoundError:
+                return
+            except OSError as error:
+                raise OSError(error.errno, error.strerror, path) from error
+
     def tail(self, path: str, count: int, limit: int = 64 * 1024, containing: str = "") -> list[str]:
         """Return the last `count` non-empty lines that contain a text, within the last `limit` bytes of a file."""
         try:

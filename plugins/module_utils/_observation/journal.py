@@ -54,6 +54,12 @@ def journal(node: ObservedNode) -> Journal:
     }
 
 
+def check_sources(node: ObservedNode) -> None:
+    """Raise OSError if the keeper's journal or the orchestrator's log only seems empty, because it can't be read."""
+    for path in (f"{node.path}/{FILE}", *orchestrator_log.open_files(node)):
+        node.files.check_readable(path)
+
+
 def dropped_leader(node: ObservedNode) -> str | None:
     """Return the leader that the running orchestrator has dropped within MAX_LEADER_GAP, because its lease expired."""
     started_at = (node.main["started_at"] if node.main else None) or math.inf

@@ -147,6 +147,14 @@ def _entries(lines: t.Iterable[str]) -> list[LoggedError]:
     return entries
 
 
+def with_job_output(entry: LoggedError, lines: t.Iterable[str]) -> LoggedError:
+    """Return the entry of a failed job with the last error in these lines of its output. Pure."""
+    result: LoggedError = {**entry, "exception": None}
+    for line in lines:
+        _add_line(result, line, is_job_output=True)
+    return result
+
+
 def _add_line(entry: LoggedError, line: str, is_job_output: bool) -> None:
     """Keep the last exception and frame. Without an exception, a job's last error or line takes its place."""
     if is_job_output and line.startswith("Traceback") and not _EXCEPTION.match(entry["exception"] or ""):

@@ -115,6 +115,7 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
     network.start_candidate_probes(node)
     _run_probes(PROBES, node)
     _add_selfplay_crashes(node)
+    _check_journal_sources(node)
     torch_test.start_probe(node)
     node.run_with_timeout("answers", lambda: network.collect_results(node), None, 3600.0 + PROBE_TIMEOUT)
     _run_probes(LAST_PROBES, node)
@@ -134,10 +135,17 @@ def _run_probes(selection: t.Iterable[Probe], node: ObservedNode) -> None:
 
 
 def _add_selfplay_crashes(node: ObservedNode) -> None:
-    """Extend the journal. Their log is in `data`, which may be a hung mount, and that must not cost the journal."""
+    """Extend the journal. The logs are in `data`, which may be a hung mount, and that must not cost the journal."""
     if {"disk", "service"} <= node.requested_probes and not {"disk", "journal"} & set(node.errors):
-        read = functools.partial(selfplay_crashes.of_running_process, node)
-        node.observation["journal"]["errors"] += node.run_with_timeout("disk", read, [])
+        errors = node.observation["journal"]["errors"]
+        read = functools.partial(selfplay_crashes.extended, node, errors)
+        node.observation["journal"]["errors"] = node.run_with_timeout("disk", read, errors)
+
+
+def _check_journal_sources(node: ObservedNode) -> None:
+    """Mark the journal as incomplete if one of its files is unreadable, but keep what the others show."""
+    if "service" in node.requested_probes and "journal" not in node.errors:
+        node.run_with_timeout("journal", functools.partial(journal.check_sources, node), None)
 
 
 def _initial_observation(node: ObservedNode) -> Observation:

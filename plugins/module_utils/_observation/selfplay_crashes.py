@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Probe the log of GPU self-play for crashes. RingRift's orchestrator starts these jobs, but ignores how they end."""
+"""Probe the logs of self-play for the crashes that RingRift's orchestrator ignores, or logs without their cause."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from . import logged_errors, orchestrator_log
 from .observed_node import ObservedNode
 from .schema import LoggedError
 
-# All of these jobs append their output to this file, below the orchestrator's folder.
+# All jobs of GPU self-play append their output to this file, below the orchestrator's folder.
 FILE, MAX_BYTES = "data/games/gpu_run.log", 256 * 1024
 START_MESSAGE = "Started gpu_selfplay job"
 _SCRIPT = r"run_gpu_selfplay\.py"
@@ -23,13 +23,36 @@ _EXCEPTION = re.compile(r"[A-Za-z_][\w.]*(: |$)")
 # Python prints these between the tracebacks of one crash.
 _CHAINED = ("During handling of the above exception", "The above exception was the direct cause")
 _TIMESTAMP_LENGTH = len("2026-01-01 00:00:00")
+# Each job of Gumbel or hybrid self-play has its own log. The orchestrator looks for `run.log`, so it quotes nothing.
+_OWN_LOGS = {"data/selfplay/gumbel": "gumbel_run.log", "data/selfplay/p2p_hybrid": "hybrid_run.log"}
+_FAILED_JOB = re.compile(r"Selfplay job (?P<id>[\w-]+) failed \(exit code [1-9]")
+_OUTPUT_LINES = 50
 
 
-def of_running_process(node: ObservedNode) -> list[LoggedError]:
-    """Return the recent crashes of jobs that the running orchestrator has started. Raises TimeoutError."""
+def extended(node: ObservedNode, errors: t.Iterable[LoggedError]) -> list[LoggedError]:
+    """Return the errors of the orchestrator's log, with what only the logs of its jobs show. Raises OSError."""
+    return [*(_with_own_log(node, error) for error in errors), *_gpu_crashes(node)]
+
+
+def _with_own_log(node: ObservedNode, error: LoggedError) -> LoggedError:
+    """Return the entry of a failed job with the cause from its own log, if that is found."""
+    job = _FAILED_JOB.match(error["message"])
+    if not job:
+        return error
+    for folder, name in _OWN_LOGS.items():
+        for board in node.files.names(f"{node.path}/{folder}"):
+            log = f"{folder}/{board}/{job['id']}/{name}"
+            if lines := node.files.tail(f"{node.path}/{log}", _OUTPUT_LINES):
+                return logged_errors.masked({**logged_errors.with_job_output(error, lines), "place": log})
+    return error
+
+
+def _gpu_crashes(node: ObservedNode) -> list[LoggedError]:
+    """Return the recent crashes of GPU self-play that the running orchestrator has started."""
     if not (node.main and node.path):
         return []
     path = f"{node.path}/{FILE}"
+    node.files.check_readable(path)
     lines = node.files.tail(path, MAX_BYTES, MAX_BYTES)
     if not any(_TOP_FRAME.match(line) or _NOT_STARTED.match(line) for line in lines):
         return []

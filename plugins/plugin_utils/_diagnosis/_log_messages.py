@@ -90,10 +90,12 @@ NO_FAULT = re.compile(
     r"^Selfplay \S+ failed: None$|^Work \S+ (permanently )?failed|\[P2PEventBridge\] Work failed"
     r"|^Selfplay job \S+ failed \(exit code -(9|15)\)"
 )
+# An error that ends a job counts even if the orchestrator itself would survive it.
+CRASHED_JOB = re.compile(r"job \S+ failed \(exit code [1-9]|GPU self-play has crashed")
 # These are only logged as warnings, although a job has failed or work was not created. A job without an exit code
 # or an error in its output was probably killed.
 LOST_WORK = re.compile(
-    r"job \S+ failed \(exit code [1-9]|(Selfplay|selfplay|export) job \S+ failed \S"
+    rf"{CRASHED_JOB.pattern}|(Selfplay|selfplay|export) job \S+ failed \S"
     r"|script not found|Skipping selfplay job|Selfplay job \S+ timed out|claim retries exhausted"
     r"|, skipping population|cannot populate|Work queue not available|Queue hard limit hit|rejected due to backpressure"
     r"|Unknown work type|Skipping (local selfplay|export) job|Local (selfplay|training) (failed|timed out)"
@@ -102,7 +104,6 @@ LOST_WORK = re.compile(
     r"|Failed to report training completion|DB merge failed|NPZ conversion failed|Parity validation job \S+ failed \S"
     r"|Training subprocess timed out|exceeded max reassignment attempts|Failed to dispatch work"
     r"|No games completed in gauntlet|\[EvalWorker\] (Failed to report|Too many consecutive failures)"
-    r"|GPU self-play has crashed"
 )
 # After such a failure, the leader may hand out no training for a long time, so a quiet log proves nothing.
 FAILED_TRAINING = re.compile(r"^Training (failed: |data (not found|too small|still corrupt))|^Refusing from-random")

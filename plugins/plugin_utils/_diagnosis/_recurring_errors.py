@@ -16,7 +16,6 @@ import typing as t
 from ...module_utils._cluster.self_report import FailingLoop, SelfReport
 from ...module_utils._observation.logged_errors import LOST_MODEL
 from ...module_utils._observation.schema import LoggedError, Observation
-from ...module_utils._observation.selfplay_crashes import FILE as SELFPLAY_LOG
 from .._base import _text
 from .._findings import _findings
 from .._findings._findings import Finding
@@ -24,6 +23,7 @@ from . import _machine
 from ._log_messages import (
     BUG,
     BUSY,
+    CRASHED_JOB,
     ERROR_LINES,
     EXPECTED,
     FAILED_TRAINING,
@@ -62,6 +62,8 @@ RARE_ERROR_SECONDS = 1800.0
 # A worker reports a failed job to the leader within this many seconds.
 REPORT_SECONDS = 300.0
 SHOWN_ERRORS = 3
+# The place of an error that is only in the log of a job.
+_JOB_LOG = re.compile(r", in (?P<path>data/[\w/-]+_run\.log): ")
 
 
 class _Error(t.NamedTuple):
@@ -83,8 +85,8 @@ def find(node: str, observation: Observation) -> list[Finding]:
     search_log = functools.partial(_machine.log_command, observation)
     findings = evaluate(node, entries, observation["time"], observation["self_reports"].get(node), search_log)
     for finding in findings:
-        if observation["orchestrator"]["path"] and f", in {SELFPLAY_LOG}: " in finding["evidence"][0]:
-            path = f"{observation['orchestrator']['path']}/{SELFPLAY_LOG}"
+        if observation["orchestrator"]["path"] and (log := _JOB_LOG.search(finding["evidence"][0])):
+            path = f"{observation['orchestrator']['path']}/{log['path']}"
             finding["first"] = _findings.command_on_node(["tail", "-n", "50", path])
     return findings
 
@@ -251,7 +253,7 @@ def _recurs(logged: LoggedError, text: str, now: float) -> bool:
         return False
     if cause_of(text):
         return logged["count"] >= MIN_COUNT
-    if EXPECTED.search(text):
+    if EXPECTED.search(text) and not CRASHED_JOB.search(text):
         return False
     is_error = logged["level"] != "warning" or bool(LOST_WORK.search(text))
     if _is_frequent(logged):

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Crashes of GPU self-play, which only show in the log of those jobs."""
+"""Crashes of self-play, which only show in the logs of those jobs."""
 
 from __future__ import annotations
 
@@ -11,7 +11,12 @@ import sys
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import probe_runner, selfplay_crashes
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import (
+    journal,
+    logged_errors,
+    probe_runner,
+    selfplay_crashes,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import WORKER, Cluster
 
@@ -67,6 +72,7 @@ def findings(node, path="/as"):
         ("import torch", "No module named 'torch'"),
         ("def main():\n try: 1 / 0\n finally: len(None)\nmain()", "TypeError"),
         ("try: import torch\nexcept ImportError: raise RuntimeError('no backend')", "no backend"),
+        ("raise ConnectionError('Connection reset by peer')", "Connection reset"),
         ("def (", "SyntaxError"),
         ("import argparse; argparse.ArgumentParser().parse_args()", "unrecognized arguments"),
     ],
@@ -106,3 +112,51 @@ def test_the_command_does_not_name_a_log_whose_folder_is_unknown(node):
     run_jobs(node, CRASHES, [70, 10])
     (finding,) = findings(node, path=None)
     assert selfplay_crashes.FILE not in finding["first"]
+
+
+@pytest.mark.parametrize("log", ["gumbel/hex8_2p/0b75/gumbel_run.log", "p2p_hybrid/square8_3p/0b75/hybrid_run.log"])
+@pytest.mark.parametrize(
+    ("code", "error"),
+    [
+        (f"{CATCHES}\n{CRASHES}", "TypeError"),
+        ("raise ConnectionError('Connection reset by peer')", "Connection reset"),
+        ("import argparse; argparse.ArgumentParser().parse_args(['--db'])", "unrecognized arguments: --db"),
+        ("raise SystemExit('no model for token=abcdef123456')", "no model"),
+        ("raise SystemExit(1)", None),
+    ],
+)
+def test_the_cause_of_an_exit_code_comes_from_the_log_of_that_job(node, tmp_path, log, code, error):
+    path = tmp_path / "data/selfplay" / log
+    path.parent.mkdir(parents=True)
+    with path.open("wb") as stream:
+        subprocess.run([sys.executable, "-S", "-c", code], stdout=stream, stderr=stream, check=False)
+    stamps = [time.strftime("%F %T", time.localtime(time.time() - age)) for age in (250, 190, 130, 70, 10)]
+    lines = [
+        f"{stamp},054 - p2p - WARNING - Selfplay job 0b7{number} failed (exit code 1): exit_code=1..."
+        for number, stamp in enumerate(stamps, 1)
+    ]
+    node.observation["journal"]["errors"] = logged_errors.summarize([lines], 0.0)
+    (finding,) = findings(node)
+    assert (error or "exit_code=1") in finding["evidence"][0] and "abcdef123456" not in str(finding)
+    assert (f"/as/data/selfplay/{log}" in finding["first"]) == bool(error)
+
+
+@pytest.mark.parametrize(
+    ("name", "probe"), [(selfplay_crashes.FILE, "disk"), (journal.FILE, "journal"), ("logs/output.log", "journal")]
+)
+def test_an_unreadable_log_is_a_failed_probe(node, tmp_path, name, probe):
+    path = tmp_path / name
+    path.parent.mkdir(exist_ok=True)
+    path.touch()
+    with (tmp_path / "logs/output.log").open("ab") as output:
+        orchestrator = subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=output, stderr=output)
+    with orchestrator:
+        node.main["pid"] = orchestrator.pid
+        probe_runner._check_journal_sources(node)
+        assert not node.errors
+        # Even root is refused a file with several hard links in a world-writable folder.
+        os.link(path, tmp_path / "link")
+        path.parent.chmod(0o777)
+        probe_runner._add_selfplay_crashes(node)
+        probe_runner._check_journal_sources(node)
+    assert list(node.errors) == [probe] and str(path) in node.errors[probe]
