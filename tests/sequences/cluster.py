@@ -361,6 +361,8 @@ class Cluster:
             (http, "_open", self._connect),
             (http, "_request", self._request),
             (http, "sample_round", sample_round),
+            # Its thread would advance the clock out of turn, and a simulated process needs no waking.
+            (http, "keep_awake", lambda _address: None),
             (socket, "gethostname", lambda: self.current.name if self.current else "controller"),
             (socket, "socket", _refuse),
         ]
