@@ -7,7 +7,8 @@ PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
 LAB := $(BIN)/python molecule/lab/lab.py
-UNIT := $(BIN)/python -m pytest tests/unit --dist loadfile --no-loadscope-reorder -rs
+STOP_ON_HANG := -o faulthandler_timeout=1800 -o faulthandler_exit_on_timeout=true --max-worker-restart 0
+UNIT := $(BIN)/python -m pytest tests/unit --dist loadfile --no-loadscope-reorder -rs $(STOP_ON_HANG)
 # Planted secrets, flipped files, users who swap places, lying nodes, mutated observations, kills at every call, replays.
 ATTACKS := tests/unit/attack tests/unit/plugins/module_utils/generation/test_attacked.py \
 	tests/unit/plugins/module_utils/generation/test_killed.py tests/unit/plugins/action tests/unit/locks/test_lock_guard.py \
