@@ -150,7 +150,14 @@ def _entries(lines: t.Iterable[str]) -> list[LoggedError]:
 def with_job_output(entry: LoggedError, lines: t.Iterable[str]) -> LoggedError:
     """Return the entry of a failed job with the last error in these lines of its output. Pure."""
     result: LoggedError = {**entry, "exception": None}
+    has_continued = False
     for line in lines:
+        is_error = bool(_JOB_ERROR.search(line))
+        # An exception that the job has survived must not hide a later error.
+        if line.startswith("Traceback") or (has_continued and is_error):
+            result["exception"], has_continued = None, False
+        elif not is_error and orchestrator_log.time_of(line):
+            has_continued = True
         _add_line(result, line, is_job_output=True)
     return result
 

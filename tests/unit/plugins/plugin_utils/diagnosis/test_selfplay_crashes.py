@@ -23,6 +23,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_f
 LOGS = "import sys; print(sys.argv[1], '- run_gpu_selfplay - INFO - Starting', flush=True)\n"
 CATCHES = "import traceback\ndef main():\n try: 1 / 0\n except Exception: traceback.print_exc()\nmain()"
 CRASHES = "len(None)"
+LOGGER = "from logging import *; basicConfig(level=INFO, format='%(asctime)s [%(levelname)s] %(message)s')"
 
 
 @pytest.fixture
@@ -123,6 +124,9 @@ def test_the_command_does_not_name_a_log_whose_folder_is_unknown(node):
         ("import argparse; argparse.ArgumentParser().parse_args(['--db'])", "unrecognized arguments: --db"),
         ("raise SystemExit('no model for token=abcdef123456')", "no model"),
         ("raise SystemExit(1)", None),
+        (f"{CATCHES}\nimport queue; queue.Queue().get_nowait()", "queue.Empty"),
+        (f"{CATCHES}\n{LOGGER}; info('next game'); error('no model')", "no model"),
+        (f"{CATCHES}\n{LOGGER}; error('giving up'); info('closing')", "ZeroDivisionError"),
     ],
 )
 def test_the_cause_of_an_exit_code_comes_from_the_log_of_that_job(node, tmp_path, log, code, error):
