@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
 
 from .._base import _text
@@ -19,6 +20,8 @@ MAX_BLOCKS = 8
 MAX_EVIDENCE_LINES, MAX_EVIDENCE_CHARACTERS = 3, 600
 # The names of a block's nodes, and those of a minor finding, are only counted if they need more characters.
 MAX_NAMES, MAX_MINOR_NAMES = 600, 36
+# A word with a digit, such as a count, an ID or a node's name, together with a unit that follows it.
+_FIGURE = re.compile(r"\S*\d\S*( (s|min|h|times?|stalls?|[kMG]i?B)\b)? ?")
 
 
 def _is_symptom(finding: ReportedFinding, of_node: t.Sequence[ReportedFinding], codes: t.AbstractSet[Code]) -> bool:
@@ -122,13 +125,22 @@ def _label(group: FindingGroup, snapshot: ClusterSnapshot) -> str:
     return state or group["severity"].upper()
 
 
+def _other_causes(group: FindingGroup) -> list[str]:
+    """Return the first line of each further node whose evidence differs in more than its figures."""
+    owners, lines = dict(group["evidence"]), dict[str, str]()
+    for line in group["first_lines"]:
+        lines.setdefault(_FIGURE.sub("", line), f"{owners[line][0]}: {line}")
+    return [*lines.values()][1:]
+
+
 def _evidence(group: FindingGroup) -> list[str]:
-    """Return the evidence that all nodes share, or else that of the first node."""
+    """Return the evidence that all nodes share, or else that of the first node and of those with other causes."""
     evidence = [line for line, owners in group["evidence"] if len(set(owners)) == len(group["nodes"])]
     if group["evidence"] and group["evidence"][0][0] not in evidence:
         first_line, (node, *_others) = group["evidence"][0]
         own = [line for line, owners in group["evidence"][1:] if node in owners]
-        evidence = [f"{node}: {first_line}", *own]
+        others = _other_causes(group)[: MAX_EVIDENCE_LINES - 1]
+        evidence = [*[f"{node}: {first_line}", *own][: MAX_EVIDENCE_LINES - len(others)], *others]
     if len(group["nodes"]) == 1 and not set(group["first_lines"]) <= set(evidence[:MAX_EVIDENCE_LINES]):
         # The details of one finding must not hide another, such as a second type of work that stands still.
         evidence = group["first_lines"]

@@ -265,3 +265,14 @@ def test_a_check_of_starting_nodes_is_repeated_without_the_saved_plan(is_preview
     made = report([make("STARTING", A)], [A], diagnose_only=False, check_mode=is_preview, plan="/r/1/plan.json")
     made["work"] = dict.fromkeys(made["work"], [])
     assert f"ansible-playbook ringrift.p2p.{command}" in [line.strip() for line in screen(made)]
+
+
+def test_a_block_shows_each_different_error_of_its_nodes_but_not_each_figure():
+    evidence = {
+        A: ["9 times in 8 min: loop registration failed", "stopped loops: a", "stopped loops: b"],
+        B: ["31 times in 50 s: hex8_2p.npz is not a zip file"],
+        C: ["5 times in 2 h 5 min: loop registration failed"],
+    }
+    lines = screen(report([make("RECURRING_ERROR", name, lines) for name, lines in evidence.items()]))
+    shown = [line.strip() for line in lines if "times in" in line or "stopped loops" in line]
+    assert shown == [f"{A}: {evidence[A][0]}", evidence[A][1], f"{B}: {evidence[B][0]}"]
