@@ -26,6 +26,8 @@ from . import _packages
 # Above this percentage, RingRift's orchestrator stops working.
 DISK_FULL_PERCENT = 90.0
 DESCRIPTOR_USAGE_LIMIT = 0.8
+# With fewer free descriptors, connections and job starts already fail.
+MIN_FREE_DESCRIPTORS = 10
 # A healthy orchestrator has far fewer open, so these have leaked, however high its limit is.
 DESCRIPTOR_LEAK = 5000
 ZOMBIE_LIMIT = 20
@@ -89,13 +91,12 @@ def check_resources(node: str, observation: Observation, settings: Settings) -> 
         pid = str(observation["running"]["pid"])
         raise_limit = _findings.command_on_node(["prlimit", f"--nofile={4 * limit}", "--pid", pid])
         evidence = f"{open_descriptors} of {limit} file descriptors in use"
+        severity = "high" if limit - open_descriptors < MIN_FREE_DESCRIPTORS else "medium"
         if open_descriptors < DESCRIPTOR_LEAK:
-            add("DESCRIPTORS_LOW", evidence, first=raise_limit)
+            add("DESCRIPTORS_LOW", evidence, severity=severity, first=raise_limit)
         else:
             remedy = "They have probably leaked. A restart frees them."
-            findings.append(
-                _findings.make("DESCRIPTORS_LOW", node, [evidence], remedy=remedy, first=_catalogue.RESTART_NODE)
-            )
+            add("DESCRIPTORS_LOW", evidence, severity=severity, remedy=remedy, first=_catalogue.RESTART_NODE)
     if (usage["zombies"] or 0) >= ZOMBIE_LIMIT:
         add("ZOMBIES", f"{usage['zombies']} zombies", severity="medium" if usage["zombies"] >= RUNAWAY_LIMIT else None)
     jobs = {kind: count for kind, count in observation["jobs"].items() if count}

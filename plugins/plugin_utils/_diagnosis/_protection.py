@@ -100,6 +100,8 @@ def leftover_maintenance(node: str, observation: Observation) -> list[Finding]:
 
 
 def _blocked_in(hang: Hang, observation: Observation) -> str:
+    if _stalls.is_loop_idle(hang["traceback"]):
+        return "not blocked then, so it probably accepted no connections, or its requests waited for a lock or a thread"
     frames = _stalls.blocking_frames(hang["traceback"], observation["orchestrator"]["folder"])
     if frames:
         return f"blocked in {', called by '.join(frames)}"

@@ -318,6 +318,12 @@ def _py_spy_command(observation: Observation, rest: str) -> str | None:
     return _findings.command_on_node(["sh", "-c", f"{shlex.join(install)} && {PY_SPY_FOLDER}/bin/py-spy {rest}"])
 
 
+def is_loop_idle(traceback: t.Sequence[str]) -> bool:
+    """Return whether the event loop was waiting for events. A blocking call may wait in `select` too."""
+    functions = [frame["function"] for frame in map(_FRAME.search, traceback) if frame]
+    return functions[:2] == ["select", "_run_once"]
+
+
 def blocking_frames(traceback: t.Sequence[str], folder: str | None) -> list[str]:
     """Return the innermost frames in the orchestrator's own code, after the call in which they were waiting."""
     frames = [frame for frame in map(_FRAME.search, traceback) if frame]

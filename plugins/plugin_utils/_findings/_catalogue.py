@@ -761,6 +761,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "frees them.",
         traits=Trait.CAUSE | Trait.NEEDS_CONNECTION,
         first=node_command("prlimit --nofile=65536 --pid <pid>"),
+        other_severity="high if fewer than ten are free",
     ),
     "ZOMBIES": CatalogueEntry(
         "low",

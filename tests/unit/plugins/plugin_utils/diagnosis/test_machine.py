@@ -103,6 +103,8 @@ def test_swim_that_is_off_on_the_node_is_not_unsafe():
         ({"disk": {"path": "/", "used_percent": 9.0, "used_inodes_percent": 99.0}}, "DISK_LOW", "medium"),
         ({"resources": {"memory_kills": ["python3 (pid 7) was killed 0.5 h ago"]}}, "MEMORY_KILLS", "medium"),
         ({"resources": {"descriptors": 820, "descriptors_limit": 1024}}, "DESCRIPTORS_LOW", "medium"),
+        ({"resources": {"descriptors": 255, "descriptors_limit": 256}}, "DESCRIPTORS_LOW", "high"),
+        ({"resources": {"descriptors": 65536, "descriptors_limit": 65536}}, "DESCRIPTORS_LOW", "high"),
         ({"resources": {"descriptors": 100, "descriptors_limit": 1024, "zombies": 3}}, None, None),
         ({"resources": {"zombies": 40}}, "ZOMBIES", "low"),
         ({"service": {"active": True, "restarts": 602, "log": []}}, None, None),

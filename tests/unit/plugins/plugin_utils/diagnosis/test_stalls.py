@@ -124,6 +124,26 @@ def test_a_hang_names_the_orchestrators_own_code(cluster, count, error, severity
     assert finding["evidence"][0].endswith(frames) and finding["severity"] == severity
 
 
+@pytest.mark.parametrize(("caller", "is_blocked"), [("_run_once", False), ("_communicate", True)])
+def test_a_hang_with_an_idle_event_loop_blames_no_function(cluster, caller, is_blocked):
+    traceback = [
+        'File "/usr/lib/python3.11/selectors.py", line 468 in select',
+        f'File "/usr/lib/python3.11/module.py", line 1884 in {caller}',
+        'File "/r/scripts/p2p_orchestrator.py", line 14278 in main',
+    ]
+    hang = {"time": cluster[WORKER]["time"], "state": "S", "wait_channel": "ep_poll", "silent_seconds": 185, "log": []}
+    last_hang = {**hang, "traceback": traceback}
+    cluster[WORKER]["protection"] = {
+        "keeper": True,
+        "watcher": False,
+        "outdated_watcher": False,
+        "last_hang": last_hang,
+    }
+    (finding,) = found(cluster, "HANG_RECOVERED")
+    assert ("called by main" in finding["evidence"][0]) is is_blocked
+    assert ("not blocked" in finding["evidence"][0]) is not is_blocked
+
+
 @pytest.mark.parametrize("has_heartbeats", [True, False])
 def test_a_leader_that_stalls_between_its_heartbeats_is_blocked_and_not_down(cluster, has_heartbeats):
     for seen in cluster.mac_stalls().all():
