@@ -104,8 +104,9 @@ class _Diagnosis:
         }
         self._evaluate_state()
         self.leader = self.state["leader"] or cluster["preferred_leader"]
-        report = _leader_condition.report_of(self.leader, self.observed)
-        self.leader_log = _leader_log.summarize(context.local_logs, self.leader, report)
+        self.checked_leader = _leader_condition.checked_leader(self.leader, cluster, self.state)
+        report = _leader_condition.report_of(self.checked_leader, self.observed)
+        self.leader_log = _leader_log.summarize(context.local_logs, self.checked_leader, report)
 
     def _evaluate_state(self) -> None:
         """Compute the views of all nodes, the active voters, and the state of the cluster."""
@@ -185,7 +186,7 @@ class _Diagnosis:
         """Add what only the queue or earlier checks know. Return the earlier activity, with this check's errors."""
         earlier, hosts = self.context.activity or _activity.empty(), self.cluster["hosts"]
         observed = _gpu_use.completed(self.observed, queue, earlier["import_errors"])
-        leader, log = self.leader, self.leader_log
+        leader, log = self.checked_leader, self.leader_log
         self.observed, process_errors = _lasting_errors.updated(
             observed, leader, earlier["process_errors"], hosts, log.errors
         )
@@ -202,33 +203,48 @@ class _Diagnosis:
         """Return the findings about work and the leader's condition, and the activity for the next check."""
         cluster, observed, settings = self.cluster, self.observed, self.settings
         connected = {name: item for name, item in self.active.items() if self.state["nodes"][name]["connected"]}
+        leader, log = self.leader, self._log_of_named_leader()
         findings, activity = _work.find(
-            cluster, connected, queue, earlier, settings["p2p_idle_limit"], self.plan["nat"], self.leader_log
+            cluster, connected, queue, earlier, settings["p2p_idle_limit"], self.plan["nat"], log
         )
-        leader, log = self.leader, self.leader_log
         findings = [_leader_log.with_refusals(finding, log) for finding in findings]
-        report = _leader_condition.report_of(leader, observed)
-        delay = _stalls.leaders_delay(leader, report, observed)
-        delays = _stalls.with_delay(earlier["leaders_delays"], delay)
-        check_times = _stalls.with_this_check(earlier["check_times"], observed)
-        lost_time = (
-            _stalls.between_checks(delays) if delay else None,
-            _stalls.logged_by_leader(log, check_times, settings),
-        )
-        findings += _stalls.find_on_leader(leader, cluster, observed, settings, list(filter(None, lost_time)))
-        findings += _leader_condition.find(leader, cluster, report, settings, log, activity["leaders_list"])
+        condition, activity = self._leaders_condition(activity)
+        findings += condition
         if not _work.is_cluster_halted(cluster, connected, leader):
+            report = _leader_condition.report_of(leader, observed)
             findings += _queue.unreadable_queue(leader, report, queue)
             findings += _leader_condition.out_of_reach(leader, cluster, observed)
             if leader and report and leader == self.state["leader"]:
                 findings += _misjudged_cluster.find_on_leader(leader, report, self.state["quorum"]["ok"])
+        return findings, activity
+
+    def _leaders_condition(self, activity: _activity.Activity) -> tuple[list[Finding], _activity.Activity]:
+        """Return the findings about an unmanaged leader, and the activity with this check's time and delay."""
+        cluster, observed, settings = self.cluster, self.observed, self.settings
+        leader, log = self.checked_leader, self.leader_log
+        report = _leader_condition.report_of(leader, observed)
+        delay = _stalls.leaders_delay(leader, report, observed)
+        delays = _stalls.with_delay(activity["leaders_delays"], delay)
+        check_times = _stalls.with_this_check(activity["check_times"], observed)
+        lost_time = (
+            _stalls.between_checks(delays) if delay else None,
+            _stalls.logged_by_leader(log, check_times, settings),
+        )
+        findings = _stalls.find_on_leader(leader, cluster, observed, settings, list(filter(None, lost_time)))
+        findings += _leader_condition.find(leader, cluster, report, settings, log, activity["leaders_list"])
         return findings, {**activity, "leaders_delays": delays, "check_times": check_times}
+
+    def _log_of_named_leader(self) -> _leader_log.LeaderLog:
+        """Return the log of the leader that the voters name. That of another leader says nothing about their work."""
+        return self.leader_log if self.checked_leader == self.leader else _leader_log.LeaderLog()
 
     def _node(self, name: str, codes: list[Code]) -> NodeDiagnosis:
         state = self.state["nodes"][name]
         node: NodeDiagnosis = {"connected": bool(state["connected"]), "status": self.statuses[name], "findings": codes}
         if state["answers"] and state["role"] == "leader":
             node["acts_as_leader"] = True
+        if state["answers"] and name not in self.observed:
+            node["responds"] = True
         if name in self.voters:
             node["voter"] = True
         if name in self.observed:
@@ -311,7 +327,7 @@ class _Diagnosis:
                 nodes_by_code.setdefault(finding["code"], set()).add(finding["node"])
         outside_limit = set(self.members).difference(self.context.scope or self.members, self.context.maintenance)
         findings += _leader.check_agreement(state, self.views, cluster, plan, observed, nodes_by_code, outside_limit)
-        findings = [_unmanaged_leader.with_log(finding, leader, self.leader_log) for finding in findings]
+        findings = [_unmanaged_leader.with_log(finding, self.checked_leader, self.leader_log) for finding in findings]
         if self._only_leader_is_unverified():
             findings = [finding for finding in findings if finding["code"] != "LEADER_DISAGREEMENT"]
         findings = _voters.with_replacements(findings, cluster, state, self.active, bool(observed))

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from ...module_utils._cluster.self_report import SelfReport
+from ...module_utils._cluster.view import ClusterState
 from .._base import _providers, _text
 from .._base._settings import Settings
 from .._findings import _catalogue, _findings
@@ -22,6 +23,17 @@ MEMORY_PERCENT = 90.0
 LOW_MEMORY = "The leader is running out of memory"
 RESTARTS = "The leader keeps restarting"
 OUT_OF_REACH = "The voters cannot connect to the leader, so workers probably cannot ask it for work"
+
+
+def checked_leader(named: str | None, cluster: Cluster, state: ClusterState) -> str | None:
+    """Return the leader whose condition and log are checked.
+
+    A managed node has its own checks. While the voters name one, an unmanaged node may still act as leader.
+    """
+    hosts = cluster["hosts"]
+    acting = [name for name, node in state["nodes"].items() if node["answers"] and node["role"] == "leader"]
+    candidates = (name for name in (named, *acting) if name and not _providers.is_managed(hosts.get(name)))
+    return next(candidates, named)
 
 
 def report_of(leader: str | None, observations: Observations) -> SelfReport | None:

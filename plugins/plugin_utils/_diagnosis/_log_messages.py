@@ -55,6 +55,11 @@ CAUSES = (
         "Add the node to the leader's hosts file and restart the leader, or stop the node's orchestrator.",
     ),
     BUG,
+    Cause(
+        r"\[handler_timeout\] handle_(work|gossip|relay)\w* timed out",
+        "The orchestrator runs, but its requests for work or gossip time out",
+        "Its worker threads are probably all busy, or wait for a lock. `py-spy dump` shows where each one is.",
+    ),
     LOST_RESULT,
     Cause(
         LOST_MODEL.pattern,

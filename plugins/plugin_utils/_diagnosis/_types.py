@@ -126,6 +126,8 @@ class NodeDiagnosis(_NodeDiagnosis, total=False):
     protected: bool
     gpus: GpuCount
     acts_as_leader: bool
+    # It was not checked over SSH, but its orchestrator has responded to another node.
+    responds: bool
     # The probes that gave no result. The key is missing if the node was not checked at all.
     failed_probes: list[ProbeName]
 

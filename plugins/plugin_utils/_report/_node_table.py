@@ -43,7 +43,8 @@ def state_of(node: NodeSummary) -> str | None:
     if status == "failed" and {"STARTING", "RESTART_LOOP"} <= set(node["findings"]):
         return "DOWN"
     if status == "failed":
-        return "CUT OFF" if vitals and vitals["running"] and "SERVICE_HUNG" not in node["findings"] else "DOWN"
+        is_running = vitals["running"] if vitals else node.get("responds")
+        return "CUT OFF" if is_running and "SERVICE_HUNG" not in node["findings"] else "DOWN"
     return "UNKNOWN" if status == "unknown" else None
 
 

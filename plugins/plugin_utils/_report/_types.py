@@ -51,6 +51,7 @@ class NodeSummary(t.TypedDict):
     status: t.NotRequired[HealthStatus]
     findings: list[Code]
     acts_as_leader: t.NotRequired[bool]
+    responds: t.NotRequired[t.Annotated[bool, "it was not checked, but its orchestrator has responded to a node"]]
     voter: t.NotRequired[bool]
     vitals: t.NotRequired[t.Annotated[NodeVitals, "missing: the node was not checked"]]
     failed_probes: t.NotRequired[t.Annotated[Probes, "probes without a result; missing: the node was not checked"]]

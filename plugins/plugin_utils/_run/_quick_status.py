@@ -41,6 +41,8 @@ def snapshot(cluster: Cluster, setup: RunSetup, observed: t.Mapping[str, Observe
             node["findings"].append("MAINTENANCE")
         if observation:
             node["vitals"] = _vitals.of(observation)
+        elif reported["answers"]:
+            node["responds"] = True
         if observation and (gpus := _gpus.count(observation, cluster["hosts"][name])):
             node["gpus"] = gpus
     spare = _status.spare_voters(state, setup["voters"], statuses, views)

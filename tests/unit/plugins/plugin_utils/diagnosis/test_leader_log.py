@@ -15,7 +15,7 @@ import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _resolution
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _node_table, _resolution
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _local_logs
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import WorkingCluster
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, NEW, WORKER
@@ -348,3 +348,31 @@ def test_a_log_that_has_stopped_does_not_blame_the_workers(mac):
     mac.findings()
     (stuck,) = (item for item in mac.cluster.report["after"]["findings"] if item["code"] == "WORK_STUCK")
     assert stuck["evidence"][1:] == []
+
+
+def test_a_leader_is_still_checked_while_the_voters_name_another(mac):
+    mac.log(BUG, 90, 30)
+    mac.cluster.follow(NEW)
+    assert {"RECURRING_ERROR", "DISK_LOW"} <= {item["code"] for item in mac.findings(disk_percent=97)}
+    assert mac.cluster.report["after"]["leader"] == NEW and not is_resolved(mac)
+    mac.cluster.mac_follows(NEW)
+    assert "RECURRING_ERROR" not in {item["code"] for item in mac.findings()}
+
+
+@pytest.mark.parametrize(
+    ("handler", "ages", "is_reported"),
+    [("work_claim", (90, 30), True), ("work_claim", (30,), False), ("data_manifest", (90, 30), False)],
+)
+def test_requests_for_work_that_keep_timing_out_are_reported(mac, handler, ages, is_reported):
+    mac.log(f"[handler_timeout] handle_{handler} timed out after 60.0s (limit: 60.0s)", *ages, level="WARNING")
+    reported = [(item["severity"], "worker threads" in item["remedy"]) for item in mac.findings()]
+    assert reported == [("high", True)] * is_reported
+
+
+@pytest.mark.parametrize(("responds", "state"), [(True, "CUT OFF"), (False, "DOWN")])
+def test_a_leader_without_heartbeats_is_only_shown_as_down_if_it_does_not_respond(mac, responds, state):
+    for seen in mac.cluster.all():
+        seen["view"]["peers"][MAC] = {"moved": False, "silent": True, "quiet_for": None}
+        seen["others"] = seen["others"] if responds else {MAC: None}
+    mac.findings()
+    assert _node_table.state_of(mac.cluster.report["after"]["nodes"][MAC]) == state
