@@ -96,7 +96,8 @@ def check_resources(node: str, observation: Observation, settings: Settings) -> 
             add("DESCRIPTORS_LOW", evidence, severity=severity, first=raise_limit)
         else:
             remedy = "They have probably leaked. A restart frees them."
-            add("DESCRIPTORS_LOW", evidence, severity=severity, remedy=remedy, first=_catalogue.RESTART_NODE)
+            finding = _findings.make("DESCRIPTORS_LOW", node, [evidence], severity=severity, remedy=remedy)
+            findings.append({**finding, "first": _catalogue.RESTART_NODE})
     if (usage["zombies"] or 0) >= ZOMBIE_LIMIT:
         add("ZOMBIES", f"{usage['zombies']} zombies", severity="medium" if usage["zombies"] >= RUNAWAY_LIMIT else None)
     jobs = {kind: count for kind, count in observation["jobs"].items() if count}
