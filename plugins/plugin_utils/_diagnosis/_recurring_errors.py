@@ -71,10 +71,12 @@ class _Error(t.NamedTuple):
     text: str
     evidence: str
     is_rare: bool = False
+    exception: str = ""
 
     @property
     def cause(self) -> Cause | None:
-        return cause_of(self.text)
+        # A message that quotes the output of a program often begins with one of its harmless warnings.
+        return cause_of(self.exception) or cause_of(self.text)
 
 
 def find(node: str, observation: Observation) -> list[Finding]:
@@ -200,15 +202,16 @@ def _logged_errors(entries: t.Sequence[LoggedError], now: float) -> list[_Error]
         where = f", in {logged['place']}" if logged["place"] else ""
         ago = _text.format_duration(max(0.0, now - logged["last"]))
         if is_final(logged) or (_is_recent_and_rare(logged, now) and _counts_at_once(logged, text)):
-            errors.append(_Error(text, f"{ago} ago{where}: {what}", is_rare=not is_final(logged)))
+            errors.append(_Error(text, f"{ago} ago{where}: {what}", is_rare=not is_final(logged), exception=exception))
         elif _recurs(logged, text, now):
             duration = _text.format_duration(logged["last"] - logged["first"])
             warning = "" if cause_of(text) else _companion(logged, entries)
             evidence = f"{logged['count']} times in {duration}{where}: {what}{warning}"
-            errors.append(_Error(f"{text} {warning}", evidence, is_rare=not (cause_of(text) or _is_frequent(logged))))
+            is_rare = not (cause_of(text) or _is_frequent(logged))
+            errors.append(_Error(f"{text} {warning}", evidence, is_rare=is_rare, exception=exception))
         elif (logged in trainings and failed_trainings >= MIN_COUNT) or _has_lost_many_jobs(logged, text, now):
             count = _text.pluralize(logged["count"], "time")
-            errors.append(_Error(text, f"{count}, last {ago} ago{where}: {what}", is_rare=True))
+            errors.append(_Error(text, f"{count}, last {ago} ago{where}: {what}", is_rare=True, exception=exception))
     return errors
 
 

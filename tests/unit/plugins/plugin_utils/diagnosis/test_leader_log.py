@@ -376,3 +376,10 @@ def test_a_leader_without_heartbeats_is_only_shown_as_down_if_it_does_not_respon
         seen["others"] = seen["others"] if responds else {MAC: None}
     mac.findings()
     assert _node_table.state_of(mac.cluster.report["after"]["nodes"][MAC]) == state
+
+
+def test_the_exception_is_the_cause_and_not_a_warning_in_the_quoted_output(mac):
+    output = "No module named 'swim'\nTraceback (most recent call last):\nNameError: name 'depth' is not defined"
+    mac.log(f"Tournament match subprocess error: {output}", 90, 30, level="INFO")
+    (finding,) = mac.findings()
+    assert finding["summary"].startswith("A bug") and "NameError" in finding["evidence"][0]
