@@ -31,6 +31,10 @@ STALL_MESSAGE = "Event loop blocked for"
 FORCED_MESSAGE, ADOPTED_MESSAGE, MAX_LEADERSHIP_AGE = "FORCED LEADERSHIP:", "leader_id=None->", 300.0
 # It logs this whenever its leader changes, and gives this reason if it has merely got no lease from the leader.
 _CHANGE_MESSAGE, _DROPPED = "LeaderSet", re.compile(r"leader_id=(\S+)->None, reason=stale_remote_lease")
+# After one of these errors, the last exception of a process is usually a mere consequence.
+_SHORTAGE = re.compile(r"Too many open files|No space left on device|can't start new thread|Cannot allocate memory")
+# They count for this many seconds before an exit, and are only searched for if that is at most this old.
+SHORTAGE_SECONDS, MAX_SHORTAGE_AGE = 120.0, 3600.0
 
 _Event = t.TypeVar("_Event")
 
@@ -40,9 +44,11 @@ def journal(node: ObservedNode) -> Journal:
     stored = _read(node)
     logged_stalls = parse_stalls(_logged(node, STALL_MESSAGE, MAX_STALL_AGE))
     adoptions = _logged(node, ADOPTED_MESSAGE, MAX_LEADERSHIP_AGE)
+    exits = _events(stored.get("exits"), _exit, MAX_AGE)
     return {
         "starts": _events(stored.get("starts"), lambda event: _number(event["time"]), MAX_AGE),
-        "exits": _events(stored.get("exits"), _exit, MAX_AGE),
+        "exits": exits,
+        "shortage_before_exit": _shortage_before(node, exits[-1]["time"]) if exits else None,
         "hangs": _events(stored.get("hangs"), lambda event: _number(event["time"]), MAX_AGE),
         "stalls": _events(stored.get("stalls"), _stall, MAX_STALL_AGE) + logged_stalls,
         "lost_jobs": lost_jobs(node),
@@ -107,6 +113,18 @@ def _exit(event: t.Any) -> Exit:
         "seconds": None if event["seconds"] is None else _number(event["seconds"]),
         "error": secrets.mask_text(str(event["error"]))[:300] if event.get("error") else None,
     }
+
+
+def _shortage_before(node: ObservedNode, exited_at: float) -> str | None:
+    """Return the lack of a resource that the orchestrator logged shortly before a recent exit."""
+    if time.time() - exited_at > MAX_SHORTAGE_AGE:
+        return None
+    for log in orchestrator_log.recent_logs(node, _SHORTAGE.pattern, MAX_SHORTAGE_AGE + SHORTAGE_SECONDS):
+        for line in reversed(log):
+            match = _SHORTAGE.search(line)
+            if match and 0 <= exited_at - (orchestrator_log.time_of(line) or 0.0) <= SHORTAGE_SECONDS:
+                return match[0]
+    return None
 
 
 def _lost_job(event: t.Any) -> LostJob:

@@ -439,6 +439,8 @@ class Journal(t.TypedDict):
     # These are the times at which the keeper has started it.
     starts: list[float]
     exits: list[Exit]
+    # This is the lack of a resource that it logged shortly before the last of these, if that was within an hour.
+    shortage_before_exit: str | None
     # These are the times at which the keeper has killed a hung orchestrator.
     hangs: list[float]
     stalls: list[Stall]

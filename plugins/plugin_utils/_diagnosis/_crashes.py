@@ -43,6 +43,7 @@ _BUG = re.compile(
 AFTER_CHANGE = "The orchestrator keeps crashing since a run changed its code or settings"
 AGAIN = "The orchestrator has crashed twice in a row in the same way"
 AGAIN_REMEDY = "Fix the cause in the evidence, or it will probably crash again."
+SHORTAGE = "The orchestrator ran out of a resource, and then exited"
 FREQUENT = "The orchestrator crashes many times a day"
 FROM_OUTSIDE = "Something keeps restarting the orchestrator from outside"
 
@@ -56,6 +57,10 @@ def find(node: str, observation: Observation) -> list[Finding]:
             _findings.make("START_LIMIT_HIT", node, [f"the unit {service['name']} is in the state failed", *logged])
         ]
     evidence = _describe(crashes, observation["time"])
+    shortage = observation["journal"]["shortage_before_exit"] if crashes else None
+    if shortage:
+        # The terminal only shows the first lines.
+        evidence.insert(1, f"logged shortly before: {shortage}")
     evidence += [] if crashes and crashes[-1]["error"] else logged
     lost = [job for job in observation["journal"]["lost_jobs"] if crashes and job["time"] >= crashes[0]["time"]]
     evidence += [f"killed since: {_text.join_names([job['script'] for job in lost], 3)}"] if lost else []
@@ -65,14 +70,14 @@ def find(node: str, observation: Observation) -> list[Finding]:
         # Only systemd knows how an orchestrator has exited that the keeper did not start.
         show_log = None if crashes and crashes[-1]["status"] is None and observation["init"] == "systemd" else show_log
         is_frequent = _crashes_frequently(observation, crashes)
-        if is_frequent or _has_same_crash_again(observation, crashes):
+        if is_frequent or shortage or _has_same_crash_again(observation, crashes):
             return [
                 _findings.make(
                     "CRASH_RECOVERED",
                     node,
                     evidence,
                     severity="high" if is_frequent else "medium",
-                    summary=FREQUENT if is_frequent else AGAIN,
+                    summary=FREQUENT if is_frequent else SHORTAGE if shortage else AGAIN,
                     remedy=AGAIN_REMEDY,
                     first=show_log,
                 ),

@@ -970,8 +970,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "recorded on a node with a keeper or watcher.",
         probes=("journal",),
         first=SHOW_LOG,
-        other_severity="medium after a second crash of the same kind within an hour, and high from the fifth crash in "
-        "a day, until the orchestrator stays up",
+        other_severity="medium for an hour after a lack of resources, or after a second crash of the same kind within "
+        "an hour, and high from the fifth crash in a day, until the orchestrator stays up",
     ),
     "HANG_RECOVERED": CatalogueEntry(
         "low",

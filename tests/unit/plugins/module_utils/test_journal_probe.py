@@ -48,6 +48,7 @@ def test_format_1_is_read_whole(probe):
             {"time": NOW - 1000, "since": NOW - 2000, "status": 1, "seconds": 60.0, "error": "KeyError: 'x'"},
             {"time": NOW - 500, "since": NOW - 2000, "status": None, "seconds": None, "error": None},
         ],
+        "shortage_before_exit": None,
         "hangs": [NOW - 10000],
         "stalls": [{"time": NOW - 100, "seconds": 7.5, "overloaded": False}],
         "lost_jobs": [{"time": NOW - 498, "pid": 71, "script": "train.py"}],
@@ -73,7 +74,24 @@ def test_format_1_is_read_whole(probe):
 )
 def test_what_cannot_be_used_is_left_out(probe, text):
     empty = {"exits": [], "hangs": [], "stalls": [], "lost_jobs": [], "errors": [], "forced": [], "starts": []}
-    assert probe(text) == {**empty, "adopted_at": None, "requested_at": None, "run_restart_at": None}
+    unknown = dict.fromkeys(["adopted_at", "requested_at", "run_restart_at", "shortage_before_exit"])
+    assert probe(text) == {**empty, **unknown}
+
+
+@pytest.mark.parametrize(
+    ("age", "error", "expected"),
+    [
+        (510, "[Errno 24] Too many open files: '/r/data'", "Too many open files"),
+        (510, "[Errno 28] No space left on device", "No space left on device"),
+        (510, "Training failed: CUDA out of memory", None),
+        (700, "[Errno 24] Too many open files", None),
+        (400, "[Errno 24] Too many open files", None),
+    ],
+    ids=["descriptors", "disk", "a job's error", "long before", "next process"],
+)
+def test_a_lack_of_resources_just_before_the_last_exit_is_added(probe, age, error, expected):
+    line = f"{time.strftime('%F %T', time.localtime(NOW - age))},544 - loops - ERROR - {error}\n"
+    assert probe(SAMPLE, **{"/r/logs/p2p.log": line})["shortage_before_exit"] == expected
 
 
 def test_the_stalls_that_the_orchestrator_has_logged_in_the_last_hour_are_added(probe):

@@ -64,6 +64,14 @@ def test_crashes_count_without_systemd(cluster, facts, expected):
     assert all("last error: KeyError: 'x'" in finding["evidence"] for finding in findings)
 
 
+@pytest.mark.parametrize(("shortage", "severity"), [(None, "low"), ("Too many open files", "medium")])
+def test_a_single_crash_matters_after_a_lack_of_resources(cluster, shortage, severity):
+    seen = crashing(cluster, test_failover.WORKER, [120])
+    seen["journal"]["shortage_before_exit"] = shortage
+    (finding,) = _crashes.find("a", seen)
+    assert finding["severity"] == severity and finding["evidence"][1].endswith(shortage or "KeyError: 'x'")
+
+
 @pytest.mark.parametrize(
     ("facts", "is_blamed"),
     [
