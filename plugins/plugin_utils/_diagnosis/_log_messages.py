@@ -119,7 +119,7 @@ IMPAIRED = re.compile(
     r"|\[LeaderOps\] (Cycle|Batch) hit|Memory CRITICAL|PyTorch not available for GPU check"
     r"|failed (preflight|GPU health) check|\[ForwardToLeader\] (Failed|No URL|Leader)"
     r"|\[heartbeat\] (Missing required field|Validation error|JSON parse error)|HTTP server restart attempt"
-    r"|\[http_server_health\] Health probe failed|denies being leader|Insufficient disk space on"
+    r"|\[http_server_health\] Health probe failed|denies being leader|Cannot recover desync|Insufficient disk space on"
     rf"|{LOST_MODEL.pattern}"
 )
 # The orchestrator logs these once, and then runs without that part until it restarts.

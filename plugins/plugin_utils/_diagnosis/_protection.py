@@ -66,7 +66,9 @@ def find(node: str, observation: Observation, connected: bool, needs_restart: bo
         details += [] if hang["traceback"] else [f"log: {line}" for line in hang["log"][-3:]]
         # If the new process hangs too, the traceback is the best clue to the cause.
         hangs_again = "timed out" in (observation["health_error"] or "")
-        severity: _catalogue.Severity = "high" if count >= REPEATED_HANGS else "medium" if hangs_again else "low"
+        # A shorter stall is reported for the same time.
+        is_current = hangs_again or observation["time"] - hang["time"] <= _stalls.REPORTED_SECONDS
+        severity: _catalogue.Severity = "high" if count >= REPEATED_HANGS else "medium" if is_current else "low"
         evidence = [f"{silence}; it was {_blocked_in(hang, observation)}", *details]
         findings.append(_findings.make("HANG_RECOVERED", node, evidence, severity=severity))
     outdated = outdated_programs(observation)

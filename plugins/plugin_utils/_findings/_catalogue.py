@@ -981,7 +981,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "Check the node for LOOP_BLOCKED, DISK_LOW and MEMORY_KILLS. If the orchestrator was only slow, raise "
         "`orchestrator_hang_seconds`.",
         first=f"{DIAGNOSE} -l NODE",
-        other_severity="medium if the new process times out too, and high from the third hang in 24 hours",
+        other_severity="medium for an hour, or if the new process times out too, and high from the third hang in 24 "
+        "hours",
     ),
     "UNPROTECTED": CatalogueEntry(
         "info",

@@ -383,3 +383,9 @@ def test_the_exception_is_the_cause_and_not_a_warning_in_the_quoted_output(mac):
     mac.log(f"Tournament match subprocess error: {output}", 90, 30, level="INFO")
     (finding,) = mac.findings()
     assert finding["summary"].startswith("A bug") and "NameError" in finding["evidence"][0]
+
+
+def test_a_leader_that_keeps_failing_to_restore_its_role_is_reported(mac):
+    mac.log("Cannot recover desync: NodeRole not available", 110, 90, 70, 50, 30, level="WARNING")
+    (finding,) = mac.findings()
+    assert finding["severity"] == "medium" and "NodeRole not available" in finding["evidence"][0]

@@ -98,9 +98,10 @@ def test_a_stall_that_another_nodes_request_has_caused_is_not_reported(
 
 
 @pytest.mark.parametrize(
-    ("count", "error", "severity"), [(1, None, "low"), (1, "timed out", "medium"), (3, None, "high")]
+    ("count", "age", "error", "severity"),
+    [(1, 4000, None, "low"), (1, 120, None, "medium"), (1, 4000, "timed out", "medium"), (3, 4000, None, "high")],
 )
-def test_a_hang_names_the_orchestrators_own_code(cluster, count, error, severity):
+def test_a_hang_names_the_orchestrators_own_code(cluster, count, age, error, severity):
     cluster[WORKER]["health_error"] = error
     now = cluster[WORKER]["time"]
     traceback = [
@@ -110,7 +111,7 @@ def test_a_hang_names_the_orchestrators_own_code(cluster, count, error, severity
         'File "/usr/lib/python3.11/asyncio/events.py", line 80 in _run',
     ]
     hang = {
-        "time": now,
+        "time": now - age,
         "state": "S",
         "wait_channel": "do_wait",
         "silent_seconds": 185,
