@@ -591,6 +591,8 @@ releases:
       - Alerts and the filters work on a controller with Python 3.10.
       - An interpreter that fails to list its packages is a failed probe, and no longer
         counts as one without PyTorch or PySyncObj.
+      - An unmanaged node that acts as leader is checked while the voters name another
+        one.
       - An update or a rollback keeps unpushed commits in a branch ``ringrift-saved-<commit>``,
         if it moves the only branch that leads to them.
       - Checks - a heartbeat that arrives between the first check and the wait for
@@ -641,12 +643,15 @@ releases:
         that the keeper does not know, is no longer killed as hung.
       - 'Leaders - every change of leader has the same checks, so an edit of ``preferred_leader``
         while the Mac leads and the rollback of a failover no longer end with two
-        leaders. A stalled leader is not reported as down, and is not replaced. The
-        failover proposes the node with ``role: standby_coordinator``. The command
-        for a returned Mac fetches the current hosts file.'
+        leaders. A leader that is stalled, or still writes its log on the controller,
+        is not reported as down, and is not replaced. The failover proposes the node
+        with ``role: standby_coordinator``. The command for a returned Mac fetches
+        the current hosts file.'
       - Output - ``next`` keeps the run's ``-e`` settings, and no longer repeats a
         command that has made no progress. A saved plan is no longer refused because
         the leader, which it repairs, has changed.
+      - Output - if several nodes restart, the terminal names each orchestrator that
+        was killed because it did not stop.
       - Pausing or disabling a watchdog's unit spares a ``master_loop.py`` that the
         watchdog has started.
       - Provider roles - ``vast_user`` and the other ``<provider>_user`` settings
@@ -659,6 +664,10 @@ releases:
         an earlier release's files is repaired by the first run.
       - Restarts - a run no longer kills an orchestrator after 100 seconds if ``orchestrator_stop_seconds``
         is higher.
+      - Restarts - when the keeper restarts an orchestrator that is still starting,
+        the run no longer waits 100 seconds for a shutdown that can't finish in that
+        time. A run that restarts several nodes names those whose training the cluster
+        may assign again.
       - Restarts - with RingRift's orchestrator, a leader that is down no longer starts
         last, and a hung voter restarts before the voters that need it. A repair or
         a rollback skips a voter that the guard would refuse to stop, and the diagnosis
@@ -695,6 +704,9 @@ releases:
         allow a new member at once.
       - With ``p2p_protect``, the plan and ``UNPROTECTED`` say why a node with other
         work can't be protected.
+      - '``DESCRIPTORS_LOW`` has the severity high once the descriptors have run out.
+        ``HANG_RECOVERED``, and ``CRASH_RECOVERED`` after a lack of resources, have
+        the severity medium for an hour.'
       - '``GPU_UNKNOWN`` has the severity high if ``nvidia-smi`` hangs, because a
         cluster with a failed probe is not healthy.'
       - '``LEADER_FORCED`` also reports a node that keeps making itself leader between
@@ -734,9 +746,9 @@ releases:
       - Work - the new findings ``NO_WORK`` and ``WORK_STUCK`` report idle GPUs and
         hung jobs (``p2p_idle_limit``), trainings that run twice, nodes that the leader
         gives no work, a leader that holds back work or creates none, and work that
-        waits or keeps failing. ``RECURRING_ERROR`` reports a part of an orchestrator
-        that keeps failing, with the error from its log. A check that runs on the
-        Mac that leads reads the leader's log too.
+        waits, keeps failing or has no results. ``RECURRING_ERROR`` reports a part
+        of an orchestrator that keeps failing, with the error from its log. A check
+        that runs on the Mac that leads reads the leader's log too.
       minor_changes:
       - Alerts - a dead or stalled leader alerts at the first check, and a problem
         that keeps returning opens an alert. The daily message lists the outages and
@@ -781,7 +793,7 @@ releases:
         start faster, and no longer log their calls to the node's syslog. What the
         last voter's restart has observed counts towards the stable period (``stable_before``
         and ``heartbeats_before`` of ``cluster_health``). Nodes whose files a run
-        has written keep the compiled code of the checks in ``/var/lib/ringrift-p2p/bytecode.cache``.
+        has written keep the collection's compiled code in ``/var/lib/ringrift-p2p/bytecode.cache``.
       - Speed - a repair of two leaders restarts Raft's leader last, and does not
         repeat the guard's window if the orchestrator can't transfer its leadership.
         The stable period passes while the followers adopt their leader (``health``
@@ -827,4 +839,4 @@ releases:
       - description: Get the tags for the tasks of the collection's playbooks
         name: repair_tags
         namespace: null
-    release_date: '2027-01-02'
+    release_date: '2027-01-03'

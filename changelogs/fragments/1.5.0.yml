@@ -130,6 +130,8 @@ bugfixes:
   - A run whose limit excludes voters recognizes a second leader that Raft has elected, and no longer watches the leaders for minutes.
   - If the leader is down and the limit excludes voters, a run no longer proposes a GPU worker as the new leader.
   - "``LEADER_FORCED`` also reports a node that keeps making itself leader between checks."
+  - "``DESCRIPTORS_LOW`` has the severity high once the descriptors have run out. ``HANG_RECOVERED``, and ``CRASH_RECOVERED`` after a lack of resources, have the severity medium for an hour."
+  - An unmanaged node that acts as leader is checked while the voters name another one.
   - A check looks for locks at ``orchestrator_stale_lock_paths``.
   - The limit on the memory for a node's response also applies on macOS.
   - >-
