@@ -119,7 +119,12 @@ def _shortage_before(node: ObservedNode, exited_at: float) -> str | None:
     """Return the lack of a resource that the orchestrator logged shortly before a recent exit."""
     if time.time() - exited_at > MAX_SHORTAGE_AGE:
         return None
-    for log in orchestrator_log.recent_logs(node, _SHORTAGE.pattern, MAX_SHORTAGE_AGE + SHORTAGE_SECONDS):
+    try:
+        logs = orchestrator_log.recent_logs(node, _SHORTAGE.pattern, MAX_SHORTAGE_AGE + SHORTAGE_SECONDS)
+    except TimeoutError:
+        # A slow search for this detail must not hide the exits of a node that is down.
+        return None
+    for log in logs:
         for line in reversed(log):
             match = _SHORTAGE.search(line)
             if match and 0 <= exited_at - (orchestrator_log.time_of(line) or 0.0) <= SHORTAGE_SECONDS:

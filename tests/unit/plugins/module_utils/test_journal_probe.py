@@ -132,3 +132,14 @@ def test_the_leader_that_the_orchestrator_has_just_dropped(tmp_path, age, reason
     node = ObservedNode({"node_id": "b"}, planted(tmp_path, {"/r/logs/p2p.log": line}))
     node.path, node.main = "/r", {"pid": 7, "started_at": time.time() - uptime}
     assert journal.dropped_leader(node) == expected
+
+
+def test_a_slow_systemd_journal_does_not_hide_the_exits_of_a_stopped_orchestrator(tmp_path, monkeypatch):
+    def time_out(*_arguments):
+        raise TimeoutError
+
+    monkeypatch.setattr(time, "time", lambda: NOW)
+    monkeypatch.setattr(journal.orchestrator_log, "from_systemd", time_out)
+    node = ObservedNode({"node_id": "a"}, planted(tmp_path, {f"/r/{journal.FILE}": SAMPLE}))
+    node.path, node.folder, node.main = "/r", "/r", None
+    assert len(journal.journal(node)["exits"]) == 2
