@@ -43,6 +43,7 @@ from . import (
     _protection,
     _queue,
     _recurring_errors,
+    _refusals,
     _relays,
     _remote_healers,
     _repairs,
@@ -207,7 +208,7 @@ class _Diagnosis:
         findings, activity = _work.find(
             cluster, connected, queue, earlier, settings["p2p_idle_limit"], self.plan["nat"], log
         )
-        findings = [_leader_log.with_refusals(finding, log) for finding in findings]
+        findings = [_refusals.with_reasons(finding, log.refusals) for finding in findings]
         condition, activity = self._leaders_condition(activity)
         findings += condition
         if not _work.is_cluster_halted(cluster, connected, leader):
@@ -405,7 +406,7 @@ class _Diagnosis:
             findings += _protection.leftover_maintenance(name, observation)
         # The errors of a process that is still joining must not cost it its grace period.
         if connected or (process_age(observation) or 0.0) >= self.settings["p2p_join_grace"]:
-            findings += _recurring_errors.find(name, observation)
+            findings += _recurring_errors.find(name, observation, name in self.disconnected)
         missing_firewall = self.context.unfiltered.get(name)
         if missing_firewall:
             command = _catalogue.node_command(missing_firewall.command) if missing_firewall.command else None

@@ -13,9 +13,8 @@ from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._node import secrets
 from ...module_utils._observation import journal, logged_errors, orchestrator_log
 from ...module_utils._observation.schema import LoggedError, Stall
-from .._findings._catalogue import CATALOGUE, DIAGNOSE
-from .._findings._findings import Finding
-from . import _access_log, _crashes, _machine
+from .._findings._catalogue import DIAGNOSE
+from . import _access_log, _crashes, _machine, _refusals
 from ._log_messages import ERROR_LINES
 
 # The orchestrator logs these when it starts, and when it stops for a signal or for an update.
@@ -29,11 +28,7 @@ _OWN_ENTRY = re.compile(r" - (p2p_orchestrator|scripts\.p2p\.\S+|aiohttp\.\w+|as
 LAST_LINES = 20
 # The orchestrator's own watchdog exits without an exception.
 _EXIT_REASON = re.compile(r"^([\w.]*(Error|Exception)\b|Fatal Python error).*|\[Watchdog\] Event loop appears.*")
-# The leader refuses these requests for work before they reach its queue, so its statistics lack them. Work that is
-# disabled in the hosts file, or needs a GPU that the node lacks, is refused all the time.
-_REFUSAL = re.compile(r"\[capacity\] (?P<node>\S+) rejected(?: for \w+)?: (?!\w+_enabled=false|no GPU)(?P<reason>.*)")
-SHOWN_REFUSALS = 2
-# Refusals, and the errors of a leader that does not respond, are quoted for this many seconds.
+# The errors of a leader that does not respond are quoted for this many seconds.
 RECENT_SECONDS = 300.0
 # This stands for the node of an agent that could not be read.
 UNKNOWN_NODE = ""
@@ -64,8 +59,7 @@ class LeaderLog(t.NamedTuple):
     exit_reason: str | None = None
     # Whether the orchestrator has just written an entry.
     is_active: bool = False
-    # For each node to which it has recently refused work, the last reason.
-    refusals: t.Mapping[str, str] = {}
+    refusals: _refusals.Refusals = {}
     # The log has the requests since this time, and among them the last one for work from each node.
     first_request_at: float | None = None
     claims: t.Mapping[str, _access_log.Claim] = {}
@@ -102,26 +96,11 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
         crashed_after=_lifetimes(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
         is_active=is_active(log),
-        refusals=_refusals(log),
+        refusals=_refusals.parse(itertools.chain.from_iterable(log.files.values()), log.read_at),
         first_request_at=requests[0].time if is_current else None,
         claims=_access_log.last_claims(requests),
         last_errors=[logged_errors.masked(error) for error in recent],
     )
-
-
-def with_refusals(finding: Finding, log: LeaderLog) -> Finding:
-    """Add the leader's reasons for refusing work to a finding about an idle GPU or waiting work."""
-    # Any other summary already names a cause.
-    if finding["summary"] != CATALOGUE[finding["code"]].summary:
-        return finding
-    refusals = [
-        f"the leader has refused work to {name}: {reason}"
-        for name, reason in sorted(log.refusals.items())
-        if finding["node"] in (None, name)
-    ]
-    # The terminal only shows the first three lines.
-    evidence = finding["evidence"]
-    return {**finding, "evidence": [*evidence[:2], *refusals[:SHOWN_REFUSALS], *evidence[2:]]}
 
 
 def is_active(log: LocalLog) -> bool:
@@ -129,15 +108,6 @@ def is_active(log: LocalLog) -> bool:
     last_entries = (next(filter(_OWN_ENTRY.search, reversed(lines)), "") for lines in log.files.values())
     times = filter(None, map(orchestrator_log.time_of, last_entries))
     return any(abs(log.read_at - moment) <= ACTIVE_SECONDS for moment in times)
-
-
-def _refusals(log: LocalLog) -> dict[str, str]:
-    reasons = {}
-    for line in itertools.chain.from_iterable(log.files.values()):
-        match = _REFUSAL.search(line)
-        if match and log.read_at - (orchestrator_log.time_of(line) or 0.0) <= RECENT_SECONDS:
-            reasons[match["node"]] = match["reason"]
-    return {name: secrets.mask_text(reason)[: logged_errors.MAX_LENGTH] for name, reason in reasons.items()}
 
 
 def _lines_with(text: str, log: LocalLog, oldest: float) -> dict[float, str]:

@@ -85,6 +85,8 @@ REFUSES_JOBS = Cause(
 )
 # The patterns for `grep` and `journalctl` that select the errors, and the reasons for refusing jobs.
 ERROR_LINES, REFUSAL_LINES = "error|fail", "blocked.spawn|safeguard.blocked"
+# The loop that sends the heartbeats logs this for every exception, and then skips the rest of its round.
+FAILED_HEARTBEATS = "Heartbeat error: "
 # A healthy orchestrator logs this bug at each restart.
 HARMLESS_BUG = "Failed to load peer health state"
 # These also occur while a busy cluster does its work.

@@ -17,7 +17,7 @@ from ...module_utils._cluster.self_report import FailingLoop, SelfReport
 from ...module_utils._observation.logged_errors import LOST_MODEL
 from ...module_utils._observation.schema import LoggedError, Observation
 from .._base import _text
-from .._findings import _findings
+from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from . import _machine
 from ._log_messages import (
@@ -26,6 +26,7 @@ from ._log_messages import (
     CRASHED_JOB,
     ERROR_LINES,
     EXPECTED,
+    FAILED_HEARTBEATS,
     FAILED_TRAINING,
     GIVEN_UP,
     HARMLESS_BUG,
@@ -79,7 +80,7 @@ class _Error(t.NamedTuple):
         return cause_of(self.exception) or cause_of(self.text)
 
 
-def find(node: str, observation: Observation) -> list[Finding]:
+def find(node: str, observation: Observation, is_disconnected: bool) -> list[Finding]:
     """Return a finding about the running orchestrator of a managed node."""
     entries = observation["journal"]["errors"]
     if observation["halted"]:
@@ -90,7 +91,26 @@ def find(node: str, observation: Observation) -> list[Finding]:
         if observation["orchestrator"]["path"] and (log := _JOB_LOG.search(finding["evidence"][0])):
             path = f"{observation['orchestrator']['path']}/{log['path']}"
             finding["first"] = _findings.command_on_node(["tail", "-n", "50", path])
+    if is_disconnected:
+        return [_with_broken_heartbeats(finding, entries, observation["time"]) for finding in findings]
     return findings
+
+
+def _with_broken_heartbeats(finding: Finding, entries: t.Sequence[LoggedError], now: float) -> Finding:
+    """Name the cause if the heartbeats keep failing in a way that a restart with the same code would repeat."""
+    errors = _logged_errors([entry for entry in entries if entry["message"].startswith(FAILED_HEARTBEATS)], now)
+    bugs = [error.evidence for error in errors if not error.is_rare and error.cause is BUG]
+    if not bugs:
+        return finding
+    return {
+        **finding,
+        "severity": "high",
+        "summary": _catalogue.BROKEN_HEARTBEATS,
+        "evidence": list(dict.fromkeys([bugs[0], *finding["evidence"]])),
+        "remedy": "Update it to a revision that works, or add `-e orchestrator_revision=<commit>` for an earlier one. "
+        "If the code on the node is already fixed, `stabilize` restarts it.",
+        "first": _machine.UPDATE,
+    }
 
 
 def evaluate(

@@ -30,6 +30,7 @@ from . import (
     _misjudged_cluster,
     _queue,
     _recurring_errors,
+    _refusals,
     _stuck_jobs,
     _unclaimed_work,
     _wrong_work,
@@ -121,6 +122,7 @@ def find(
         finding = finding or _false_load.find(name, observation, activity["false_load"].get(name), idle_limit)
         obstacle = _leaderless(name, activity["leaderless"].get(name, []))
         if queue and _takes_work(observation, cluster["hosts"][name]):
+            obstacle = _refusals.find(name, cluster["hosts"][name], log.refusals, queue[1]) or obstacle
             obstacle = _lost_leader(name, observation, queue) or obstacle
             obstacle = _absent_leader(name, observation, queue, cluster, nodes) or obstacle
             obstacle = obstacle or _misjudged_cluster.find_on_worker(name, observation, queue[0], leaders_report)

@@ -831,7 +831,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         "medium at first if its jobs only use the CPU, "
         "and low or medium if one of several jobs hangs, if a training runs twice, if the node merely has no "
         "leader or the wrong one, or if the leader leaves it out or waits for a training that no longer runs there; "
-        "medium for a GPU that its orchestrator has not found, and for work that its entry disables",
+        "medium for a GPU that its orchestrator has not found or that lacks free memory, and for work that its entry "
+        "disables",
     ),
     "WORK_STUCK": CatalogueEntry(
         "high",
@@ -860,7 +861,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         traits=Trait.NEEDS_CONNECTION,
         probes=("journal", "view", "disk"),
         first=SHOW_LOG,
-        other_severity="high if an error that lasts has a word such as `work`, `job` or `training`",
+        other_severity="high if an error that lasts has a word such as `work`, `job` or `training`, or if a bug keeps "
+        "a disconnected node from sending heartbeats",
     ),
     "PROBE_FAILED": CatalogueEntry(
         "high",
@@ -1055,3 +1057,11 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         first=f"{DIAGNOSE} -l NODE",
     ),
 }
+
+# With this summary, RECURRING_ERROR explains why a node is disconnected.
+BROKEN_HEARTBEATS = "The orchestrator's code is broken, so it cannot send heartbeats"
+
+
+def prevents_joining(code: Code, summary: str) -> bool:
+    """Return whether a finding keeps a disconnected node so, however often it is restarted."""
+    return code in Trait.PREVENTS_JOINING.codes or summary == BROKEN_HEARTBEATS

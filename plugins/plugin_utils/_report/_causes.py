@@ -9,7 +9,7 @@ import re
 import typing as t
 
 from .._base import _text
-from .._findings._catalogue import CATALOGUE, OUTAGE_SYMPTOMS, SEVERE, Code, Trait
+from .._findings._catalogue import BROKEN_HEARTBEATS, CATALOGUE, OUTAGE_SYMPTOMS, SEVERE, Code, Trait, prevents_joining
 from . import _layout, _node_table, _report
 from ._report import FindingGroup
 from ._types import ClusterSnapshot, ReportedFinding
@@ -28,8 +28,9 @@ def _is_symptom(finding: ReportedFinding, of_node: t.Sequence[ReportedFinding], 
     """Return whether a finding follows from another one of its node, or from one of the cluster's `codes`."""
     code, others = finding["code"], [other for other in of_node if other["code"] != finding["code"]]
     if code in OUTAGE_SYMPTOMS:
-        explains = (Trait.JOINING | Trait.PREVENTS_JOINING | Trait.DELAYS_JOINING).codes | {"START_LIMIT_HIT"}
-        return any(other["code"] in explains and other["severity"] in SEVERE for other in others)
+        explains = (Trait.JOINING | Trait.DELAYS_JOINING).codes | {"START_LIMIT_HIT"}
+        severe = (other for other in others if other["severity"] in SEVERE)
+        return any(other["code"] in explains or prevents_joining(other["code"], other["summary"]) for other in severe)
     if code == "SEED_DEAD":
         return "LEADER_DOWN" in codes
     if code == "STALE_LOCK":
@@ -38,7 +39,12 @@ def _is_symptom(finding: ReportedFinding, of_node: t.Sequence[ReportedFinding], 
         return any(other["repair"] or other["code"] == "BUSY" for other in others)
     if code in Trait.LEADERSHIP.codes & Trait.CONSEQUENCE.codes:
         return not codes.isdisjoint((Trait.SECOND_LEADER | Trait.NO_SINGLE_LEADER).codes & Trait.CAUSE.codes)
-    return code == "QUORUM_AT_RISK" and finding["repairable"] and bool(codes & {"SERVICE_DOWN", "IMPORTS_BROKEN"})
+    return False
+
+
+def _explains_missing_voter(finding: ReportedFinding) -> bool:
+    """Return whether a finding's block replaces that of QUORUM_AT_RISK, if a run would repair the latter."""
+    return finding["code"] in ("SERVICE_DOWN", "IMPORTS_BROKEN") or finding["summary"] == BROKEN_HEARTBEATS
 
 
 def groups_of(snapshot: ClusterSnapshot) -> list[FindingGroup]:
@@ -49,6 +55,8 @@ def groups_of(snapshot: ClusterSnapshot) -> list[FindingGroup]:
             by_node.setdefault(finding["node"], []).append(finding)
     codes = {finding["code"] for findings in by_node.values() for finding in findings}
     causes = [item for item in snapshot["findings"] if not _is_symptom(item, by_node.get(item["node"], ()), codes)]
+    if any(_explains_missing_voter(finding) for findings in by_node.values() for finding in findings):
+        causes = [item for item in causes if not (item["code"] == "QUORUM_AT_RISK" and item["repairable"])]
     return _report.group_findings(causes, snapshot["nodes"])
 
 

@@ -200,7 +200,7 @@ class _OpenFindings:
 
     def cause_of(self, group: FindingGroup) -> FindingGroup:
         """Return the finding that keeps the nodes of this group disconnected, or else the group itself."""
-        causes = (other for other in self.manual if other["code"] in Trait.PREVENTS_JOINING.codes)
+        causes = (other for other in self.manual if _catalogue.prevents_joining(other["code"], other["summary"]))
         return next((other for other in causes if set(group["nodes"]) & set(other["out"])), group)
 
     def blocking_repair(self) -> FindingGroup | None:
@@ -213,9 +213,8 @@ class _OpenFindings:
         repairs = [group for group in self.repairable if group["code"] not in Trait.QUORUM.codes] or self.repairable
         nodes = {name for group in repairs for name in group["nodes"]}
         for group in self.manual:
-            prevents_connection = (
-                group["code"] in Trait.PREVENTS_JOINING.codes and group["severity"] in _catalogue.SEVERE
-            )
+            is_severe = group["severity"] in _catalogue.SEVERE
+            prevents_connection = is_severe and _catalogue.prevents_joining(group["code"], group["summary"])
             if _severity_rank(group) < most_severe or (prevents_connection and nodes <= set(group["out"])):
                 return group
         return None

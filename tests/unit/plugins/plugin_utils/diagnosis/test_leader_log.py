@@ -21,6 +21,8 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, NEW, WORKER
 
 BUG = "[queue_populator] name 'depth' is not defined"
+LOW_MEMORY = "available VRAM 3.5GB < required 8.0GB for training"
+LASTING = range(370, 0, -20)
 START = "Initializing P2P orchestrator: node_id=mac"
 
 
@@ -171,6 +173,55 @@ def test_waiting_work_comes_with_the_leaders_reason_for_refusing_it(mac, reason,
     mac.findings()
     (stuck,) = (item for item in mac.cluster.report["after"]["findings"] if item["code"] == "WORK_STUCK")
     assert (f"the leader has refused work to {WORKER}: {reason}" in stuck["evidence"]) is is_quoted
+
+
+def refuse(mac, ages, reason=LOW_MEMORY):
+    mac.log(f"[capacity] {WORKER} rejected: {reason}", *ages, level="INFO")
+
+
+def workers_findings(mac, **arguments):
+    mac.findings(**arguments)
+    return [item for item in mac.cluster.report["after"]["findings"] if item["code"] == "NO_WORK"]
+
+
+@pytest.mark.parametrize(
+    ("ages", "reason", "is_reported"),
+    [
+        (LASTING, LOW_MEMORY, True),
+        (range(200, 0, -20), LOW_MEMORY, False),
+        (range(900, 200, -20), LOW_MEMORY, False),
+        ((900, 880, 860, 30, 10), LOW_MEMORY, False),
+        (LASTING, LOW_MEMORY.replace("training", "gauntlet"), False),
+        (LASTING, "GPU utilization 97.0% >= 90% threshold", False),
+    ],
+)
+def test_a_busy_worker_that_keeps_being_refused_waiting_work_is_reported(mac, ages, reason, is_reported):
+    mac.cluster.add("training", "pending", 60)
+    refuse(mac, ages, reason)
+    # The leader evaluates each type of work in a request.
+    refuse(mac, (5,), LOW_MEMORY.replace("training", "export"))
+    expected = [(WORKER, "medium", [f"refused for 6 min: {LOW_MEMORY}"])] * is_reported
+    assert [(item["node"], item["severity"], item["evidence"]) for item in workers_findings(mac)] == expected
+
+
+def test_a_worker_whose_own_item_fills_its_gpu_is_not_reported(mac):
+    mac.cluster.add("training", "pending", 60)
+    refuse(mac, LASTING)
+    assert workers_findings(mac)
+    mac.cluster.items.append(
+        {"work_type": "training", "status": "running", "claimed_by": WORKER, "started_at": time.time()}
+    )
+    assert not workers_findings(mac)
+
+
+def test_refusals_are_the_cause_of_an_idle_gpu(mac):
+    mac.cluster.add("training", "pending", 60)
+    mac.cluster.run_jobs(0, gpu_mib=3)
+    for _check in range(3):
+        mac.cluster.check(2000)
+    refuse(mac, LASTING)
+    ((severity, summary),) = ((item["severity"], item["summary"]) for item in workers_findings(mac))
+    assert severity == "high" and "GPU memory" in summary
 
 
 @pytest.mark.parametrize(

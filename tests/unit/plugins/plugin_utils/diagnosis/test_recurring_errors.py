@@ -12,9 +12,10 @@ import time
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import logged_errors
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _resolution
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step, _resolution, _screen
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import (
     MAC,
+    VOTERS,
     WORKER,
     Cluster,
     report_of,
@@ -51,6 +52,14 @@ def with_report(cluster, name, loops=(), **health):
     status = {"background_loops": {loop: {"enabled": True, "running": True, **state} for loop, state in loops}}
     report = self_report.summarize({"uptime_seconds": 500, **health}, status, self_report.loops_of(status))
     cluster[WORKER]["self_reports"] = {name: report}
+
+
+def disconnect(cluster, name, uptime=900):
+    seen = cluster[name]
+    seen["running"]["started_at"] = seen["processes"][0]["started_at"] = seen["time"] - uptime
+    for other in cluster.all():
+        other["view"]["peers"][name] = {"moved": False, "silent": True, "quiet_for": None}
+    cluster.mac["peers"].pop(name, None)
 
 
 def found(cluster, code="RECURRING_ERROR"):
@@ -155,11 +164,7 @@ def test_a_traceback_names_the_code_although_only_the_first_failure_has_one(clus
 
 @pytest.mark.parametrize(("uptime", "reported"), [(900, True), (100, False)])
 def test_the_errors_of_a_disconnected_node_show_why_unless_it_is_still_joining(cluster, uptime, reported):
-    seen = cluster[WORKER]
-    seen["running"]["started_at"] = seen["processes"][0]["started_at"] = seen["time"] - uptime
-    for other in cluster.all():
-        other["view"]["peers"][WORKER] = {"moved": False, "silent": True, "quiet_for": None}
-    cluster.mac["peers"].pop(WORKER, None)
+    disconnect(cluster, WORKER, uptime)
     assert bool(with_log(cluster, lines(cluster, "INFO", "Heartbeat error: KeyError", (60, 30)))) is reported
     assert not cluster.judge()["before"]["nodes"][WORKER]["connected"]
 
@@ -484,3 +489,27 @@ def test_a_usage_text_does_not_replace_the_error_before_it(cluster, error):
 def test_client_errors_only_count_on_the_routes_that_the_cluster_needs(cluster, request_line, status, is_reported):
     log = lines(cluster, "INFO", f'192.0.2.1 "{request_line} HTTP/1.1" {status} 9', OFTEN, logger="aiohttp.access")
     assert bool(with_log(cluster, log)) is is_reported
+
+
+@pytest.mark.parametrize("name", [WORKER, VOTERS[0]])
+@pytest.mark.parametrize(
+    ("message", "ages", "is_cause"),
+    [
+        ("Heartbeat error: 'Orchestrator' object has no attribute 'count'", OFTEN, True),
+        ("Heartbeat error: 'Orchestrator' object has no attribute 'count'", (600,), False),
+        ("Heartbeat error: [Errno 24] Too many open files", OFTEN, False),
+        ("sync failed: 'Orchestrator' object has no attribute 'count'", OFTEN, False),
+    ],
+)
+def test_no_repair_is_promised_if_a_bug_breaks_the_heartbeats(cluster, name, message, ages, is_cause):
+    disconnect(cluster, name)
+    log = lines(cluster, "INFO", message, ages)
+    cluster[name]["journal"]["errors"] = logged_errors.summarize([log], cluster[name]["time"] - 900)
+    judgement = cluster.judge()
+    report = report_of(judgement)
+    screen = " ".join(" ".join(_screen.report_lines(report)).split())
+    assert message in screen
+    assert ("stabilize fixes it" in screen) is not is_cause
+    assert ("orchestrator_update=true" in _next_step.next_step(report).command) is is_cause
+    # The operator may have fixed the code by hand, so a repair still restarts the node.
+    assert name in judgement["touched"]
