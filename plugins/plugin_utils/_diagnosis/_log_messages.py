@@ -36,6 +36,11 @@ NO_RESOURCE = Cause(
     "The orchestrator or its jobs lack a resource or a permission",
     "Free the resource that the error names, raise its limit, or correct the permissions.",
 )
+NO_MODULE = Cause(
+    r"No module named(?: '(?P<package>\w+)[.'])?",
+    "The orchestrator or its jobs cannot import a module",
+    "Install the package. If the module is RingRift's own, update the code, or correct PYTHONPATH.",
+)
 CAUSES = (
     Cause(
         r"database is locked|database disk image|is not a database|no such (table|column)|has no column named"
@@ -44,11 +49,7 @@ CAUSES = (
         "If the database is locked, stop the process that holds it. If it is damaged, restore it or move it aside.",
     ),
     NO_RESOURCE,
-    Cause(
-        r"No module named",
-        "The orchestrator or its jobs cannot import a module",
-        "Install the package. If the module is RingRift's own, update the code, or correct PYTHONPATH.",
-    ),
+    NO_MODULE,
     Cause(
         r"Rejected claim from unknown node",
         "The leader refuses work to a node that was not in its hosts file when it started",

@@ -161,6 +161,11 @@ def _install(observation: Observation, package: str) -> str:
     return _packages.install_command(observation, [*options, package])
 
 
+def install_command(observation: Observation, module: str) -> str:
+    """Return the command that installs the package of a missing top-level module."""
+    return _install(observation, PACKAGES.get(module, module))
+
+
 def check_imports(node: str, observation: Observation) -> list[Finding]:
     """Return a finding if the orchestrator is down because an import fails."""
     orchestrator = observation["orchestrator"]
@@ -183,7 +188,7 @@ def check_imports(node: str, observation: Observation) -> list[Finding]:
         remedy = "Part of the orchestrator's own code is missing. Restore or update it."
         return [_findings.make("IMPORTS_BROKEN", node, [evidence], remedy=remedy, first=UPDATE)]
     module = str(result["missing"] or "").partition(".")[0]
-    first = _install(observation, PACKAGES.get(module, module)) if module else None
+    first = install_command(observation, module) if module else None
     return [_findings.make("IMPORTS_BROKEN", node, [evidence], first=first)]
 
 

@@ -16,6 +16,7 @@ import typing as t
 from ...module_utils._cluster.self_report import FailingLoop, SelfReport
 from ...module_utils._observation.logged_errors import LOST_MODEL
 from ...module_utils._observation.schema import LoggedError, Observation
+from ...module_utils._release.seeds import SOURCE_FOLDERS
 from .._base import _text
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
@@ -34,6 +35,7 @@ from ._log_messages import (
     LOST_RESULT,
     LOST_WORK,
     NO_FAULT,
+    NO_MODULE,
     NO_RESOURCE,
     REFUSAL_LINES,
     REFUSED_JOB,
@@ -92,24 +94,29 @@ def find(node: str, observation: Observation, is_disconnected: bool) -> list[Fin
             path = f"{observation['orchestrator']['path']}/{log['path']}"
             finding["first"] = _findings.command_on_node(["tail", "-n", "50", path])
     if is_disconnected:
-        return [_with_broken_heartbeats(finding, entries, observation["time"]) for finding in findings]
+        return [_with_broken_heartbeats(finding, entries, observation) for finding in findings]
     return findings
 
 
-def _with_broken_heartbeats(finding: Finding, entries: t.Sequence[LoggedError], now: float) -> Finding:
-    """Name the cause if the heartbeats keep failing in a way that a restart with the same code would repeat."""
-    errors = _logged_errors([entry for entry in entries if entry["message"].startswith(FAILED_HEARTBEATS)], now)
-    bugs = [error.evidence for error in errors if not error.is_rare and error.cause is BUG]
-    if not bugs:
+def _with_broken_heartbeats(finding: Finding, entries: t.Sequence[LoggedError], observation: Observation) -> Finding:
+    """Name the cause if the heartbeats keep failing in a way that a restart with the same software would repeat."""
+    failures = [entry for entry in entries if entry["message"].startswith(FAILED_HEARTBEATS)]
+    errors = _logged_errors(failures, observation["time"])
+    error = next((error for error in errors if not error.is_rare and error.cause in (BUG, NO_MODULE)), None)
+    if error is None:
         return finding
+    remedy = "Update it to a revision that works, or add `-e orchestrator_revision=<commit>` for an earlier one."
+    command = _machine.UPDATE
+    missing = re.search(NO_MODULE.pattern, error.text)
+    if missing and missing["package"] not in (None, *SOURCE_FOLDERS):
+        remedy, command = "Install the package.", _machine.install_command(observation, missing["package"])
     return {
         **finding,
         "severity": "high",
         "summary": _catalogue.BROKEN_HEARTBEATS,
-        "evidence": list(dict.fromkeys([bugs[0], *finding["evidence"]])),
-        "remedy": "Update it to a revision that works, or add `-e orchestrator_revision=<commit>` for an earlier one. "
-        "If the code on the node is already fixed, `stabilize` restarts it.",
-        "first": _machine.UPDATE,
+        "evidence": list(dict.fromkeys([error.evidence, *finding["evidence"]])),
+        "remedy": f"{remedy} If the node is already fixed, `stabilize` restarts it.",
+        "first": command,
     }
 
 

@@ -861,8 +861,8 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
         traits=Trait.NEEDS_CONNECTION,
         probes=("journal", "view", "disk"),
         first=SHOW_LOG,
-        other_severity="high if an error that lasts has a word such as `work`, `job` or `training`, or if a bug keeps "
-        "a disconnected node from sending heartbeats",
+        other_severity="high if an error that lasts has a word such as `work`, `job` or `training`, or if a bug or a "
+        "missing module keeps a disconnected node from sending heartbeats",
     ),
     "PROBE_FAILED": CatalogueEntry(
         "high",
@@ -1059,7 +1059,7 @@ CATALOGUE: dict[Code, CatalogueEntry] = {
 }
 
 # With this summary, RECURRING_ERROR explains why a node is disconnected.
-BROKEN_HEARTBEATS = "The orchestrator's code is broken, so it cannot send heartbeats"
+BROKEN_HEARTBEATS = "A bug or a missing module keeps the orchestrator from sending heartbeats"
 
 
 def prevents_joining(code: Code, summary: str) -> bool:

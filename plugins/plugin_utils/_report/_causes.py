@@ -43,7 +43,7 @@ def _is_symptom(finding: ReportedFinding, of_node: t.Sequence[ReportedFinding], 
 
 
 def _explains_missing_voter(finding: ReportedFinding) -> bool:
-    """Return whether a finding's block replaces that of QUORUM_AT_RISK, if a run would repair the latter."""
+    """Return whether a voter's block replaces that of QUORUM_AT_RISK, if a run would repair the latter."""
     return finding["code"] in ("SERVICE_DOWN", "IMPORTS_BROKEN") or finding["summary"] == BROKEN_HEARTBEATS
 
 
@@ -55,7 +55,8 @@ def groups_of(snapshot: ClusterSnapshot) -> list[FindingGroup]:
             by_node.setdefault(finding["node"], []).append(finding)
     codes = {finding["code"] for findings in by_node.values() for finding in findings}
     causes = [item for item in snapshot["findings"] if not _is_symptom(item, by_node.get(item["node"], ()), codes)]
-    if any(_explains_missing_voter(finding) for findings in by_node.values() for finding in findings):
+    voters = (name for name, node in snapshot["nodes"].items() if node.get("voter"))
+    if any(_explains_missing_voter(finding) for name in voters for finding in by_node.get(name, ())):
         causes = [item for item in causes if not (item["code"] == "QUORUM_AT_RISK" and item["repairable"])]
     return _report.group_findings(causes, snapshot["nodes"])
 

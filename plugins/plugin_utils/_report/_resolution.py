@@ -57,7 +57,7 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
         return after["quorum"]["ok"]
     if code is None or CATALOGUE[code].probes == ():
         return True
-    if _lacks_leaders_status(code, node, after):
+    if _lacks_leaders_status(code, node, after) or _lacks_leaders_log(code, report):
         return False
     if code in Trait.NEEDS_QUEUE.codes and not (node and (after.get("has_queue") or _is_leader_out_of_reach(after))):
         return after.get("has_queue", False)
@@ -81,6 +81,15 @@ def _lacks_leaders_status(code: Code, node: str, snapshot: ClusterSnapshot) -> b
     is_about_leader = node == snapshot["leader"] and "view" in (CATALOGUE[code].probes or ())
     needs_status = is_about_leader or code in Trait.NEEDS_QUEUE.codes
     return needs_status and leader is not None and "STATUS_UNREADABLE" in leader["findings"]
+
+
+def _lacks_leaders_log(code: Code, report: Report) -> bool:
+    """Return whether the problem may come from the log of an unmanaged leader that responds, and a probe has failed."""
+    name = report["after"]["leader"] or ""
+    leader = report["after"]["nodes"].get(name)
+    if code not in Trait.NEEDS_QUEUE.codes or leader is None or _is_managed(name, report):
+        return False
+    return leader.get("acts_as_leader", False) and "PROBE_FAILED" in leader["findings"]
 
 
 def _is_leader_out_of_reach(snapshot: ClusterSnapshot) -> bool:

@@ -214,6 +214,23 @@ def test_a_worker_whose_own_item_fills_its_gpu_is_not_reported(mac):
     assert not workers_findings(mac)
 
 
+def test_refusals_are_not_resolved_while_the_log_cannot_be_read(mac):
+    def has_ended():
+        assert not workers_findings(mac)
+        mac.cluster.report["cluster"]["nodes"][MAC] = {"provider": "mac"}
+        return _resolution.is_resolved(f"NO_WORK {WORKER}", mac.cluster.report)
+
+    mac.cluster.add("training", "pending", 60)
+    refuse(mac, LASTING)
+    assert workers_findings(mac)
+    mac.stdout.unlink()
+    mac.stdout.symlink_to(mac.stdout)
+    assert not has_ended()
+    mac.stdout.unlink()
+    mac.log("idle", 1, level="INFO")
+    assert has_ended()
+
+
 def test_refusals_are_the_cause_of_an_idle_gpu(mac):
     mac.cluster.add("training", "pending", 60)
     mac.cluster.run_jobs(0, gpu_mib=3)

@@ -24,6 +24,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_f
 BUG = "A bug in the orchestrator's code keeps a part of it from working"
 GENERAL = "A part of the orchestrator keeps failing"
 NO_MODEL = "The leader cannot fetch a trained model"
+HEARTBEAT_BUG = "Heartbeat error: 'Orchestrator' object has no attribute 'count'"
 OFTEN = (90, 75, 60, 45, 30)
 TRACEBACK = [
     "Traceback (most recent call last):",
@@ -491,25 +492,42 @@ def test_client_errors_only_count_on_the_routes_that_the_cluster_needs(cluster, 
     assert bool(with_log(cluster, log)) is is_reported
 
 
-@pytest.mark.parametrize("name", [WORKER, VOTERS[0]])
-@pytest.mark.parametrize(
-    ("message", "ages", "is_cause"),
-    [
-        ("Heartbeat error: 'Orchestrator' object has no attribute 'count'", OFTEN, True),
-        ("Heartbeat error: 'Orchestrator' object has no attribute 'count'", (600,), False),
-        ("Heartbeat error: [Errno 24] Too many open files", OFTEN, False),
-        ("sync failed: 'Orchestrator' object has no attribute 'count'", OFTEN, False),
-    ],
-)
-def test_no_repair_is_promised_if_a_bug_breaks_the_heartbeats(cluster, name, message, ages, is_cause):
+def with_broken_heartbeats(cluster, name, message, ages=OFTEN):
     disconnect(cluster, name)
     log = lines(cluster, "INFO", message, ages)
     cluster[name]["journal"]["errors"] = logged_errors.summarize([log], cluster[name]["time"] - 900)
+
+
+@pytest.mark.parametrize("name", [WORKER, VOTERS[0]])
+@pytest.mark.parametrize(
+    ("message", "ages", "fix"),
+    [
+        (HEARTBEAT_BUG, OFTEN, "orchestrator_update=true"),
+        ("Heartbeat error: No module named 'scripts.p2p.gone'", OFTEN, "orchestrator_update=true"),
+        ("Heartbeat error: No module named 'yaml.loader'", OFTEN, "install PyYAML"),
+        ("Heartbeat error: No module named 'a; reboot'", OFTEN, "orchestrator_update=true"),
+        (HEARTBEAT_BUG, (600,), None),
+        ("Heartbeat error: [Errno 24] Too many open files", OFTEN, None),
+        ("sync failed: 'Orchestrator' object has no attribute 'count'", OFTEN, None),
+    ],
+)
+def test_no_repair_is_promised_if_the_software_breaks_the_heartbeats(cluster, name, message, ages, fix):
+    with_broken_heartbeats(cluster, name, message, ages)
     judgement = cluster.judge()
     report = report_of(judgement)
     screen = " ".join(" ".join(_screen.report_lines(report)).split())
     assert message in screen
-    assert ("stabilize fixes it" in screen) is not is_cause
-    assert ("orchestrator_update=true" in _next_step.next_step(report).command) is is_cause
+    assert ("stabilize fixes it" in screen) is (fix is None)
+    command = _next_step.next_step(report).command
+    assert fix in command if fix else "stabilize" in command and "orchestrator_update" not in command
     # The operator may have fixed the code by hand, so a repair still restarts the node.
     assert name in judgement["touched"]
+
+
+def test_a_workers_cause_does_not_hide_the_risk_to_the_quorum(cluster):
+    for name in VOTERS[:2]:
+        disconnect(cluster, name)
+    with_broken_heartbeats(cluster, WORKER, HEARTBEAT_BUG)
+    assert "QUORUM_AT_RISK" in " ".join(_screen.report_lines(report_of(cluster.judge())))
+    with_broken_heartbeats(cluster, VOTERS[0], HEARTBEAT_BUG)
+    assert "QUORUM_AT_RISK" not in " ".join(_screen.report_lines(report_of(cluster.judge())))

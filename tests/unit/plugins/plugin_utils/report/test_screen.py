@@ -228,8 +228,10 @@ def test_a_dead_seed_gets_no_block_while_the_leader_is_down(is_leader_down):
 @pytest.mark.parametrize("repair", ["start", None])
 def test_a_risk_to_quorum_gets_no_block_if_the_repair_of_a_voter_ends_it(cause, repair):
     risk = {**make("QUORUM_AT_RISK", None, ["x"]), "repair": repair, "repairable": bool(repair)}
-    codes = codes_of_blocks(report([risk, make(cause, NODES[1], ["x"])], [NODES[1]]))
-    assert ("QUORUM_AT_RISK" in codes) is (cause == "CLOCK_SKEW" or not repair)
+    made = report([risk, make(cause, NODES[1], ["x"])], [NODES[1]])
+    assert "QUORUM_AT_RISK" in codes_of_blocks(made)
+    made["after"]["nodes"][NODES[1]]["voter"] = True
+    assert ("QUORUM_AT_RISK" in codes_of_blocks(made)) is (cause == "CLOCK_SKEW" or not repair)
 
 
 def test_checks_that_reached_no_node_count_neither_as_good_nor_as_an_outage(monkeypatch):
