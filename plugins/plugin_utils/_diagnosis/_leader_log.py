@@ -26,6 +26,8 @@ ACTIVE_SECONDS = _access_log.PROBE_INTERVAL + 2
 _OWN_ENTRY = re.compile(r" - (p2p_orchestrator|scripts\.p2p\.\S+|aiohttp\.\w+|asyncio) - ")
 # An exception may explain an exit if it is among this many lines before it.
 LAST_LINES = 20
+# A new process prints up to this many lines before START_MESSAGE. Most are warnings of its imports, without a time.
+START_LINES = 40
 # The orchestrator's own watchdog exits without an exception.
 _EXIT_REASON = re.compile(r"^([\w.]*(Error|Exception)\b|Fatal Python error).*|\[Watchdog\] Event loop appears.*")
 # The errors of a leader that does not respond are quoted for this many seconds.
@@ -134,11 +136,19 @@ def _lifetimes(log: LocalLog) -> list[float]:
 def _exit_reason(log: LocalLog, is_running: bool) -> str | None:
     # The file of stderr comes last, and has the exceptions that nothing has caught.
     for lines in reversed(list(log.files.values())):
-        starts = [number for number, line in enumerate(lines) if START_MESSAGE in line]
-        before_exit = lines[: starts[-1]] if starts and is_running else lines
-        for line in reversed(before_exit[-LAST_LINES:]):
+        for line in reversed(_before_exit(lines, is_running)):
             if any(message in line for message in STOP_MESSAGES):
                 break
             if match := _EXIT_REASON.search(line):
                 return secrets.mask_text(match[0])[: logged_errors.MAX_LENGTH]
     return None
+
+
+def _before_exit(lines: t.Sequence[str], is_running: bool) -> t.Sequence[str]:
+    """Return the last lines of the process that has exited, followed by the first ones of its successor."""
+    starts = [number for number, line in enumerate(lines) if START_MESSAGE in line]
+    if not (starts and is_running):
+        return lines[-LAST_LINES:]
+    candidates = lines[max([0, starts[-1] - LAST_LINES - START_LINES, *starts[:-1]]) : starts[-1]]
+    entries = [number for number, line in enumerate(candidates) if orchestrator_log.time_of(line)]
+    return candidates[entries[-LAST_LINES] :] if len(entries) >= LAST_LINES else candidates

@@ -143,6 +143,22 @@ def test_crashes_are_told_from_requested_restarts(mac, is_requested, uptime, is_
     assert found == [("RESTART_LOOP", "logged before it exited: KeyError: 'peer'")] * is_loop
 
 
+@pytest.mark.parametrize(
+    ("crash_age", "later_entries", "is_quoted"), [(100, 0, True), (100, 25, False), (200, 0, False)]
+)
+def test_the_warnings_of_the_next_start_do_not_hide_why_it_exited(mac, crash_age, later_entries, is_quoted):
+    for age in (390, 290, 190, 90):
+        with mac.stdout.open("a") as stream:
+            stream.write("KeyError: 'peer'\n" * (age + 10 == crash_age))
+        mac.log("cycle complete", *[age + 5] * later_entries, level="INFO")
+        with mac.stdout.open("a") as stream:
+            stream.write("an optional package is missing\n" * 16)
+        mac.log("preparing", *[age + 1] * 4, level="INFO")
+        mac.log(START, age, level="INFO")
+    (finding,) = mac.findings(90)
+    assert ("logged before it exited: KeyError: 'peer'" in finding["evidence"]) is is_quoted
+
+
 def test_without_a_log_the_checks_count_the_new_processes(mac):
     mac.agent.unlink()
     severities = []
