@@ -115,7 +115,7 @@ def log(message: str) -> None:
 def read(path: str) -> bytes:
     """Return the content of a file, or nothing if it can't be read."""
     try:
-        with open(path, "rb") as stream:
+        with open(path, "rb", buffering=0) as stream:
             return stream.read()
     except OSError:
         return b""
@@ -603,7 +603,8 @@ def hold_pipes(pid: int, held: dict[str, int], readers_only: bool) -> set[str]:
         inherited = {os.readlink(f"/proc/self/fd/{number}") for number in range(3)}
         for number in os.listdir(f"/proc/{pid}/fd") if readers_only else ["1", "2"]:
             path = f"/proc/{pid}/fd/{number}"
-            with contextlib.suppress(OSError):
+            # This runs every second for each descriptor, so the cost of `suppress` would count.
+            try:
                 name = os.readlink(path)
                 if not name.startswith("pipe:") or name in inherited:
                     continue
@@ -612,6 +613,8 @@ def hold_pipes(pid: int, held: dict[str, int], readers_only: bool) -> set[str]:
                 names.add(name)
                 if name not in held:
                     held[name] = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
+            except OSError:
+                continue
     return names
 
 
@@ -673,9 +676,10 @@ def adopt(start_script: str, reports: int, keeper: int) -> None:
         if os.getppid() != keeper:
             os.kill(orchestrator, signal.SIGKILL)
         still_read = hold_pipes(orchestrator, pipes, readers_only=True)
+        unread = pipes.keys() - still_read
         # An exiting process has no descriptors, although its jobs still need the pipes.
-        if read(f"/proc/{orchestrator}/cmdline"):
-            for name in pipes.keys() - still_read:
+        if unread and read(f"/proc/{orchestrator}/cmdline"):
+            for name in unread:
                 os.close(pipes.pop(name))
     # A job that has started since the last search needs a reader before its next print.
     jobs = children(os.getpid())

@@ -103,7 +103,7 @@ class System:
             raise FileNotFoundError(path)
         return table[path]
 
-    def open(self, path, mode):
+    def open(self, path, mode, buffering=-1):
         assert mode == "rb"
         return io.BytesIO(self.lookup(self.files, path))
 
