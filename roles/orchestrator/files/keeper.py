@@ -37,6 +37,7 @@ import typing as t
 # The collection reads this line. Raise it if running keepers should be replaced by this version.
 REVISION = 2
 SIGNALS = (signal.SIGHUP, signal.SIGTERM, signal.SIGCHLD)
+LIBC = ctypes.CDLL(None)
 # The size of sigset_t in the C library.
 SIGNAL_SET_BYTES = 128
 # Seconds before an orchestrator that has exited by itself is started again.
@@ -93,7 +94,7 @@ WILDCARD_HOSTS = {"": "127.0.0.1", "0.0.0.0": "127.0.0.1", "*": "127.0.0.1", "::
 
 def prctl(option: int, value: int | bytes) -> None:
     """Set a property of this process."""
-    ctypes.CDLL(None).prctl(option, value, 0, 0, 0)
+    LIBC.prctl(option, value, 0, 0, 0)
 
 
 def next_signal(seconds: float) -> int:
@@ -103,7 +104,7 @@ def next_signal(seconds: float) -> int:
     """
     signals = struct.pack("L", sum(1 << (number - 1) for number in SIGNALS)).ljust(SIGNAL_SET_BYTES, b"\0")
     timeout = struct.pack("ll", *divmod(int(seconds * 10**9), 10**9))
-    return max(0, int(ctypes.CDLL(None).sigtimedwait(signals, None, timeout)))
+    return max(0, int(LIBC.sigtimedwait(signals, None, timeout)))
 
 
 def log(message: str) -> None:
@@ -593,12 +594,13 @@ def log_tail(pid: int) -> list[str]:
 # --- the adopter ---
 
 
-def hold_pipes(pid: int, held: dict[str, int], readers_only: bool) -> set[str]:
+def hold_pipes(pid: int, held: dict[str, int], readers_only: bool, read_ends: dict[str, str] | None = None) -> set[str]:
     """Open the pipes of a process that are not in `held` yet, as {name: descriptor}. Return the names of all.
 
     With `readers_only`, these are the pipes that it reads; otherwise those behind its standard output and error.
+    `read_ends` remembers the pipe that each descriptor reads, which saves a system call in the next search.
     """
-    names = set()
+    names, read_ends = set(), {} if read_ends is None else read_ends
     with contextlib.suppress(OSError):
         inherited = {os.readlink(f"/proc/self/fd/{number}") for number in range(3)}
         for number in os.listdir(f"/proc/{pid}/fd") if readers_only else ["1", "2"]:
@@ -608,8 +610,9 @@ def hold_pipes(pid: int, held: dict[str, int], readers_only: bool) -> set[str]:
                 name = os.readlink(path)
                 if not name.startswith("pipe:") or name in inherited:
                     continue
-                if readers_only and not os.lstat(path).st_mode & stat.S_IRUSR:
+                if readers_only and read_ends.get(path) != name and not os.lstat(path).st_mode & stat.S_IRUSR:
                     continue
+                read_ends[path] = name
                 names.add(name)
                 if name not in held:
                     held[name] = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
@@ -668,6 +671,7 @@ def adopt(start_script: str, reports: int, keeper: int) -> None:
     orchestrator = execute(start_script)
     os.write(reports, f"{orchestrator}\n".encode())
     pipes: dict[str, int] = {}
+    read_ends: dict[str, str] = {}
     while True:
         signal.sigtimedwait(SIGNALS, PIPE_TICK)
         status, has_others = reap(orchestrator)
@@ -675,7 +679,7 @@ def adopt(start_script: str, reports: int, keeper: int) -> None:
             break
         if os.getppid() != keeper:
             os.kill(orchestrator, signal.SIGKILL)
-        still_read = hold_pipes(orchestrator, pipes, readers_only=True)
+        still_read = hold_pipes(orchestrator, pipes, readers_only=True, read_ends=read_ends)
         unread = pipes.keys() - still_read
         # An exiting process has no descriptors, although its jobs still need the pipes.
         if unread and read(f"/proc/{orchestrator}/cmdline"):

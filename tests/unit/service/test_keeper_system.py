@@ -37,7 +37,7 @@ class Module:
         self._system, self._real = system, real
 
     def __getattr__(self, name):
-        if (name.isupper() and name != "CDLL") or name in ("join", "dirname", "basename", "fsdecode"):
+        if name.isupper() or name in ("join", "dirname", "basename", "fsdecode"):
             return getattr(self._real, name)
         return functools.partial(self._system.call, name)
 
@@ -59,12 +59,11 @@ class System:
             "exists": lambda path: path in self.files,
             "isfile": lambda path: path in self.files,
             "getsize": lambda path: len(self.files[path]),
-            "CDLL": Module(self, None),
             "create_connection": ConnectionRefusedError(),
             "lexists": lambda path: path in self.files,
             "waitpid": ChildProcessError(),
         }
-        for name in ("os", "time", "signal", "select", "socket", "fcntl", "pwd", "ctypes", "resource"):
+        for name in ("os", "time", "signal", "select", "socket", "fcntl", "pwd", "LIBC", "resource"):
             monkeypatch.setattr(keeper, name, Module(self, getattr(keeper, name)))
         keeper.os.path, keeper.os.environ = Module(self, os.path), {}
         monkeypatch.setattr(keeper, "open", self.open, raising=False)
@@ -378,7 +377,7 @@ def test_an_incident_is_saved_privately_and_atomically_with_the_orchestrators_ri
     ((_name, descriptor, content),) = system.made("write")
     expected = {"format": 1, "time": 123.0, "state": "D", "wait_channel": "futex\ufffd", "silent_seconds": 180}
     assert descriptor == 9 and json.loads(content) == {**expected, "log": ["last line"], "traceback": []}
-    assert system.made("CDLL") == [("CDLL", None)]
+    assert system.made("prctl") == [prctl(keeper.SET_NAME, keeper.ADOPTER_NAME)]
 
 
 def test_an_incident_that_cannot_be_saved_is_logged(system):
@@ -435,6 +434,18 @@ def test_the_adopter_opens_each_pipe_of_a_job_once(system, readers_only, opened,
     assert keeper.hold_pipes(8, held, readers_only) == set()
 
 
+def test_a_read_end_is_only_checked_again_once_its_descriptor_has_another_pipe(system):
+    system.links.update({f"/proc/self/fd/{number}": "/dev/null" for number in range(3)})
+    system.links["/proc/7/fd/3"] = "pipe:a"
+    modes = (types.SimpleNamespace(st_mode=mode) for mode in (stat.S_IRUSR, stat.S_IWUSR, stat.S_IWUSR))
+    system.responses["lstat"] = modes
+    held, read_ends = {}, {}
+    assert [keeper.hold_pipes(7, held, True, read_ends) for _search in range(2)] == [{"pipe:a"}] * 2
+    system.links["/proc/7/fd/3"] = "pipe:b"
+    assert [keeper.hold_pipes(7, held, True, read_ends) for _search in range(2)] == [set()] * 2
+    assert list(held) == ["pipe:a"]
+
+
 @pytest.mark.parametrize(
     ("exits", "expected"),
     [
@@ -482,7 +493,7 @@ def test_the_adopter_serves_the_pipes_that_nobody_else_reads(system, is_exiting)
     """The orchestrator stops reading the pipe 21. Job 9 reads the pipe 23 of job 8."""
     searches = iter([(7, True, [20, 21]), (7, True, [20]), (8, False, [23]), (9, False, [24]), (10, False, [])])
 
-    def hold_pipes(pid, held, readers_only):
+    def hold_pipes(pid, held, readers_only, read_ends=None):
         *expected, descriptors = next(searches)
         assert [pid, readers_only] == expected
         held.update({f"pipe:{number}": number for number in descriptors})
