@@ -108,7 +108,7 @@ def create_script(
         start = _without_managed_settings(start, overridden, ManagedVariables(state_folder))
     if not _interpreter_exists(start):
         start = start._replace(program=[str(otherwise["python"]), *start.program[1:]])
-    return render_script(start, _unit_variables(unit))
+    return render_script(start, variables_of_unit(unit))
 
 
 def _without_managed_settings(
@@ -247,7 +247,7 @@ def _unit_properties(unit: str) -> UnitProperties:
         return {}
 
 
-def _unit_variables(unit: UnitProperties) -> dict[str, str]:
+def variables_of_unit(unit: UnitProperties) -> dict[str, str]:
     """Return the variables that a unit sets. If one is misread here, the script just sets the correct value again."""
     variables: dict[str, str] = {}
     with contextlib.suppress(ValueError):

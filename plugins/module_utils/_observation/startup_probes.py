@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import contextlib
 import itertools
-import re
 import shlex
 import typing as t
 
@@ -284,40 +283,21 @@ def _ignored_start(node: ObservedNode, paths: t.Sequence[str]) -> str | None:
     """Return the file whose `ExecStart=` was changed after the command had been saved, and now differs from it."""
     own_paths = list(itertools.takewhile(lambda path: not path.endswith(f"/{DROP_IN}"), paths))
     directives = [directive for path in own_paths for directive in parse_unit(node.files.text(path) or "", path)]
-    start = next((directive for directive in reversed(directives) if directive.key == "ExecStart"), None)
+    starts = [directive for directive in directives if directive.key == "ExecStart"]
     saved = node.files.text(COMMAND_FILE)
-    if len(own_paths) == len(paths) or start is None or not saved or "/etc/ringrift/" in start.value:
+    if len(own_paths) == len(paths) or not starts or not saved:
         return None
+    start = starts.pop()
     edited_at, saved_at = (node.files.describe(path)["modified"] or 0.0 for path in (start.location, COMMAND_FILE))
-    added = node.files.text("/etc/ringrift/start") or ""
-    return start.location if edited_at > saved_at and _differs(start.value, saved, added) else None
+    if edited_at <= saved_at:
+        return None
+    # Imported here, because few units are edited.
+    from .._generation.original_command import variables_of_unit
+    from . import edited_start
 
-
-def _differs(exec_start: str, saved: str, added: str) -> bool:
-    """Return whether a word was added or changed, or an option removed. `added` has the collection's own options."""
-
-    def has_word(text: str, word: str) -> bool:
-        return re.search(rf"(?<![\w,]){re.escape(word)}(?![\w.,-])", text) is not None
-
-    words = (word.rstrip("'\"") for word in _without_shell_code(exec_start.lstrip("-@+!:")).split())
-    if any(re.fullmatch(r"[\w./:,=-]+", word) and not has_word(saved + added, word) for word in words):
-        return True
-    # A variable or a wrapper may supply options that the unit does not show.
-    shows_all = "p2p_orchestrator" in exec_start and "$" not in exec_start
-    options = re.findall(r"(?<= )--[\w-]+", saved.rpartition("p2p_orchestrator")[2])
-    return shows_all and not all(has_word(exec_start, option) for option in options)
-
-
-def _without_shell_code(exec_start: str) -> str:
-    """Return the parts of an inline script that the saved command has too: its exports and the orchestrator's call."""
-    shell = re.search(r"(^|[\s/])(ba|da)?sh\s+(-\w+\s+)*-\w*c\s+['\"]", exec_start)
-    script = exec_start[shell.end() :] if shell else ""
-    # The saved command has neither redirections nor keywords.
-    commands = re.split(r";|&&|\|\|?", re.sub(r"\s[\d&]?[<>]+\s*[^\s;|]+|\s(then|else|do)\s", " ", script))
-    calls = [command for command in commands if re.search(r"p2p_orchestrator(\.py)?(?![\w.])", command)]
-    if not calls:
-        return exec_start
-    return " ".join([*re.findall(r"\bexport\s+(\w+=[^\s;]*)", exec_start), calls[-1]])
+    variables = variables_of_unit(node.units.get(f"{node.service}.service", {}))
+    start_script, replaced = node.files.text("/etc/ringrift/start") or "", [earlier.value for earlier in starts]
+    return start.location if edited_start.differs(start.value, saved, start_script, variables, replaced) else None
 
 
 def _supervisord_process(node: ObservedNode, program: ConfiguredProgram | None) -> services.ProcessInfo | None:

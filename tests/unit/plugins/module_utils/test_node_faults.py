@@ -15,6 +15,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import work_queue
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import (
+    edited_start,
     journal,
     killed_jobs,
     orchestrator_log,
@@ -184,7 +185,7 @@ def test_the_shell_code_in_an_exec_start_is_not_an_edit(node, prelude, export, o
 )
 def test_only_the_call_in_an_inline_script_is_compared(script, port):
     call = "/v/python scripts/p2p_orchestrator.py --port"
-    assert startup_probes._differs(script.format(f"{call} {port}"), f"exec {call} 8770", "") is (port != 8770)
+    assert edited_start.differs(script.format(f"{call} {port}"), f"exec {call} 8770", "") is (port != 8770)
 
 
 def test_a_gh200_gets_a_build_of_2_8_that_was_published_for_it():
@@ -238,7 +239,7 @@ def test_the_reasons_for_refused_claims_are_read_after_a_long_wait_and_never_res
 )
 def test_changed_added_and_removed_words_of_exec_start_count(exec_start, differs):
     saved = "sh -c 'exec python p2p_orchestrator.py --advertise-host 100.64.0.12 --kill-duplicates \"$@\"'"
-    assert startup_probes._differs(exec_start, saved, "--peers a") is differs
+    assert edited_start.differs(exec_start, saved, "--peers a") is differs
 
 
 @pytest.mark.parametrize(

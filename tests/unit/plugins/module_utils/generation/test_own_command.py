@@ -69,7 +69,7 @@ def test_variables_that_the_unit_sets_are_not_saved(tmp_path):
     (tmp_path / "a.env").write_text('X=1\nY="two words"\n')
     shown = f'Environment=A=1 "B=x y"\nEnvironmentFiles={tmp_path}/a.env (ignore_errors=no)\n'
     shown += f"EnvironmentFiles={tmp_path}/*.none (ignore_errors=yes)\n"
-    variables = original_command._unit_variables(systemctl.properties(shown))
+    variables = original_command.variables_of_unit(systemctl.properties(shown))
     assert variables == {"A": "1", "B": "x y", "X": "1", "Y": "two words"}
     start = original_command.OriginalCommand(
         ["python3"], "scripts/p2p_orchestrator.py", [], {**variables, "A": "2", "C": "3"}, "/srv"
