@@ -248,7 +248,8 @@ def _add_keeper(node: ObservedNode, state: Service, keeper_state: survival.Keepe
     own_roots = [root for root in roots if root["pid_namespace"] in (None, namespace)]
     keepers = [keeper.keeper_pid_of(root["ppid"], node.procfs) for root in own_roots]
     state["keeper"] = keeper_state
-    state["keeps_jobs"] = survival.can_stay(keeper_state, {}) and survival.runs_all(state["pid"], keepers)
+    state["under_keeper"] = survival.runs_all(state["pid"], keepers)
+    state["keeps_jobs"] = state["under_keeper"] and survival.can_stay(keeper_state, {})
     if state["keeps_jobs"]:
         orphans = [job for job in job_processes.running((), node.procfs) if job.adopted_by_init]
         state["orphaned_jobs"] = job_processes.count_jobs(orphans)

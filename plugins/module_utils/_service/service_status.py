@@ -57,6 +57,8 @@ class Service(t.TypedDict):
     log_file: str | None
     watchdog: bool
     notify: bool
+    # Its keeper runs all orchestrators, so a crash kills no training.
+    under_keeper: bool
     # A restart by a run kills no training.
     keeps_jobs: bool
     # With `keeps_jobs`, this counts the jobs that PID 1 has adopted. No keeper can protect them.

@@ -251,8 +251,9 @@ class _Diagnosis:
         if name in self.observed:
             node["vitals"] = _vitals.of(self.observed[name])
             node["failed_probes"] = _status.failed_probes(self.observed[name])
-        if name in self.observed and self.observed[name]["service"]["keeps_jobs"]:
-            node["keeps_jobs"] = True
+            for key in ("under_keeper", "keeps_jobs"):
+                if self.observed[name]["service"][key]:
+                    node[key] = True
         if name in self.observed and self.observed[name]["orchestrator"]["kind"] == "embedded":
             node["embedded"] = True
         protected = _protection.is_protected(self.active[name]) if name in self.active else None

@@ -144,8 +144,8 @@ def check_conflicts(node: str, observation: Observation) -> list[Finding]:
             [f"{ignored} sets ExecStart, but the service runs the command in {COMMAND_FILE}"],
             severity="medium",
             summary="An edited ExecStart has no effect",
-            remedy=f"Make the same change in {COMMAND_FILE}, then run `systemctl reload` on the unit. "
-            "If that file is already correct, `touch` it.",
+            remedy=f"Make the same change in {COMMAND_FILE}, then run `stabilize` for the node with "
+            "`-e p2p_force_restart=true`. If that file is already correct, `touch` it.",
             first=_findings.command_on_node(["ls", "-l", COMMAND_FILE, ignored]),
         )
         findings.append(edit)

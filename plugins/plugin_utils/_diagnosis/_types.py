@@ -118,6 +118,8 @@ class NodeVitals(t.TypedDict):
 class NodeDiagnosis(_NodeDiagnosis, total=False):
     voter: bool
     vitals: NodeVitals
+    # Its trainings survive a crash.
+    under_keeper: bool
     # Its trainings survive a restart.
     keeps_jobs: bool
     # It has the embedded orchestrator, which starts no jobs.

@@ -5,8 +5,12 @@
 
 from __future__ import annotations
 
+from ...module_utils._observation.schema import ProbeName
 from .._base import _text
 from ._types import ClusterSnapshot
+
+# These probes show whether the keeper runs the orchestrator.
+_KEEPER_PROBES: set[ProbeName] = {"processes", "service", "starts"}
 
 
 def count(snapshot: ClusterSnapshot) -> tuple[int, int]:
@@ -16,21 +20,27 @@ def count(snapshot: ClusterSnapshot) -> tuple[int, int]:
 
 
 def lines(snapshot: ClusterSnapshot) -> list[str]:
-    """Return the count, and the protected nodes whose jobs a restart would still kill. Empty if nothing is known."""
+    """Return the count, and the protected nodes whose jobs a crash may still kill. Empty if nothing is known."""
     protected, total = count(snapshot)
-    pending = [
-        name
-        for name, node in snapshot["nodes"].items()
-        if node.get("protected") and not node.get("keeps_jobs") and not node.get("embedded")
-    ]
-    if not pending:
+    pending, unknown = [], []
+    for name, node in snapshot["nodes"].items():
+        if not node.get("protected") or node.get("embedded"):
+            continue
+        if _KEEPER_PROBES.intersection(node.get("failed_probes", ())):
+            unknown.append(name)
+        # The reports of earlier releases only have `keeps_jobs`.
+        elif not (node.get("under_keeper") or node.get("keeps_jobs")):
+            pending.append(name)
+    if not (pending or unknown):
         return [f"protected {protected} of {total} nodes"] if total else []
-    names = _text.compact_names(pending) if len(pending) < total else "all"
-    verb, their = ("recovers", "its") if len(pending) == 1 else ("recover", "their")
-    return [
-        f"fully protected {protected - len(pending)} of {total} nodes",
-        f"{len(pending)} more {verb}, but a crash before {their} next start kills {their} trainings: {names}",
-    ]
+    text = [f"fully protected {protected - len(pending) - len(unknown)} of {total} nodes"]
+    if pending:
+        names = _text.compact_names(pending) if len(pending) < total else "all"
+        verb, their = ("recovers", "its") if len(pending) == 1 else ("recover", "their")
+        text += [f"{len(pending)} more {verb}, but a crash before {their} next start kills {their} trainings: {names}"]
+    if unknown:
+        text += [f"a probe failed, so it is unknown whether trainings survive a crash: {_text.compact_names(unknown)}"]
+    return text
 
 
 def shortfall(snapshot: ClusterSnapshot) -> list[str]:

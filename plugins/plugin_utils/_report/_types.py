@@ -56,6 +56,7 @@ class NodeSummary(t.TypedDict):
     vitals: t.NotRequired[t.Annotated[NodeVitals, "missing: the node was not checked"]]
     failed_probes: t.NotRequired[t.Annotated[Probes, "probes without a result; missing: the node was not checked"]]
     protected: t.NotRequired[t.Annotated[bool, "it recovers from a crash and a hang by itself; missing: unknown"]]
+    under_keeper: t.NotRequired[t.Annotated[bool, "the keeper runs its orchestrator, so trainings survive a crash"]]
     keeps_jobs: t.NotRequired[t.Annotated[bool, "training jobs survive a restart by a run"]]
     embedded: t.NotRequired[t.Annotated[bool, "it has the embedded orchestrator, which starts no jobs"]]
     gpus: t.NotRequired[t.Annotated[GpuCount, "missing: it has none, or nothing is known"]]

@@ -344,3 +344,27 @@ def test_a_node_with_other_work_that_cannot_be_protected_has_the_reason(embedded
     # The report shows the final check, at which the other work is done.
     seen["rivals"] = []
     assert reason in findings(evaluate(final=True), "UNPROTECTED")[own.WORKER]
+
+
+def test_trainings_under_the_keeper_survive_a_crash_even_if_a_run_would_replace_the_keeper(observed):
+    seen = observed[own.WORKER]["observation"]
+    seen["protection"] = {**WATCHED, "keeper": True, "watcher": False}
+    seen["service"].update(under_keeper=True, keeps_jobs=False)
+    text = _page.as_markdown(report_of(judge(observed), diagnose_only=True))
+    assert "protected 1 of" in text and "next start kills" not in text
+
+
+@pytest.mark.parametrize("probe", ["service", "starts", "processes"])
+def test_a_failed_probe_leaves_unknown_whether_trainings_survive_a_crash(observed, probe):
+    seen = observed[own.WORKER]["observation"]
+    seen["protection"] = {**WATCHED, "keeper": True, "watcher": False}
+    seen["errors"] = {probe: "no result within 10 s"}
+    text = _page.as_markdown(report_of(judge(observed), diagnose_only=True))
+    assert "fully protected 0 of" in text and "next start kills" not in text
+    assert f"unknown whether trainings survive a crash: {own.WORKER}" in text
+
+
+def test_the_advice_for_an_edited_unit_restarts_through_the_guard(observed):
+    observed[own.VOTER]["observation"]["service"]["ignored_start"] = "/u/override.conf"
+    text = _page.as_markdown(report_of(judge(observed), diagnose_only=True))
+    assert "p2p_force_restart=true" in text and "systemctl reload" not in text
