@@ -26,3 +26,4 @@ exclude_paths:
   - tests/released/30be9b4/
   - tests/released/4a573d14/
   - tests/released/b07dc504/
+  - tests/released/d022365e/

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 # Oldest first.
-RELEASES = ("c23ed4a", "3074bc2", "30be9b4", "4a573d14", "b07dc504")
+RELEASES = ("c23ed4a", "3074bc2", "30be9b4", "4a573d14", "b07dc504", "d022365e")
 
 
 def since(commit: str) -> tuple[str, ...]:

@@ -50,6 +50,7 @@ def test_a_command_of_an_earlier_manual_is_accepted(command, plan, tmp_path, mon
     (tmp_path / ".ringrift_slack_webhook").write_text("https://chat.example/hook\n")
     monkeypatch.setenv("HOME", str(tmp_path))
     command = re.sub(r"ringrift\.p2p\.(RUN|<\w+>)", "ringrift.p2p.stabilize", re.sub(r"@<[\w-]+>", "@VAULT", command))
+    command = command.replace("playbooks/<playbook>.yml", "playbooks/stabilize.yml")
     command = re.sub(r"\S+/plan\.json", f"p2p_plan={plan}", command).replace("@VAULT", f"@{tmp_path}/vault.yml")
     program, *words = shlex.split(command)
     cli = {"ansible-playbook": PlaybookCLI, "ansible-inventory": InventoryCLI}[program]([program, *words])
@@ -63,4 +64,4 @@ def test_a_command_of_an_earlier_manual_is_accepted(command, plan, tmp_path, mon
         given = load_extra_vars(DataLoader())
         hosts = HostVars({"a": given})
         found = _task_context.validated_settings(ACTION, {"hostvars": hosts, "ansible_play_hosts_all": ["a"], **given})
-        assert all(found[option] for option in given if option in found)
+        assert all(found[option] or given[option] == "0" for option in given if option in found)

@@ -18,9 +18,11 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import lease
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import current_generation
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_store import TrialStore
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import files, launch, procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import protection
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import journal, protection
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import requested_restart
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.original_startup import OriginalStartup
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, watchdog_detection
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _cluster_secrets
@@ -50,6 +52,7 @@ GENERATIONS = {
     "30be9b4": ["third-2", "third-1"],
     "4a573d14": ["fourth-2", "fourth-1"],
     "b07dc504": ["fifth-2", "fifth-1"],
+    "d022365e": ["sixth-2", "sixth-1"],
 }
 
 
@@ -237,7 +240,8 @@ def test_the_recorded_start_of_a_watched_orchestrator_can_be_repeated(place, sto
 
 
 @pytest.mark.parametrize("sample", since("b07dc504"), indirect=True)
-def test_the_time_limit_and_the_last_hang_of_an_earlier_keeper_are_read(place):
+def test_the_time_limit_and_the_last_hang_of_an_earlier_keeper_are_read(place, monkeypatch):
+    monkeypatch.setattr(protection.orchestrator_log, "from_systemd", lambda *_: [])
     (place / "proc").mkdir()
     node = SimpleNamespace(files=Files(str(place)), procfs=f"{place}/proc", main=None, folder="/by_hand", path=None)
     found = protection.protection(node)
@@ -263,6 +267,25 @@ def test_problems_that_an_earlier_release_has_notified_are_remembered(place, mon
     _notify.notify(f"{place}/reports", "https://chat.example/hook", cases.diagnosed(22, 2))
     assert before["told"] and json.loads(state.read_text())["told"] == before["told"]
     assert messages == []
+
+
+@pytest.mark.parametrize("sample", since("d022365e"), indirect=True)
+def test_staged_and_untested_generations_are_continued(place):
+    records = f"{place}/trial/var/lib/ringrift-p2p"
+    store = TrialStore(f"{records}/generations")
+    assert requested_restart.last(records, by_run=True)
+    assert store.withdrawn("staged", check=True)["changed"]
+    assert store.write_staged("staged")["generation"] == "staged"
+    assert store.rolled_back()["generation"] == "proved"
+    assert "# proved" in (place / "trial/etc/ringrift/start").read_text()
+
+
+@pytest.mark.parametrize("sample", since("d022365e"), indirect=True)
+def test_the_keepers_journal_is_read(place, monkeypatch):
+    stored = json.loads((place / "trial" / journal.FILE).read_text())
+    monkeypatch.setattr(time, "time", lambda: stored["starts"][0]["time"] + 60)
+    node = SimpleNamespace(files=Files(str(place)), path="/trial")
+    assert [job["script"] for job in journal.lost_jobs(node)] == ["train.py"]
 
 
 def test_stored_leases_and_pauses_can_be_read(place, sample):

@@ -1,0 +1,9 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Lets healthy nodes recover from crashes and hangs by themselves. Repairs nothing and restarts nothing.
+- name: Protect the healthy nodes
+  ansible.builtin.import_playbook: stabilize.yml
+  vars:
+    p2p_protecting: true

@@ -1,0 +1,27 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Installs the scheduled check on this machine, with launchd or cron. `-e p2p_check_interval=0` removes it.
+- name: Check the inventory
+  hosts: localhost
+  strategy: linear
+  connection: local
+  gather_facts: false
+  tasks:
+    - name: Fail if the inventory has no cluster
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: preflight
+        rolespec_validate: false
+
+- name: Schedule the check
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: Schedule the check
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: schedule
+        rolespec_validate: false
