@@ -1,11 +1,12 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Describe the scheduled check. Documented in the module of the same name."""
+"""Install the scheduled check. Documented in the module of the same name."""
 
 from __future__ import annotations
 
 import os
+import re
 import sys
 
 from ansible.errors import AnsibleActionFail
@@ -13,11 +14,11 @@ from ansible.errors import AnsibleActionFail
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._template_safety import as_data
 from ..plugin_utils._report import _webhook
-from ..plugin_utils._run import _command_line, _schedule, _task_context
+from ..plugin_utils._run import _command_line, _schedule, _schedule_trial, _schedulers, _task_context
 
 
 class ActionModule(_task_context.RunAction):
-    """Builds the check from the way in which this run was started."""
+    """Builds, tries and installs the check, from the way in which this run was started."""
 
     def compute_result(self, task_vars: Variables) -> ActionResult:
         self.validate_argument_spec({})
@@ -35,7 +36,40 @@ class ActionModule(_task_context.RunAction):
             adds_notify = bool(interval) and _schedule.needs_notify_option(task_vars, _command_line.typed_variables())
             if adds_notify:
                 _webhook.url_from_file()
-            result = _schedule.describe(controller, interval, adds_notify)
-        except ValueError as exc:
+            minutes = _schedule.interval_minutes(controller, interval)
+            return self._install(controller, _schedule.command(controller, adds_notify), minutes)
+        except (OSError, ValueError) as exc:
             raise AnsibleActionFail(str(exc)) from exc
-        return {"changed": False, **as_data(result)}
+
+    def _install(self, controller: _schedule.Controller, command: str, minutes: int) -> ActionResult:
+        """Try the command, and then make it the only scheduled check of this cluster."""
+        old_crontab = _schedulers.read_crontab()
+        crontab, notes = _schedule.edit_crontab(controller, old_crontab, command, 0 if controller.is_mac else minutes)
+        changes_crontab = crontab.splitlines() != old_crontab.splitlines()
+        diffs = [_diff("crontab", old_crontab, crontab)] if changes_crontab else []
+        lines = ["This machine has no scheduled check."]
+        if minutes:
+            lines = [f"This machine checks the cluster every {minutes} minutes, while it is awake."]
+            if not self._task.check_mode:
+                lines.append(f"trial    {_schedule_trial.run(controller, command)}")
+            lines.append(f"log      {controller.home}/{_schedule.LOG}")
+        if controller.is_mac:
+            agent, content = _schedulers.Agent(controller), _schedule.agent(command, minutes) if minutes else b""
+            if agent.content != content or agent.is_loaded() != bool(content):
+                diffs.append(_diff(str(agent.path), agent.content.decode(errors="replace"), content.decode()))
+                if not self._task.check_mode:
+                    agent.replace(content)
+        if changes_crontab and not self._task.check_mode:
+            _schedulers.write_crontab(crontab)
+        if self._task.check_mode and diffs:
+            notes.append("That would be the result. Check mode has not tried or changed anything.")
+        return {
+            "changed": bool(diffs),
+            **as_data({"lines": [*lines, *notes], "diff": diffs if self._task.diff else []}),
+        }
+
+
+def _diff(name: str, before: str, after: str) -> dict[str, str]:
+    # The operator's own cron lines may have a webhook URL.
+    before, after = (re.sub(r"https?://\S+", "<url>", text) for text in (before, after))
+    return {"before_header": name, "after_header": name, "before": before, "after": after}

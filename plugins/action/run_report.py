@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import datetime
-import os
 import typing as t
 
 from ansible import constants as C
@@ -16,8 +15,9 @@ from ..plugin_utils._base import _changes
 from ..plugin_utils._base._module_action import ActionResult, Variables, warn_about_deprecated_options
 from ..plugin_utils._base._settings import ReportSettings
 from ..plugin_utils._report import _evidence, _notify, _report, _report_files, _reports_directory
+from ..plugin_utils._report._notify import NotificationOutcome
 from ..plugin_utils._report._types import Report, ReportedRun, SavedPlan
-from ..plugin_utils._run import _finalize, _inputs, _protect, _rollback, _soak, _task_context, _waves
+from ..plugin_utils._run import _finalize, _inputs, _protect, _rollback, _schedule_trial, _soak, _task_context, _waves
 from ..plugin_utils._run._state import RunState
 
 OPTIONS: dict[str, object] = {
@@ -50,40 +50,46 @@ class ActionModule(_task_context.ControllerAction):
         plan = None
         if (arguments["plan"] or preview) and not (judgement.get("moved") or judgement.get("failed")):
             plan = _task_context.build_saved_plan(setup, judgement, state.checks())
-        result = _written(report, audit, setup["settings"], plan)
+        # The alert goes first, because the disk may be full.
+        try:
+            message = self._send_message(report, setup["settings"], task_vars)
+        finally:
+            result = _written(report, audit, setup["settings"], plan)
         if task_vars.get("inventory_file"):
             _reports_directory.link_from_working_folder(result["path"], task_vars["inventory_file"])
-        self._add_notification(result, task_vars)
+        outcomes = [outcome for outcome in (message, self._send_heartbeat(report, message, task_vars)) if outcome]
+        _add_notification(result, outcomes)
+        _schedule_trial.record(result["ansible_stats"]["data"]["p2p_report"], outcomes)
         if judgement.get("failed") or not (arguments["diagnose_only"] or self._task.check_mode):
             result["failing"] = [*report["problems"], *result["failing"]]
         result["printed_by_callback"] = _printed_by_callback()
         result["_ansible_verbose_override"] = True
         return result
 
-    def _add_notification(self, result: ActionResult, task_vars: Variables) -> None:
-        """Send a notification if one is due, and add its outcome to the result."""
-        published: _report_files.PublishedStats = result["ansible_stats"]["data"]
+    def _send_message(
+        self, report: Report, settings: ReportSettings, task_vars: Variables
+    ) -> NotificationOutcome | None:
+        """Send the chat message, if one is due."""
         _notify.mark_handled()
-        outcomes = [] if self._task.check_mode else self._send(result["path"], published["p2p_report"], task_vars)
-        if outcomes:
-            text = "; ".join(outcome.text for outcome in outcomes)
-            published["p2p_notification"], published["p2p_message"] = text, f"message  {text}"
-            result["lines"].insert(-1, published["p2p_message"])
-        if any(outcome.failed for outcome in outcomes):
-            # Cron mails what is printed to standard error.
-            _task_context.display.warning("p2p_notify failed. The line `message` in the result has the reason.")
-
-    def _send(self, path: str, report: Report, task_vars: Variables) -> list[_notify.NotificationOutcome]:
-        """Send the chat message, and after a diagnosis of all nodes also the heartbeat."""
         try:
-            webhook = _task_context.webhook_url(self, task_vars)
-            heartbeat = _task_context.heartbeat_url(self, task_vars)
+            url = None if self._task.check_mode else _task_context.webhook_url(self, task_vars)
         except ValueError as exc:
-            return [_notify.NotificationOutcome(f"not sent: {exc}", failed=True)]
-        message = _notify.notify(os.path.dirname(path), webhook, report) if webhook else None
-        is_check = report["run"]["diagnose_only"] and not report["run"]["limit"]
-        ping = _notify.ping(heartbeat, report, message) if heartbeat and is_check else None
-        return [outcome for outcome in (message, ping) if outcome]
+            return NotificationOutcome(f"not sent: {exc}", failed=True)
+        if not url:
+            return None
+        directory, report = _report_files.directory_of(settings), _report_files.with_stored_history(report, settings)
+        return _notify.notify(directory, url, report, is_trial=_schedule_trial.is_running())
+
+    def _send_heartbeat(
+        self, report: Report, message: NotificationOutcome | None, task_vars: Variables
+    ) -> NotificationOutcome | None:
+        """Ping the dead man's switch after a diagnosis of all nodes."""
+        is_check = report["run"]["diagnose_only"] and not (report["run"]["limit"] or self._task.check_mode)
+        try:
+            url = _task_context.heartbeat_url(self, task_vars) if is_check else None
+        except ValueError as exc:
+            return NotificationOutcome(f"heartbeat not sent: {exc}", failed=True)
+        return _notify.ping(url, report, message) if url else None
 
     def _run(self, state: RunState, task_vars: Variables, diagnose_only: bool, rollback: bool) -> ReportedRun:
         """What kind of run it was, and with which options."""
@@ -166,6 +172,18 @@ class ActionModule(_task_context.ControllerAction):
             "problems": report["problems"],
         }
         return report, [] if diagnose_only else _changes.audit_events(acts, run, summary)
+
+
+def _add_notification(result: ActionResult, outcomes: t.Sequence[NotificationOutcome]) -> None:
+    """Add what happened to the message and the heartbeat to the result."""
+    published: _report_files.PublishedStats = result["ansible_stats"]["data"]
+    if outcomes:
+        text = "; ".join(outcome.text for outcome in outcomes)
+        published["p2p_notification"], published["p2p_message"] = text, f"message  {text}"
+        result["lines"].insert(-1, published["p2p_message"])
+    if any(outcome.failed for outcome in outcomes):
+        # Cron mails what is printed to standard error.
+        _task_context.display.warning("p2p_notify failed. The line `message` in the result has the reason.")
 
 
 def _printed_by_callback() -> bool:

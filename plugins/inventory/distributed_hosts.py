@@ -366,9 +366,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
         try:
             content = _regular_file.read(source)
         except OSError as exc:
+            link = "ln -sf" if os.path.islink(source) else "ln -s"
             raise HostsFileError(
                 f"The cluster's hosts file can't be read: {source}: {exc.strerror}. Link your cluster's "
-                "distributed_hosts.yaml there with `ln -s`, or give its path with `source:` in "
+                f"distributed_hosts.yaml there with `{link}`, or give its path with `source:` in "
                 f"{path} or with P2P_DISTRIBUTED_HOSTS=/path/to/distributed_hosts.yaml. For a new file, copy "
                 "docs/distributed_hosts.example.yaml of the collection."
             ) from None

@@ -143,6 +143,11 @@ KNOWN_CAUSES = (
         "Open the page in the evidence, then run again. Or set `action: accept` in the SSH rules of your tailnet.",
     ),
     _ssh_cause(
+        r"tailnet policy does not permit|tailscale: (access denied|failed to look up)",
+        "Tailscale SSH refuses the login",
+        "Allow this machine and the node's `ssh_user` in the SSH rules of your tailnet. The user must exist.",
+    ),
+    _ssh_cause(
         r"permissions \d+ for .* are too open|bad permissions",
         "SSH ignores a private key that other users can read",
         "Run `chmod 600` on the `ssh_key` of the hosts file.",
@@ -233,6 +238,11 @@ KNOWN_CAUSES = (
         transient=True,
     ),
     _ssh_cause(
+        r"(not found|no such file or directory)[\s\S]*connection closed by unknown",
+        "SSH cannot start its proxy command on this machine",
+        "Install the program in the evidence, or give its full path in the ProxyCommand of your SSH configuration.",
+    ),
+    _ssh_cause(
         _URL,
         "the SSH server printed a URL instead of completing the login",
         "Open the page in the evidence and follow its instructions, then run again.",
@@ -240,7 +250,8 @@ KNOWN_CAUSES = (
     _ssh_cause(
         r"connection (closed|reset) by",
         "the connection is closed before the login",
-        "The node may be booting or have too many logins, so run again in a minute. Also check its `ssh_port`.",
+        "Fix the reason in the evidence, if there is one. Otherwise, run again in a minute, because the node may be "
+        "starting or have too many logins, and check its `ssh_port`.",
         transient=True,
     )._replace(may_be_blocked=True),
     _ssh_cause(
@@ -256,6 +267,8 @@ _JUMP_HOST_ERROR = re.compile(
     r"kex_exchange_identification: connection closed by remote host\s+connection closed by unknown port 65535",
     re.IGNORECASE,
 )
+# ssh ends with these lines whatever the reason was, which the server or the proxy command has printed before them.
+_CLOSING_LINE = re.compile(r"connection (closed|reset) by", re.IGNORECASE)
 # The text that Ansible puts before ssh's error message.
 _ANSIBLE_PREFIX = re.compile(
     r"\A(task failed: )?"
@@ -323,5 +336,8 @@ def error_line(output: str) -> str:
     cause = find_cause(output)
     matching_lines = [line for line in lines if cause and cause.pattern.search(line)]
     line = (matching_lines or lines or [""])[-1]
+    reasons = [other for other in lines if other and not _CLOSING_LINE.search(other) and "known hosts" not in other]
+    if reasons and _CLOSING_LINE.search(line):
+        line = f"{reasons[-1]} ({line})"
     url = re.search(_URL, output) if cause and cause.from_ssh and not re.search(_URL, line) else None
     return f"{line} (the server printed {url[0]})" if url else line

@@ -19,7 +19,12 @@ def read(path: str) -> bytes:
 
     Pipes and devices are rejected, because a run reads the file several times, and a pipe may never end.
     """
-    status = os.stat(path)
+    try:
+        status = os.stat(path)
+    except FileNotFoundError:
+        if not os.path.islink(path):
+            raise
+        raise OSError(errno.ENOENT, f"it is a link to {os.path.realpath(path)}, which does not exist", path) from None
     mode = status.st_mode
     if not stat.S_ISREG(mode) and not stat.S_ISDIR(mode):
         raise OSError(errno.EINVAL, "a pipe or a device, not a file", path)

@@ -182,12 +182,13 @@ def _problems(report: Report) -> dict[str, str]:
 # --- the message ---
 
 
-def decide(check: CheckResult, state: AlertState, now: float) -> NotificationDecision:
+def decide(check: CheckResult, state: AlertState, now: float, storage_error: str = "") -> NotificationDecision:
     """Return the message for a check, if it needs one.
 
     A single check can hit a slow response. So an alert opens when two of the last three checks have found the problem,
     and resolves when two in a row have seen it gone. A lost quorum or leader is reported at once. So is a problem that
-    keeps returning, and its alert stays open until it has stayed away for hours.
+    keeps returning, and its alert stays open until it has stayed away for hours. With a `storage_error`, the next check
+    will not know of this one, so every problem is reported at once.
     """
     first = not state["at"]
     unverified = [key for key in state["told"] if key not in (*check.problems, *check.absent, *check.dropped)]
@@ -202,6 +203,7 @@ def decide(check: CheckResult, state: AlertState, now: float) -> NotificationDec
         if key not in state["told"]
         and (
             first
+            or storage_error
             or check.certain
             or key in (*check.urgent, *undelivered, *returning)
             or sum(key in keys for keys in recent_checks) > 1
@@ -233,6 +235,8 @@ def decide(check: CheckResult, state: AlertState, now: float) -> NotificationDec
         summarized = now
     if check.state:
         lines.append(_console.truncate(f"state: {check.state}", SHORT_LINE_LENGTH + 20))
+    if storage_error:
+        lines.append(f"This message may repeat, because the controller cannot store its alerts: {storage_error}")
     # Names may come from any node, and must not mention everybody in the chat.
     lines = [line.replace("@", "") for line in lines]
     if check.problems and check.command:

@@ -98,11 +98,14 @@ def update_records(
 def parse(report: object) -> FindingHistory:
     """Return the valid parts of the history in an earlier report."""
     history = report.get("history") if isinstance(report, dict) else None
-    parts = ("runs", "findings", "activity", "checks")
-    runs, records, activity, checks = (history.get(part) if isinstance(history, dict) else None for part in parts)
+    parts = ("runs", "findings", "activity", "checks", "repeats")
+    runs, records, activity, checks, repeats = (
+        history.get(part) if isinstance(history, dict) else None for part in parts
+    )
     valid_checks = (_validation.checked(check, PastCheck) for check in (checks if isinstance(checks, list) else ()))
     return {
         "checks": list(filter(None, valid_checks)),
+        "repeats": [run for run in repeats if isinstance(run, str)] if isinstance(repeats, list) else [],
         "activity": _activity.parse(activity),
         "runs": [entry for entry in runs if _has_keys(entry, TREND_POINT_TYPES)] if isinstance(runs, list) else [],
         "findings": {

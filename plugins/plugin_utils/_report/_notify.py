@@ -11,7 +11,6 @@ import fcntl
 import json
 import mmap
 import os
-import re
 import sys
 import time
 import typing as t
@@ -21,8 +20,6 @@ from . import _alerts, _snapshot, _webhook
 from ._types import Report
 
 STATE_FILE = "told.json"
-CHECK_REPORT_FILES = {"report.html", "report.json", "report.md", "status.txt"}
-_RUN_ID = re.compile(r"\d{8}T\d{6}[\d.]*Z\Z")
 # One byte that is shared with Ansible's forked workers. It is set once this run has decided on its notification.
 _HANDLED = mmap.mmap(-1, 1)
 
@@ -34,43 +31,45 @@ class NotificationOutcome(t.NamedTuple):
     failed: bool = False
 
 
-def notify(directory: str, webhook_url: str, result: Report | _alerts.CheckResult) -> NotificationOutcome:
-    """Send a message if there is something to report.
+def notify(
+    directory: str, webhook_url: str, result: Report | _alerts.CheckResult, *, is_trial: bool = False
+) -> NotificationOutcome:
+    """Send a message if there is something to report. The trial of a scheduled check always sends one.
 
     `directory` is the folder of all reports. `result` is the report of the run, or the failure if it has none.
     """
     mark_handled()
-    run = None if isinstance(result, _alerts.CheckResult) else result["run"]
     with _locked_state(directory, webhook_url) as state:
         if isinstance(result, _alerts.CheckResult):
             check = result
         else:
             check = _alerts.check_result(result, _alerts.known_problems(state), state.get("witnesses"))
-        decision = _alerts.decide(check, state, time.time())
-        outcome, updated = (
-            NotificationOutcome("none sent, because no change is confirmed since the last one"),
-            decision.if_delivered,
-        )
+        storage_error = _store(directory, state)
+        if is_trial:
+            state.update({"at": 0.0, "summarized": 0.0})
+        decision = _alerts.decide(check, state, time.time(), storage_error)
+        outcome = NotificationOutcome("none sent, because no change is confirmed since the last one")
+        updated = decision.if_delivered
         if decision.text is not None:
             try:
                 _webhook.send(webhook_url, decision.text)
                 outcome = NotificationOutcome("sent")
             except OSError as exc:
-                outcome, updated = (
-                    NotificationOutcome(f"not sent; the next check tries again: {exc}", True),
-                    decision.if_lost,
-                )
-        elif run and run["diagnose_only"]:
-            updated["quiet"] = _prune_quiet_reports(directory, [*updated["quiet"], run["id"]])
-        try:
-            files.write(
-                os.path.join(directory, STATE_FILE), (json.dumps(updated, indent=1, sort_keys=True) + "\n").encode()
-            )
-        except OSError as exc:
-            return NotificationOutcome(
-                f"{outcome.text}; cannot store the open alerts in {directory}: {exc.strerror}", True
-            )
+                outcome = NotificationOutcome(f"not sent; the next check tries again: {exc}", True)
+                updated = decision.if_lost
+        storage_error = _store(directory, updated)
+    if storage_error:
+        return NotificationOutcome(f"{outcome.text}; cannot store the alerts in {directory}: {storage_error}", True)
     return outcome
+
+
+def _store(directory: str, state: _alerts.AlertState) -> str:
+    """Write the state. Return why that failed, or an empty string."""
+    try:
+        files.write(os.path.join(directory, STATE_FILE), (json.dumps(state, indent=1, sort_keys=True) + "\n").encode())
+    except OSError as exc:
+        return str(exc.strerror or exc)
+    return ""
 
 
 def ping(url: str, report: Report, message: NotificationOutcome | None) -> NotificationOutcome:
@@ -129,22 +128,3 @@ def _locked_state(directory: str, webhook_url: str) -> t.Iterator[_alerts.AlertS
             if state["channel"] == channel
             else {**state, "channel": channel, "at": 0.0, "summarized": 0.0, "told": []}
         )
-
-
-def _prune_quiet_reports(directory: str, runs: t.Sequence[str]) -> list[str]:
-    """Delete the reports of these runs that are older than a day, and return the other runs.
-
-    There can be dozens of such reports a day.
-    """
-    cutoff = time.strftime("%Y%m%dT%H%M%S", time.gmtime(time.time() - _alerts.DAILY_MESSAGE_SECONDS))
-    for run in runs:
-        if _RUN_ID.match(run) and run < cutoff:
-            with contextlib.suppress(OSError):
-                folder = os.path.join(directory, run)
-                # A folder that also has a plan or a file of the operator is kept.
-                names = os.listdir(folder)
-                if CHECK_REPORT_FILES.issuperset(names):
-                    for name in names:
-                        os.unlink(os.path.join(folder, name))
-                    os.rmdir(folder)
-    return [run for run in runs if run >= cutoff]

@@ -239,6 +239,7 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
         "findings": records,
         "activity": activity,
         "checks": checks,
+        "repeats": past["repeats"],
     }
     return report
 

@@ -9,12 +9,15 @@ import contextlib
 import fcntl
 import json
 import os
+import shutil
+import time
 import typing as t
 
 from ...module_utils._node import files, formats
 from .._base import _changes
 from .._base._settings import ReportSettings
-from . import _headline, _history, _next_step, _page, _report, _screen
+from .._findings._catalogue import SEVERE
+from . import _headline, _history, _last_day, _next_step, _page, _report, _screen
 from ._types import EarlierReport, HostsFileBackup, Report, ReportedRun, SavedPlan
 
 # How many folders to try, because the newest ones may belong to unfinished runs.
@@ -22,6 +25,7 @@ MAX_FOLDERS_TRIED = 10
 # The format number in each line of the audit log.
 AUDIT_FORMAT = 1
 STATUS_FILE = "status.txt"
+CHECK_REPORT_FILES = {"report.html", "report.json", "report.md", STATUS_FILE}
 # In the reports of all releases, a change that starts like this has written or staged a node's files.
 _WROTE_FILES = ("wrote generation", "staged generation")
 
@@ -146,6 +150,28 @@ def directory_of(settings: ReportSettings) -> str:
     return os.path.abspath(os.path.expanduser(str(settings["p2p_reports_directory"])))
 
 
+def with_stored_history(report: Report, settings: ReportSettings) -> Report:
+    """Return the report with the history of the newest earlier one, and with the mutes applied."""
+    earlier = newest_report(directory_of(settings), report["run"]["id"])
+    return _report.with_history(report, earlier, settings["p2p_muted_findings"])
+
+
+def _expire_repeats(directory: str, report: Report) -> None:
+    """Delete the reports of checks without news after a day, and list this report if it is one of them."""
+    history, run = report["history"], report["run"]
+    cutoff = time.strftime("%Y%m%dT%H%M%S", time.gmtime(time.time() - _last_day.DAY))
+    for name in set(_run_ids(directory)).intersection(name for name in history["repeats"] if name < cutoff):
+        with contextlib.suppress(OSError):
+            folder = os.path.join(directory, name)
+            # A folder that also has a plan or a file of the operator is kept.
+            if CHECK_REPORT_FILES.issuperset(os.listdir(folder)):
+                shutil.rmtree(folder)
+    history["repeats"] = [name for name in history["repeats"] if name >= cutoff]
+    has_news = any(finding["new"] and finding["severity"] in SEVERE for finding in report["after"]["findings"])
+    if run["diagnose_only"] and len(history["runs"]) > 1 and not has_news:
+        history["repeats"].append(run["id"])
+
+
 def write(
     report: Report, audit: t.Sequence[object], settings: ReportSettings, plan: SavedPlan | None = None
 ) -> dict[str, t.Any]:
@@ -158,7 +184,8 @@ def write(
     target = os.path.join(directory, report["run"]["id"])
     if plan is not None:
         report["run"]["plan"] = os.path.join(target, "plan.json")
-    report = _report.with_history(report, newest_report(directory, report["run"]["id"]), settings["p2p_muted_findings"])
+    report = with_stored_history(report, settings)
+    _expire_repeats(directory, report)
     os.makedirs(target, exist_ok=True)
     _write(os.path.join(target, "report.json"), _as_json(report))
     _write(os.path.join(target, "report.md"), _page.as_markdown(report))
@@ -218,11 +245,19 @@ def _as_json(data: object) -> str:
 
 def _write(path: str, text: str) -> None:
     temporary = f"{path}.{os.getpid()}"
-    with open(temporary, "w", encoding="utf-8") as handle:
-        handle.write(text)
-        handle.flush()
-        os.fsync(handle.fileno())
-    os.replace(temporary, path)
+    try:
+        with open(temporary, "w", encoding="utf-8") as handle:
+            handle.write(text)
+            handle.flush()
+            os.fsync(handle.fileno())
+        os.replace(temporary, path)
+    except OSError:
+        # On a full disk, folders without a report would soon hide the newest one, and with it the history.
+        with contextlib.suppress(OSError):
+            os.unlink(temporary)
+        with contextlib.suppress(OSError):
+            os.rmdir(os.path.dirname(path))
+        raise
 
 
 def _append(path: str, events: t.Sequence[object]) -> None:

@@ -183,6 +183,7 @@ class FindingHistory(t.TypedDict):
     findings: dict[str, FindingRecord]
     activity: t.NotRequired[Activity]
     checks: t.NotRequired[t.Annotated[list[PastCheck], "those of the last seven days"]]
+    repeats: t.NotRequired[t.Annotated[list[str], "the checks without news, whose reports are deleted after a day"]]
 
 
 class ReportedWork(t.TypedDict):

@@ -15,6 +15,7 @@ import os
 import re
 import subprocess
 import sys
+import time
 import typing as t
 import urllib.parse
 
@@ -27,6 +28,8 @@ URL_FILE = "~/.ringrift_slack_webhook"
 MAX_FILE_SIZE = 65536
 # Seconds for each step of the request, and for the whole process.
 TIMEOUT, DEADLINE = 10.0, 60.0
+# Seconds before each repetition of a ping. A message is not repeated, because it may have arrived.
+PING_RETRY_DELAYS = (1.0, 2.0, 4.0)
 # The longest reason that is quoted, and the shortest part of a URL that is treated as a secret.
 MAX_REASON, MIN_TOKEN = 300, 6
 # Bodies with which services confirm a message. Slack, Mattermost and Healthchecks send `ok`. Healthchecks also
@@ -119,19 +122,28 @@ def send(url: str, text: str | None) -> None:
     Raises OSError with the service's reason, but without the URL, unless delivery is confirmed.
     """
     body = None if text is None else _body(url, text)
-    request = json.dumps({"url": _confirming(url), "body": body, "timeout": TIMEOUT})
-    command = [sys.executable, "-I", os.path.join(os.path.dirname(__file__), "_webhook_post.py")]
-    try:
-        process = subprocess.run(command, input=request, capture_output=True, text=True, timeout=DEADLINE, check=True)
-        reply: _webhook_post.Reply = json.loads(process.stdout)
-    except subprocess.TimeoutExpired:
-        raise OSError(f"timed out after {DEADLINE:g} s") from None
-    except (subprocess.CalledProcessError, ValueError):
-        raise OSError(f"the helper process ({sys.executable}) failed") from None
+    reply = _post(url, body)
+    for delay in PING_RETRY_DELAYS if text is None else ():
+        if reply["untrusted"] or not (reply["status"] in (0, 408, 429) or reply["status"] >= 500):
+            break
+        time.sleep(delay)
+        reply = _post(url, body)
     error = _delivery_error(reply)
     if error:
         advice = f". {CERTIFICATE_ADVICE}" if reply["untrusted"] else ""
         raise OSError(_text.one_line(_redacted(error, url))[:MAX_REASON] + advice)
+
+
+def _post(url: str, body: object) -> _webhook_post.Reply:
+    request = json.dumps({"url": _confirming(url), "body": body, "timeout": TIMEOUT})
+    command = [sys.executable, "-I", os.path.join(os.path.dirname(__file__), "_webhook_post.py")]
+    try:
+        process = subprocess.run(command, input=request, capture_output=True, text=True, timeout=DEADLINE, check=True)
+        return t.cast(_webhook_post.Reply, json.loads(process.stdout))
+    except subprocess.TimeoutExpired:
+        return {"status": 0, "text": f"timed out after {DEADLINE:g} s", "untrusted": False}
+    except (subprocess.CalledProcessError, ValueError):
+        raise OSError(f"the helper process ({sys.executable}) failed") from None
 
 
 def _delivery_error(reply: _webhook_post.Reply) -> str | None:

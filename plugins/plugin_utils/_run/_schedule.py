@@ -1,11 +1,13 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Build the launchd agent or the cron line that runs the scheduled check. Pure."""
+"""Build the launchd agent or the cron line that runs the scheduled check."""
 
 from __future__ import annotations
 
+import os
 import plistlib
+import re
 import shlex
 import typing as t
 
@@ -17,7 +19,17 @@ MINUTES = (5, 6, 10, 12, 15, 20, 30, 60)
 # macOS denies background jobs these folders of the user's home.
 PRIVATE_FOLDERS = ("Desktop", "Documents", "Downloads")
 # A scheduler starts with an empty environment.
-KEPT_VARIABLES = ("ANSIBLE_CONFIG", "ANSIBLE_COLLECTIONS_PATH", "ANSIBLE_VAULT_PASSWORD_FILE", "P2P_DISTRIBUTED_HOSTS")
+KEPT_VARIABLES = (
+    "ANSIBLE_CONFIG",
+    "ANSIBLE_COLLECTIONS_PATH",
+    "ANSIBLE_VAULT_PASSWORD_FILE",
+    "P2P_DISTRIBUTED_HOSTS",
+    "SSL_CERT_DIR",
+    "SSL_CERT_FILE",
+)
+# Earlier releases wrote the cron line with Ansible's module, which puts this line above it.
+CRON_MARKER = "#Ansible: ringrift.p2p check"
+_RUNS_CHECK = re.compile(r"\s*[^#\s].*(ringrift\.p2p\.diagnose|playbooks/diagnose\.yml)")
 
 
 class Controller(t.NamedTuple):
@@ -33,12 +45,8 @@ class Controller(t.NamedTuple):
     environment: t.Mapping[str, str]
 
 
-def describe(controller: Controller, interval: float, notify_option: bool) -> dict[str, object]:
-    """Return the result of the action `check_schedule`. Raises ValueError.
-
-    With `notify_option`, the check gets `-e p2p_notify=true`, because no variable file sets that.
-    """
-    minutes = round(interval / 60)
+def interval_minutes(controller: Controller, interval: float) -> int:
+    """Return the minutes between checks, or 0 for none. Raises ValueError if the check can't be scheduled."""
     if interval and interval / 60 not in MINUTES:
         allowed = ", ".join(map(str, MINUTES))
         raise ValueError(f"p2p_check_interval is {interval:g} s; expected 0, or one of {allowed} minutes, such as 15m")
@@ -48,46 +56,71 @@ def describe(controller: Controller, interval: float, notify_option: bool) -> di
             raise ValueError(
                 f"macOS does not let a scheduled check read {path}. Move it, for example to your home folder."
             )
-    command = _command(controller, notify_option)
-    installed = [
-        f"This machine checks the cluster every {minutes} minutes, while it is awake.",
-        f"log      {controller.home}/{LOG}",
-    ]
-    result: dict[str, object] = {
-        "state": "present" if interval else "absent",
-        "lines": installed if interval else ["This machine has no scheduled check."],
-    }
-    if controller.is_mac:
-        return {**result, "agent": _agent(controller, command, minutes or 60)}
-    # Cron turns a percent sign into a line break.
-    return {
-        **result,
-        "cron": {"minute": f"*/{minutes}" if 0 < minutes < 60 else "0", "job": command.replace("%", "\\%")},
-    }
+    return round(interval / 60)
 
 
-def _command(controller: Controller, notify_option: bool) -> str:
+def command(controller: Controller, notify_option: bool) -> str:
+    """Return the shell command of the check. With `notify_option`, it gets `-e p2p_notify=true`."""
     environment = controller.environment
     variables = {name: environment[name] for name in KEPT_VARIABLES if environment.get(name)}
+    # SSH may need a proxy command from there. Cron limits the length of a line.
+    folders = [*environment.get("PATH", "").split(":"), "/usr/bin", "/bin"]
+    variables["PATH"] = ":".join(dict.fromkeys(path for path in folders if os.path.isabs(path) and os.path.isdir(path)))
     # Ansible refuses to run without a UTF-8 locale.
     variables["LC_ALL"] = "en_US.UTF-8" if controller.is_mac else "C.UTF-8"
-    words = ["env", *(f"{name}={value}" for name, value in variables.items()), controller.ansible_playbook]
+    words = ["exec", "env", *(f"{name}={value}" for name, value in variables.items()), controller.ansible_playbook]
     words += ["ringrift.p2p.diagnose", *shlex.split(controller.options), *["-e", "p2p_notify=true"] * notify_option]
     return (
         f"cd {shlex.quote(controller.folder)} && {shlex.join(words)} >>{shlex.quote(f'{controller.home}/{LOG}')} 2>&1"
     )
 
 
-def _agent(controller: Controller, command: str, minutes: int) -> dict[str, str]:
+def agent(shell_command: str, minutes: int) -> bytes:
+    """Return the property list of the launchd agent."""
     # Unlike StartInterval, a calendar interval catches up on a check that was due during sleep.
     times = [{"Minute": minute} for minute in range(0, 60, minutes)]
-    content = {"Label": LABEL, "ProgramArguments": ["/bin/sh", "-c", command], "StartCalendarInterval": times}
-    return {
-        "path": f"{controller.home}/Library/LaunchAgents/{LABEL}.plist",
-        "content": plistlib.dumps(content).decode(),
-        "domain": f"gui/{controller.uid}",
-        "service": f"gui/{controller.uid}/{LABEL}",
-    }
+    return plistlib.dumps(
+        {"Label": LABEL, "ProgramArguments": ["/bin/sh", "-c", shell_command], "StartCalendarInterval": times}
+    )
+
+
+def edit_crontab(controller: Controller, crontab: str, shell_command: str, minutes: int) -> tuple[str, list[str]]:
+    """Return the crontab with one check of this cluster, or with none for 0 minutes, and a note for each other check.
+
+    A second check would count one moment twice, so the operator's own line for this cluster is commented out.
+    """
+    # Cron turns a percent sign into a line break.
+    job = shell_command.replace("%", "\\%")
+    entry = [CRON_MARKER, f"{f'*/{minutes}' if minutes < 60 else '0'} * * * * {job}"] if minutes else []
+    lines, notes = [], []
+    remaining = iter(crontab.splitlines())
+    for line in remaining:
+        if line == CRON_MARKER:
+            following = next(remaining, "")
+            lines += entry if _RUNS_CHECK.match(following) else [*entry, following]
+            entry = []
+        elif not _RUNS_CHECK.match(line):
+            lines.append(line)
+        elif _checks_other_cluster(controller, line):
+            lines.append(line)
+            notes.append("Your crontab has another check, with a different folder or inventory. It stays.")
+        else:
+            lines.append(f"# Replaced by ringrift.p2p.schedule: {line}")
+            notes.append("Your own cron line for this check is now commented out.")
+    return "".join(f"{line}\n" for line in (*lines, *entry)), notes
+
+
+def _checks_other_cluster(controller: Controller, line: str) -> bool:
+    """Return whether a cron line names an existing folder or an inventory that this run does not use."""
+
+    def paths(option: str, text: str) -> set[str]:
+        matches = re.findall(rf"""(?:^|\s)(?:{option})[\s=]+(?:'([^']*)'|"([^"]*)"|([^\s;&]+))""", text)
+        expanded = (re.sub(r"^(~|\$HOME|\$\{HOME\})", lambda _: controller.home, "".join(parts)) for parts in matches)
+        return {os.path.realpath(os.path.join(controller.folder, path)) for path in expanded}
+
+    other_folders = paths("cd", line) - {os.path.realpath(controller.folder)}
+    other_inventories = paths("-i|--inventory", line) - paths("-i", controller.options)
+    return any(map(os.path.exists, other_folders | other_inventories))
 
 
 def needs_notify_option(variables: t.Mapping[str, object], typed: t.Mapping[str, object]) -> bool:

@@ -8,21 +8,9 @@
   become: false
   run_once: true
   block:
-    - name: Describe the scheduled check
+    - name: Try and install the scheduled check
       ringrift.p2p.check_schedule:
       register: __p2p_schedule
-
-    - name: Set the cron line
-      ansible.builtin.cron:
-        name: ringrift.p2p check
-        minute: "{{ __p2p_schedule.cron.minute }}"
-        job: "{{ __p2p_schedule.cron.job }}"
-        state: "{{ __p2p_schedule.state }}"
-      when: __p2p_schedule.cron is defined
-
-    - name: Set the launchd agent
-      ansible.builtin.include_tasks: schedule_agent.yml
-      when: __p2p_schedule.agent is defined
 
     - name: Show the result
       ansible.builtin.debug:

@@ -163,3 +163,11 @@ def test_another_callback_gets_the_result_from_a_task_and_as_statistics(cluster)
     assert status == 0 and "p2p: connected=4/4" in tasks and "next     Repair the cluster" in tasks, output
     assert f"report   reports/{report.resolve().name}/report.html" in tasks
     assert "p2p_summary" in statistics and "next_command" in statistics
+
+
+def test_the_alert_is_sent_although_the_report_cannot_be_written(tmp_path, server):
+    options = ("-e", f"p2p_notify={server.address} p2p_reports_directory=/dev/null/reports")
+    done = fake_nodes.Nodes(tmp_path, 5, dead=(4,)).run("playbook", "ringrift.p2p.diagnose", *options)
+    assert "the report cannot be written" in done["output"]
+    (text,) = server.texts
+    assert "new: UNREACHABLE" in text

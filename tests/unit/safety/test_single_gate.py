@@ -92,7 +92,5 @@ def test_no_task_of_the_collection_stops_anything_by_itself():
         r"ringrift\.p2p\.orchestrator_(service|processes)|ansible\.builtin\.(service|systemd\w*|command|shell|reboot)"
     )
     files = [*PLUGINS.parent.glob("roles/*/tasks/*.yml"), *PLUGINS.parent.glob("playbooks/*.yml")]
-    # This command loads and unloads the scheduled check on the controller.
-    scheduling = re.compile(r'ansible.builtin.command:\s+argv: \[launchctl, \w+, "\{\{ __p2p_schedule\.agent\.')
-    texts = {path: scheduling.sub("", path.read_text("utf-8")) for path in files}
+    texts = {path: path.read_text("utf-8") for path in files}
     assert len(files) > 50 and not [path for path, text in texts.items() if re.search(rf"({modules}):", text)]

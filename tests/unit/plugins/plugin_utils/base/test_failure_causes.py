@@ -190,3 +190,22 @@ def test_decorative_lines_are_not_taken_for_the_error():
 def test_a_dropped_connection_is_tried_again_and_not_blamed_on_python(error):
     cause = _failure_causes.find_cause(f"Failed to connect to the host via ssh: {error}")
     assert cause.transient and "Python" not in cause.remedy
+
+
+@pytest.mark.parametrize(
+    ("reason", "meaning"),
+    [
+        ('tailscale: tailnet policy does not permit you to SSH as user "root"', "Tailscale SSH refuses"),
+        ('tailscale: failed to look up local user "ubuntu"', "Tailscale SSH refuses"),
+        ("/bin/sh: 1: exec: cloudflared: not found", "proxy command"),
+        ("zsh:1: command not found: cloudflared", "proxy command"),
+        ("bash: line 1: /opt/bin/tunnel: No such file or directory", "proxy command"),
+        ("An error occurred (ExpiredToken) when calling StartSession", "closed before the login"),
+    ],
+)
+@pytest.mark.parametrize("ending", [NO_JUMP, "\r\nConnection closed by UNKNOWN port 65535"])
+def test_the_reason_before_the_last_line_of_ssh_is_kept(reason, meaning, ending):
+    failed = {"unreachable": True, "msg": f"Failed to connect to the host via ssh: {reason}{ending}"}
+    failure = _changes.connection_failure(failed)
+    assert reason in failure.message
+    assert meaning in failure.cause.meaning

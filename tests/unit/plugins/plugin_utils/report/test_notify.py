@@ -72,24 +72,56 @@ def test_a_rollback_finds_its_run_after_weeks_of_checks(controller):
     assert _report_files.measured_restarts(controller.reports, before)
 
 
-@pytest.mark.slow
-def test_reports_without_a_notification_are_kept_for_a_day(controller):
-    person, _said = controller.run(notify=False, diagnose_only=True)
-    first, said = controller.look()
-    assert said == "sent"
-    quiet, said = controller.look()
-    assert said.startswith("none")
-    noted, _said = controller.look()
+@pytest.mark.parametrize("webhook", ["works", "fails", "none"])
+def test_reports_without_news_are_kept_for_a_day(controller, webhook):
+    controller.server.answer = 200 if webhook == "works" else 404
+
+    def check(make=cases.healthy):
+        controller.now += 5 * 3600
+        return controller.look(make, notify=webhook != "none")[0]
+
+    first, _repeat, noted, outage, _same_outage = (
+        check(),
+        check(),
+        check(),
+        check(cases.diagnosed),
+        check(cases.diagnosed),
+    )
     pathlib.Path(controller.reports, noted, "notes.txt").touch()
-    for _number in range(3 * 48):
-        newest, _said = controller.look()
-    left = controller.runs()
-    assert {person, first, noted, newest} <= set(left) and quiet not in left
-    assert len(os.listdir(os.path.join(controller.reports, noted))) == 5
-    assert os.path.isdir(os.path.join(controller.reports, "latest"))
-    # These are the reports of one day, and the few that led to a notification.
-    assert len(left) < 48 + 8
-    assert len(controller.server.texts) == 4
+    recent = [check() for _number in range(5)]
+    assert controller.runs() == [first, noted, outage, *recent]
+
+
+def test_a_problem_is_sent_at_once_if_the_alerts_cannot_be_stored(controller, monkeypatch):
+    controller.look()
+
+    def full(*_arguments):
+        raise OSError(28, "No space left on device")
+
+    monkeypatch.setattr(_notify.files, "write", full)
+    assert controller.look(cases.diagnosed)[1].startswith("sent; cannot store")
+    assert "new: STALE_LOCK" in controller.server.texts[-1]
+    assert "No space left" in controller.server.texts[-1]
+
+
+def test_checks_on_a_full_disk_do_not_lose_the_history(controller, monkeypatch):
+    first, _outcome = controller.look()
+
+    def full(_descriptor):
+        raise OSError(28, "No space left on device")
+
+    monkeypatch.setattr(os, "fsync", full)
+    with pytest.raises(OSError, match="No space"):
+        controller.look()
+    assert controller.runs() == [first]
+
+
+@pytest.mark.parametrize(("status", "attempts"), [(200, 1), (404, 1), (503, 4)])
+def test_a_heartbeat_is_repeated_after_a_temporary_failure(controller, monkeypatch, status, attempts):
+    monkeypatch.setattr(_notify._webhook, "PING_RETRY_DELAYS", (0, 0, 0))
+    controller.server.answer = status
+    assert _notify.ping(controller.server.address, cases.healthy(), None).failed == (status != 200)
+    assert len(controller.server.pings) == attempts
 
 
 @pytest.mark.slow

@@ -5,11 +5,9 @@
 
 from __future__ import annotations
 
-import plistlib
-import subprocess
-
 import pytest
 from ansible import context
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _regular_file
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _schedule, _task_context, _variable_files
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
@@ -38,39 +36,6 @@ def test_a_pause_in_an_ignored_file_pauses_the_run(tmp_path, files, named):
     variables = {"inventory_dir": str(tmp_path), "groups": {"all": ["lambda-gh200-1"]}}
     paused = _variable_files.checked({"p2p_paused": False}, variables, [])["p2p_paused"]
     assert f"{named}, because" in paused if named else paused is False
-
-
-def controller(folder, is_mac=False, home=None):
-    program = f"{folder}/ansible-playbook"
-    return _schedule.Controller(is_mac, 501, str(home or folder), str(folder), program, "-i 'my hosts.yml'", {"X": "1"})
-
-
-@pytest.mark.parametrize("is_mac", [False, True])
-def test_the_scheduled_command_runs_from_an_empty_environment(tmp_path, is_mac):
-    folder = tmp_path / "a b's"
-    folder.mkdir()
-    (folder / "ansible-playbook").write_text('#!/bin/sh\nprintf "%s|" "$PWD" "$@"')
-    (folder / "ansible-playbook").chmod(0o755)
-    result = _schedule.describe(controller(folder, is_mac), 900, True)
-    if is_mac:
-        agent = plistlib.loads(result["agent"]["content"].encode())
-        assert [entry["Minute"] for entry in agent["StartCalendarInterval"]] == [0, 15, 30, 45]
-    else:
-        assert result["cron"]["minute"] == "*/15"
-    subprocess.run(
-        agent["ProgramArguments"] if is_mac else ["/bin/sh", "-c", result["cron"]["job"]], env={}, check=True
-    )
-    logged = (folder / _schedule.LOG).read_text().split("|")
-    assert logged[:-1] == [str(folder), "ringrift.p2p.diagnose", "-i", "my hosts.yml", "-e", "p2p_notify=true"]
-
-
-@pytest.mark.parametrize(
-    ("folder", "interval", "message"), [("/h/p2p", 30, "such as 15m"), ("/h/Documents/p2p", 1800, "Move it")]
-)
-def test_a_check_that_could_not_run_is_not_scheduled(folder, interval, message):
-    with pytest.raises(ValueError, match=message):
-        _schedule.describe(controller(folder, True, "/h"), interval, True)
-    assert _schedule.describe(controller(folder, True, "/h"), 0, False)["state"] == "absent"
 
 
 def test_next_repeats_a_providers_settings_but_no_other_variable_with_its_prefix(monkeypatch):
@@ -124,3 +89,9 @@ def test_a_scheduled_check_can_alert_and_has_no_url_in_its_command(stored, typed
             _schedule.needs_notify_option({**stored, **typed}, typed)
     else:
         assert _schedule.needs_notify_option({**stored, **typed}, typed) is result
+
+
+def test_a_dangling_link_is_reported_with_its_target(tmp_path):
+    (tmp_path / "hosts.yaml").symlink_to("moved/hosts.yaml")
+    with pytest.raises(FileNotFoundError, match="a link to .*/moved/hosts.yaml"):
+        _regular_file.read(str(tmp_path / "hosts.yaml"))
