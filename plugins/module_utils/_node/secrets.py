@@ -45,13 +45,16 @@ _SECRET_NAME = re.compile(
     r"|(^|[_.-])(PASS|PW|PWD|PAT|DSN|KEYS?|APIKEY|AUTH|AUTHKEY|SALT|SEED_PHRASE|SID|JWT|CREDS?|URI)($|[_.-])",
     re.IGNORECASE,
 )
-# These values are secrets whatever their name is: PEM blocks, tokens with a known prefix, and JSON Web Tokens.
+# These values are secrets whatever their name is: PEM blocks, tokens with a known prefix, JSON Web Tokens, and the
+# paths of webhooks, which HTTP libraries also log without their host.
 _SECRET_FORMAT = re.compile(
     r"-----BEGIN [A-Z0-9 ]{1,60}-----.*?(?:-----END [A-Z0-9 ]{1,60}-----|\Z)"
     r"|\b(?:AKIA|ASIA)[A-Z0-9]{16}\b"
     r"|\b(?:gh[opsur]_|github_pat_|glpat-|hf_|sk-|pk_live_|sk_live_|rk_live_|xox[abprs]-|tskey-|dop_v1_|AIza|npm_|pypi-"
     r"|ya29\.|wandb_|SG\.)[A-Za-z0-9_.-]{8,}"
-    r"|(?<![A-Za-z0-9_-])eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]{8,}(?:\.[A-Za-z0-9_-]*)?",
+    r"|(?<![A-Za-z0-9_-])eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]{8,}(?:\.[A-Za-z0-9_-]*)?"
+    r"|/(?:services/T\w{1,40}/B\w{1,40}/|api/webhooks/\d{1,40}/|bot\d{1,40}:)[\w-]+|/(?:web)?hooks?/[A-Za-z0-9]{20,}"
+    r"|(?:(?<=hooks\.slack\.com)|(?<=hc-ping\.com)|(?<=webhook\.office\.com))/[\w/@-]+",
     re.DOTALL,
 )
 _URL_CREDENTIALS = re.compile(
@@ -79,6 +82,16 @@ _ASSIGNMENT_WORD = re.compile(
 _PATH_VALUE = re.compile(r"[~/][^+=\s]*/[^+=\s]*")
 # This matches the rest of a PEM block whose beginning was cut off.
 _PARTIAL_PEM = re.compile(r"(?:(?!-----BEGIN ).)*?-----END [A-Z0-9 ]{1,60}-----", re.DOTALL)
+# The secret part of a URL is its path. It is matched without the first slash, so that it does not look like a file.
+_URL_PATH = re.compile(r"https?://[^/\s]+/(\S{20,})")
+# These keys of an observation hold names, paths, addresses and states.
+_DECISIVE_KEYS = frozenset(
+    """
+    addresses capabilities command_line cwd directory drop_ins effective executable folder generation hostname init
+    interpreter kind leader_id location log_file manager name node_id owner path reference release revision
+    ringrift_path role state unit_path user verdict voter_node_ids
+    """.split()
+)
 _ENVIRONMENT_NAMES = ("env", "environ", "environment")
 # Masking shorter values everywhere would remove ordinary words.
 _MIN_SECRET_LENGTH = 8
@@ -93,7 +106,10 @@ def is_secret_name(name: str) -> bool:
 
 def is_secret(name: str, value: str) -> bool:
     """Return whether a value is a secret, based on its name or its format."""
-    return is_secret_name(name) or bool(_SECRET_FORMAT.search(value) or _URL_CREDENTIALS.search(value))
+    is_folder = name in ("PWD", "OLDPWD") and value.startswith("/")
+    return (is_secret_name(name) and not is_folder) or bool(
+        _SECRET_FORMAT.search(value) or _URL_CREDENTIALS.search(value)
+    )
 
 
 def may_show(name: str, value: str) -> bool:
@@ -238,7 +254,29 @@ def find_secret_values(variables: t.Mapping[str, str], argv: t.Sequence[str] = (
             candidates.add(value)
         elif previous.startswith("-") and "=" not in previous and _ends_with_secret_name(previous):
             candidates.add(argument)
+    candidates.update([url[1] for url in map(_URL_PATH.fullmatch, candidates) if url])
     return {value for value in candidates if len(value) >= _MIN_SECRET_LENGTH and not _PATH_VALUE.fullmatch(value)}
+
+
+def without_public(secret_values: t.Collection[str], observation: t.Any) -> set[str]:
+    """Return the secrets that are not part of a name, a path or a state in an observation.
+
+    A password may be a word such as `ringrift`. Masking that would hide nothing, and would change what a run decides.
+    """
+    words = "\n".join(word for word in _decisive_words(observation) if " " not in word) if secret_values else ""
+    return {value for value in secret_values if value not in words}
+
+
+def _decisive_words(value: t.Any, key: str = "") -> t.Iterator[str]:
+    if isinstance(value, dict):
+        yield from map(str, value)
+        for name, element in value.items():
+            yield from _decisive_words(element, name)
+    elif isinstance(value, (list, tuple)):
+        for element in value:
+            yield from _decisive_words(element, key)
+    elif isinstance(value, str) and key in _DECISIVE_KEYS:
+        yield value
 
 
 def with_encodings(values: t.Collection[str]) -> set[str]:

@@ -123,7 +123,7 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
         node.observation["orchestrator"]["imports"] = software.imports(node)
     node.observation["init"] = "systemd" if node.systemd else "supervisord" if node.supervisords else "none"
     node.observation["errors"] = dict(node.errors)
-    observation: Observation = secrets.scrub(node.observation, node.secrets - {node.node_id})
+    observation: Observation = secrets.scrub(node.observation, secrets.without_public(node.secrets, node.observation))
     return observation
 
 

@@ -17,7 +17,7 @@ from .._service import service_status
 from .._starts import invocation, processes, tokens
 from .._starts import node_name as identities
 from .._starts.command_actions import parse_start_command
-from .._starts.environment_files import as_environment, parse_dotenv
+from .._starts.environment_files import as_environment, parse_dotenv, parse_environment_file
 from .._starts.processes import Process, PublicProcess
 from .observed_node import ObservedNode
 from .schema import Identity, RunningOrchestrator, Token
@@ -116,6 +116,9 @@ def read_token(node: ObservedNode) -> str | None:
     legacy = tokens.from_legacy_file(node.files, variables)
     for secret in filter(None, (configured, legacy)):
         node.register_secrets({tokens.VARIABLE: secret})
+    # The orchestrator loads this file itself, so its variables don't show in the environment of the process.
+    dotenv = node.files.text(f"{folder}/.env.local") if folder else None
+    node.register_secrets(as_environment(parse_environment_file(dotenv or "")))
     return configured or (legacy if legacy and _reads_legacy_file(node) else None)
 
 

@@ -196,3 +196,41 @@ def test_masking_takes_linear_time(unit):
     secrets.mask_assignments(content)
     secrets.mask_tail(content)
     assert time.process_time() - begin < 2
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "cannot post to https://hooks.slack.com/services/T0AAA/B0BBB/PlantedPart1234567890",
+        "Max retries exceeded with url: /services/T0AAA/B0BBB/PlantedPart1234567890 (Caused by",
+        "404 for https://hooks.slack.com/triggers/T0AAA/1/PlantedPart1234567890",
+        "429, url='https://discord.com/api/webhooks/123456/PlantedPart1234567890'",
+        "https://api.telegram.org/bot123456:PlantedPart1234567890/sendMessage",
+        "https://chat.example/hooks/PlantedPart1234567890",
+        "GET https://hc-ping.com/PlantedPart-1234-5678",
+    ],
+)
+def test_the_url_of_a_webhook_is_masked(text):
+    assert "PlantedPart" not in secrets.mask_text(text)
+
+
+def test_the_path_of_a_known_url_is_a_secret_without_its_host():
+    known = secrets.find_secret_values({"CHAT_WEBHOOK": "https://chat.example/in/team/PlantedPart1234"})
+    assert "PlantedPart" not in secrets.scrub("failed with url: /in/team/PlantedPart1234", known)
+
+
+@pytest.mark.parametrize(("value", "is_secret"), [("/workspace", False), ("hunter2hunter2", True)])
+def test_pwd_is_only_a_password_if_it_is_no_folder(value, is_secret):
+    assert bool(secrets.find_secret_values({"PWD": value, "OLDPWD": value})) is is_secret
+
+
+@pytest.mark.parametrize("password", ["ringrift", "/workspace", "disabled", "follower", "lambda-gh200-1"])
+def test_a_password_that_is_part_of_a_name_changes_no_decision(password):
+    observation = {
+        "orchestrator": {"path": "/workspace/ringrift/ai-service"},
+        "disabled_watchdogs": [],
+        "view": {"role": "follower", "peers": {"lambda-gh200-1": {}}},
+        "starts": [{"command": "cd /workspace/ringrift/ai-service && ./start"}],
+        "errors": {"refused PlantedSecret": "PlantedSecret"},
+    }
+    assert secrets.without_public({password, "PlantedSecret"}, observation) == {"PlantedSecret"}
