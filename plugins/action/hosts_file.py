@@ -7,6 +7,7 @@ from __future__ import annotations
 import fcntl
 import hashlib
 import os
+import shlex
 import shutil
 import tempfile
 import time
@@ -14,7 +15,7 @@ import typing as t
 
 from ansible.errors import AnsibleActionFail
 
-from ..plugin_utils._base import _changes, _regular_file, _settings
+from ..plugin_utils._base import _changes, _regular_file, _settings, _text
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import HostsFileResult
 from ..plugin_utils._hosts_file import _hosts_edit, _parser, _spelling, _values
@@ -24,6 +25,7 @@ OPTIONS = {
     "path": {"type": "path", "required": True},
     "edits": {"type": "dict", "required": True},
     "content": {"type": "str"},
+    "modified": {"type": "float"},
     "voters": {"type": "list", "elements": "str"},
     "preferred_leader": {"type": "str"},
     "spelling": {"type": "bool", "default": False},
@@ -71,7 +73,17 @@ def valid_content(text: str) -> bytes:
     return text.encode()
 
 
-def replace(path: str, before: bytes, after: bytes, backup: bool) -> str | None:
+def refuse_older(path: str, modified: float) -> None:
+    """Raise AnsibleActionFail if the file was edited after `modified`, because that edit would be lost."""
+    age = os.stat(path).st_mtime - modified
+    if age > 0:
+        raise AnsibleActionFail(
+            f"Nothing was written, because the new content is {_text.format_duration(age)} older than {path}. To "
+            f"replace your file anyway, run `touch -t 199901010000 {shlex.quote(path)}` first."
+        )
+
+
+def replace(path: str, before: bytes, after: bytes, backup: bool, modified: float | None = None) -> str | None:
     """Replaces the content ``before`` with ``after`` in one step, keeping mode and owner. Returns the backup's path.
 
     Raises AnsibleActionFail if the file has another content by now, and OSError if it can't be written. In both cases
@@ -101,6 +113,8 @@ def replace(path: str, before: bytes, after: bytes, backup: bool) -> str | None:
             if os.geteuid() == 0:
                 os.chown(temporary, status.st_uid, status.st_gid)
             os.chmod(temporary, status.st_mode & 0o7777)
+            if modified is not None:
+                os.utime(temporary, (modified, modified))
             backup_file = _back_up(path) if backup else None
             if _regular_file.read(path) != before:
                 raise AnsibleActionFail(
@@ -139,6 +153,9 @@ class ActionModule(ControllerAction):
             raise AnsibleActionFail("\n".join(["The edits cannot be made:", *(f"  {fault}" for fault in faults)]))
         before = read(path, arguments["digest"])
         content = before if arguments["content"] is None else valid_content(arguments["content"])
+        modified = arguments["modified"]
+        if modified is not None and content != before:
+            refuse_older(path, modified)
         content, corrections = _spelling.correct_file(content) if arguments["spelling"] else (content, [])
         try:
             edited = _hosts_edit.edit(content, edits, path, arguments["voters"], arguments["preferred_leader"])
@@ -174,7 +191,7 @@ class ActionModule(ControllerAction):
             }
         if result["changed"] and not self._task.check_mode:
             try:
-                result["backup_file"] = replace(path, before, edited.content, arguments["backup"])
+                result["backup_file"] = replace(path, before, edited.content, arguments["backup"], modified)
             except OSError as exc:
                 raise AnsibleActionFail(
                     f"{exc.filename or path} cannot be written: {exc.strerror}. {path} was left as it is; give this "

@@ -39,6 +39,12 @@ options:
     description: A text that replaces the file before the edits are made. It must be a valid hosts file with members.
     type: str
     version_added: 1.5.0
+  modified:
+    description:
+      - When O(content) was last edited, in epoch seconds. The file gets this modification time, because RingRift's
+        orchestrators adopt the newest copy. If the file is newer and has another content, the task fails.
+    type: float
+    version_added: 1.6.0
   voters:
     description: The new names in the list C(p2p_voters). Without it, the list stays as it is.
     type: list

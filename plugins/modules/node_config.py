@@ -189,6 +189,13 @@ options:
         description: The name or number of a user. The file gets the primary group of this user. Use it instead of
           O(files[].group).
         type: str
+      modified:
+        description:
+          - The modification time for C(config/distributed_hosts.yaml), in epoch seconds. The default is now.
+          - RingRift's orchestrators adopt the newest copy of that file, so give the time of its last edit. A copy that
+            is restored later keeps the time that it had.
+        type: float
+        version_added: 1.6.0
       sensitive:
         description: Whether to leave the content out of the diff.
         type: bool
@@ -407,6 +414,7 @@ FILE_OPTIONS = {
     "owner": {"type": "str"},
     "group": {"type": "str"},
     "readable_by": {"type": "str"},
+    "modified": {"type": "float"},
     "sensitive": {"type": "bool", "default": False},
     "brief": {"type": "bool", "default": False},
 }

@@ -182,6 +182,8 @@ class Cluster:
         self.current = self.program = None
         self.starts, self.heartbeats, self.machines = [], {}, {}
         self.mac_is_up, self.last_leader, self.mac_leads = True, leader, leader == MAC
+        # Whether the operator's file is the one that the Mac's orchestrator uses.
+        self.mac_gossips = False
         self._real_root = os.open("/", os.O_RDONLY)
         self._replacements = [*self._clock(), *self._network(), *self._processes(), *self._keeper()]
         mac = f"  {MAC}:\n    ssh_host: {healthy.address(len(NODES))}\n"
@@ -289,6 +291,8 @@ class Cluster:
         """Replace each running node's hosts file with that of another, if that is more than a minute newer."""
         with self.confined_to(None):
             copies = [f"{self.folder}/{name}{HOSTS_FILE}" for name in NODES if self.responds(name)]
+            # The Mac's orchestrator reads and replaces the operator's file.
+            copies += [self.hosts_file] if self.mac_is_up and self.mac_gossips else []
             newest = max(copies, key=os.path.getmtime, default=None)
             for copy in copies:
                 if os.path.getmtime(copy) + 60 < os.path.getmtime(newest):

@@ -8,7 +8,7 @@ from __future__ import annotations
 import contextlib
 import re
 
-from ansible_collections.ringrift.p2p.tests.sequences.cluster import BAD_COMMIT, NODES, VOTERS
+from ansible_collections.ringrift.p2p.tests.sequences.cluster import BAD_COMMIT, HOSTS_FILE, NODES, VOTERS
 from ansible_collections.ringrift.p2p.tests.sequences.machine import NEVER
 
 # So much time passes after each step. The keeper gets longer for a hang, because each one doubles its limit.
@@ -31,6 +31,8 @@ class Invariants:
         self.cluster = cluster
         # The nodes that a report has called protected, and those that the operator has stopped or put in maintenance.
         self.protected, self.stopped, self.in_maintenance = set(), set(), set()
+        # The lines that the operator has added to the hosts file, each with its time.
+        self.notes = {}
 
     def is_up(self, name):
         """Return whether a node has responded lately. One with a bad commit is down for a part of every minute."""
@@ -63,6 +65,7 @@ class Invariants:
                 while cluster.now < deadline and not cluster.responds(name):
                     cluster.sleep(30)
 
+            self.check_notes()
             leaders = self.leaders()
             require(len(leaders) <= max(1, len(before.leaders)), "leaders", f"{sorted(leaders)} lead")
             for job in before.jobs:
@@ -75,6 +78,15 @@ class Invariants:
             for other in sorted(self.in_maintenance & self.protected):
                 require(other not in before.started(), "maintenance", f"an orchestrator has started on {other}")
                 require(other not in frozen or cluster.listener(other), "maintenance", f"{other} was killed")
+
+    def check_notes(self):
+        """Check that no edit of the hosts file is lost, and that gossip can't replace it with a copy from before it."""
+        copies = {name: self.cluster.folder / f"{name}{HOSTS_FILE}" for name in NODES}
+        for note, written_at in self.notes.items():
+            require(note in self.cluster.hosts_file.read_text(), "edits", f"the operator's file has lost {note!r}")
+            for name, copy in copies.items():
+                is_newer = copy.stat().st_mtime > written_at
+                require(note in copy.read_text() or not is_newer, "edits", f"{name} has a newer file without {note!r}")
 
     def check_run(self, before, preview, run):
         cluster, command = self.cluster, run.command

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import itertools
 import json
 import os
@@ -68,9 +69,10 @@ class Sequences(RuleBasedStateMachine):
 
     cluster = None
 
-    @initialize(leader=leaders, by_hand=st.sets(nodes), protected=st.booleans())
-    def begin(self, leader, by_hand, protected):
+    @initialize(leader=leaders, by_hand=st.sets(nodes), protected=st.booleans(), mac_gossips=st.booleans())
+    def begin(self, leader, by_hand, protected, mac_gossips=False):
         self.cluster = simulated.Cluster(leader, by_hand)
+        self.cluster.mac_gossips = mac_gossips
         self.checks = Invariants(self.cluster)
         played["sequences"] += 1
         if protected:
@@ -202,6 +204,15 @@ class Sequences(RuleBasedStateMachine):
             file = self.cluster.hosts_file
             file.write_text(hosts_digest.with_preferred_leader(file.read_text(), leader))
             os.utime(file, (self.cluster.now, self.cluster.now))
+
+    @rule(at_once=st.booleans())
+    def add_note(self, at_once=False):
+        """Edit the hosts file. With `at_once`, the next step begins before gossip has spread the edit."""
+        file, note = self.cluster.hosts_file, f"# note {len(self.checks.notes)}\n"
+        with contextlib.nullcontext() if at_once else self.step():
+            file.write_text(file.read_text() + note)
+            os.utime(file, (self.cluster.now, self.cluster.now))
+            self.checks.notes[note] = self.cluster.now
 
 
 def limited_to(kinds):

@@ -76,6 +76,8 @@ class FileEntry(t.TypedDict, total=False):
     group: str | None
     # This user's primary group is used as `group`.
     readable_by: str | None
+    # This is when the content of a hosts file was last edited, in epoch seconds. The default is now.
+    modified: float | None
     # If this is set, a diff never shows the content.
     sensitive: bool
     # If this is set, a diff shows only digests.
@@ -129,7 +131,8 @@ def content_of(entry: t.Mapping[str, object]) -> bytes:
 
 def generation_id(entries: t.Iterable[FileEntry], remove: t.Iterable[str]) -> str:
     """Return the default identity of a generation, which is a digest of all its entries."""
-    texts = sorted(json.dumps(dict(entry), sort_keys=True, default=str) for entry in entries)
+    undated = ({key: value for key, value in entry.items() if key != "modified"} for entry in entries)
+    texts = sorted(json.dumps(entry, sort_keys=True, default=str) for entry in undated)
     return digest("\n".join([*texts, *sorted(remove)]).encode("utf-8"))
 
 

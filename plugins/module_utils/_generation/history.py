@@ -261,8 +261,11 @@ def _count_since(run: str, records: t.Sequence[GenerationRecord]) -> int:
 
 def plan_rollback_to_origin(history: History) -> Transition | None:
     """Plan a rollback to the state before the first generation. Return None if no generation is applied."""
-    records = applied(history)
-    return Transition(records, history["origin"], None) if records else None
+    records, states = applied(history), {path: state.copy() for path, state in history["origin"].items()}
+    for state in states.values():
+        # The original hosts file may be a faulty copy that had a recent date, and it must not spread again.
+        state.pop("modified", None)
+    return Transition(records, states, None) if records else None
 
 
 def reverted_run(history: History) -> str | None:

@@ -28,6 +28,8 @@ class PathState(_RequiredStateKeys, total=False):
     mode: str
     uid: int
     gid: int
+    # Only a hosts file has its modification time here, because gossip spreads the newest copy to all nodes.
+    modified: float
     # This is the target of a link.
     target: str
     # These keys describe a git checkout. The branch is None if HEAD is detached.
@@ -55,6 +57,7 @@ class Diff(t.TypedDict):
 # This maps each path to its state.
 PathStates = t.Dict[str, PathState]
 
+HOSTS_FILE_SUFFIX = "/config/distributed_hosts.yaml"
 ABSENT: PathState = {"kind": "absent"}
 UNIT_FOLDERS = ("/etc/systemd/system/", "/usr/lib/systemd/system/", "/lib/systemd/system/", "/run/systemd/system/")
 

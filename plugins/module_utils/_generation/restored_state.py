@@ -10,23 +10,19 @@ from __future__ import annotations
 
 import os
 import re
-import shlex
 import time
 import typing as t
 
 from .._node import files, hosts_digest
 from .._starts.environment_files import as_environment, parse_environment_file
 from .managed_files import SETTINGS
-from .path_states import PathState, PathStates
+from .path_states import HOSTS_FILE_SUFFIX, PathState, PathStates
 from .storage import Storage
 
-_HOSTS_FILE_SUFFIX = "/config/distributed_hosts.yaml"
 _LEADERSHIP_VARIABLES = ("RINGRIFT_IS_COORDINATOR", "RINGRIFT_RAFT_ENABLED")
 _SETS_COORDINATOR = re.compile(r"""^[^#\n]*\bRINGRIFT_IS_COORDINATOR=["']?(true|1|yes)\b""", re.I | re.M)
 # A node adopts a peer's hosts file if that is more than 60 seconds newer than its own.
 _GOSSIP_SECONDS = 61.0
-# The start of the year 2000 is before the time of any peer's copy.
-_LONG_AGO = 946684800.0
 # The `argument_spec` of a `HostsFileRequest`.
 HOSTS_FILE_OPTIONS = {
     "path": {"type": "path", "required": True},
@@ -39,7 +35,7 @@ class HostsFileRequest(t.TypedDict):
     """The hosts file that a node should have."""
 
     path: str
-    # If this is None, the node's own copy is used.
+    # If this is None, the node's own copy is used, and keeps its date.
     content: str | None
     preferred_leader: str | None
 
@@ -59,7 +55,7 @@ class RestoredSettings(t.TypedDict):
 def describe(restored: PathStates, storage: Storage) -> RestoredSettings:
     """Return the settings in the `restored` files. Other files stay as they are."""
     texts = {path: _text(state, storage) for path, state in restored.items()}
-    hosts_text = next((text for path, text in texts.items() if path.endswith(_HOSTS_FILE_SUFFIX)), None)
+    hosts_text = next((text for path, text in texts.items() if path.endswith(HOSTS_FILE_SUFFIX)), None)
     settings = texts[SETTINGS] if SETTINGS in texts else files.Files().text(SETTINGS)
     variables = as_environment(parse_environment_file(settings or ""))
     own_files = [text for path, text in texts.items() if not os.path.basename(path).startswith(".env")]
@@ -79,38 +75,12 @@ def requested_state(request: HostsFileRequest, own: PathState, storage: Storage)
     if own_text is None:
         return own
     text = hosts_digest.with_preferred_leader(request["content"] or own_text, request["preferred_leader"] or None)
-    return {**own, "sha256": storage.remember(text.encode("utf-8", "surrogateescape"))}
-
-
-def make_newer_than(path: str, replaced_at: float) -> None:
-    """Make a file win against copies of its predecessor, if a wrong clock dated that in the future. Raises OSError."""
-    if replaced_at > time.time():
-        _set_modified(path, replaced_at + _GOSSIP_SECONDS)
-
-
-def backdate_hosts_file(restored_paths: t.Iterable[str]) -> list[str]:
-    """Make a restored hosts file lose against the copies of other nodes, so that gossip does not spread it.
-
-    Return warnings. The files are already restored, so an error must not keep the orchestrator from starting.
-    """
-    warnings = []
-    for path in restored_paths:
-        try:
-            if path.endswith(_HOSTS_FILE_SUFFIX):
-                _set_modified(path, _LONG_AGO)
-        except FileNotFoundError:
-            continue
-        except OSError as exc:
-            warnings.append(
-                f"could not backdate {path} ({exc.strerror or exc}), so gossip may spread it to all nodes. "
-                f"Run this now: touch -d 2000-01-01 {shlex.quote(path)}"
-            )
-    return warnings
-
-
-def _set_modified(path: str, modified: float) -> None:
-    with files.open_folder(os.path.dirname(path)) as folder:
-        os.utime(os.path.basename(path), (modified, modified), dir_fd=folder.descriptor, follow_symlinks=False)
+    state: PathState = {**own, "sha256": storage.remember(text.encode("utf-8", "surrogateescape"))}
+    if request["content"]:
+        # It must also win against copies of its predecessor that a wrong clock has dated in the future.
+        now, replaced_at = time.time(), own.get("modified", 0.0)
+        state["modified"] = replaced_at + _GOSSIP_SECONDS if replaced_at > now else now
+    return state
 
 
 def _text(state: PathState, storage: Storage) -> str | None:

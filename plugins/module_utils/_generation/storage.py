@@ -18,11 +18,13 @@ from . import entries, history, legacy_history, path_states
 from .entries import GenerationError
 from .history import History
 from .managed_files import LEGACY_RECORDS_FOLDER, MAX_FILE_SIZE
-from .path_states import ABSENT, PathState, PathStates
+from .path_states import ABSENT, HOSTS_FILE_SUFFIX, PathState, PathStates
 
 # This is the format version of the history. Version 2 has no version key, and version 1 has several files (see
 # `legacy_history`).
 FORMAT = 3
+# A hosts file of unknown age gets this date, the start of the year 2000, so that gossip never spreads it.
+_LONG_AGO = 946684800.0
 # This hook is called with the changed paths once the files are in place. If it raises GenerationError, the change is
 # undone.
 PostChangeHook = t.Callable[[t.Sequence[str]], None]
@@ -109,9 +111,9 @@ class Storage:
             raise GenerationError(
                 f"{path} is too large to back up (more than {MAX_FILE_SIZE} bytes); move it away first"
             )
-        return self.file_with(
-            content, stat.S_IMODE(metadata.st_mode), privileges.Actor(metadata.st_uid, metadata.st_gid)
-        )
+        owner = privileges.Actor(metadata.st_uid, metadata.st_gid)
+        state = self.file_with(content, stat.S_IMODE(metadata.st_mode), owner)
+        return {**state, "modified": metadata.st_mtime} if path.endswith(HOSTS_FILE_SUFFIX) else state
 
     def file_with(self, content: bytes, mode: int, owner: privileges.Actor) -> PathState:
         """Return the state of a file with this content, and keep the content in memory."""
@@ -171,6 +173,10 @@ class Storage:
             else:
                 owner = privileges.Actor(state["uid"], state["gid"])
                 files.create(folder, name, self.content(state["sha256"]), int(state["mode"], 8), owner)
+                if path.endswith(HOSTS_FILE_SUFFIX):
+                    modified = state.get("modified", _LONG_AGO)
+                    with privileges.acting_as(folder.actor):
+                        os.utime(name, (modified, modified), dir_fd=folder.descriptor, follow_symlinks=False)
 
     def _put_in_place(self, path: str, staged: str, state: PathState) -> None:
         if state["kind"] == "checkout":

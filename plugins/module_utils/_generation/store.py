@@ -18,7 +18,7 @@ from .._starts.discovery import script_reader
 from . import entries, history, path_states, preflight, restored_state, text_edits
 from .entries import EDITED_SOURCE, CommandRequest, FileEntry, GenerationError
 from .history import History, Situation, Transition
-from .path_states import ABSENT, DIFF_FLAGS, Diff, PathState, PathStates
+from .path_states import ABSENT, DIFF_FLAGS, HOSTS_FILE_SUFFIX, Diff, PathState, PathStates
 from .restored_state import HostsFileRequest, RestoredSettings
 from .storage import PostChangeHook, Storage
 
@@ -138,20 +138,13 @@ class Store:
             if path_states.changed_paths(before, after) and not check:
                 backup = os.path.join(self.storage.folder, REPLACED_HOSTS_FILE)
                 files.write(backup, self.storage.content(before[path]["sha256"]), 0o600)
-                replaced_at = files.lstat(path).st_mtime
                 self.storage.change(before, after, old_history, old_history)
-                restored_state.make_newer_than(path, replaced_at)
             current = self._unchanged(old_history)["generation"]
             return self._result(before, after, current, current, "restored the hosts file")
 
     def absent(self, check: bool = False) -> GenerationResult:
         """Restore the original files, as they were before the first generation."""
-        result = self._apply_transition(check, history.plan_rollback_to_origin)
-        if not check:
-            result["done"] += restored_state.backdate_hosts_file(
-                item["path"] for item in result["files"] if item["action"] != "unchanged"
-            )
-        return result
+        return self._apply_transition(check, history.plan_rollback_to_origin)
 
     def forward(self, check: bool = False) -> GenerationResult:
         """Reapply what the last rollback undid, for example because the restored files do not work."""
@@ -322,7 +315,7 @@ class Store:
             return self._file_state(
                 path, self._original_command(command_of, before), entry.get("mode") or "0700", owner
             )
-        return self._file_state(path, entries.content_of(entry), mode, owner)
+        return self._file_state(path, entries.content_of(entry), mode, owner, entry.get("modified"))
 
     def _original_command(self, request: CommandRequest, before: PathState) -> bytes:
         """Return the script with the node's original command. An existing script is kept."""
@@ -391,7 +384,9 @@ class Store:
             raise GenerationError(errors)
         return edited.text
 
-    def _file_state(self, path: str, content: bytes, mode: str, owner: privileges.Actor) -> PathState:
+    def _file_state(
+        self, path: str, content: bytes, mode: str, owner: privileges.Actor, modified: float | None = None
+    ) -> PathState:
         """Return the desired state of a file. A file in a user's folder always belongs to that user."""
         if os.geteuid() == 0:
             folder_owner = files.actor_at(os.path.dirname(path))
@@ -400,7 +395,8 @@ class Store:
             raise GenerationError(
                 f"{path}: only root can change its owner to {files.user_name(owner.uid)}; run as root"
             )
-        return self.storage.file_with(content, int(mode, 8), owner)
+        state = self.storage.file_with(content, int(mode, 8), owner)
+        return {**state, "modified": modified or self.clock()} if path.endswith(HOSTS_FILE_SUFFIX) else state
 
     # --- results -----------------------------------------------------------------------------------------------------
 

@@ -142,6 +142,8 @@ class NodeWork(_NodeWork, total=False):
     """The work on one node. Secrets appear only by name. The optional keys are present if files are written."""
 
     files: list[FileEntry]
+    # When the operator's hosts file was last edited. It is missing if the node gets another text.
+    hosts_file_modified: float
     secrets: list[str]
     hidden: SecretVariables
     planned: NodePlan

@@ -250,7 +250,9 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     work = _node_work.plan_rollback(nodes, previews)
     effects = _leader_rollback.effects(restored, previews, work.restart, observations, leaders)
     second_leaders = {name: cause for name, cause in restored.second_leaders.items() if name in work.restart}
-    files = _leader_rollback.hosts_file_requests(nodes, backup, restored.preferred)
+    # Another preferred leader must spread by gossip, so it goes into the current file and not into an old copy.
+    current = survey.text.decode() if effects.prepares_leader and not survey.older_file else None
+    files = _leader_rollback.hosts_file_requests(nodes, backup or current, restored.preferred)
     has_stale_copies = backup is not None and _leader_rollback.any_differs(files, observations)
     copies = has_stale_copies or bool(work.touched and (backup is not None or effects.prepares_leader))
     work = work._replace(touched=sorted({*work.touched, *files})) if copies else work

@@ -139,16 +139,16 @@ def leader_part(planned: _leader_change.Effects, leaders: frozenset[str], restor
 
 
 def hosts_file_requests(
-    nodes: t.Mapping[str, DesiredNode], backup: str | None, preferred: str | None
+    nodes: t.Mapping[str, DesiredNode], content: str | None, preferred: str | None
 ) -> dict[str, HostsFileRequest]:
     """Return the hosts file that each node must have after a rollback, because gossip spreads any node's copy.
 
-    `backup` is the operator's restored file. Without one, a node has its own copy, but with the `preferred` leader.
+    `content` spreads as the newest file. Without it, a node has its own copy. Both get the `preferred` leader.
     """
     return {
         name: {
             "path": f"{node.settings['path']}{HOSTS_FILE_SUFFIX}",
-            "content": None if node.settings["hosts_content"] else backup,
+            "content": None if node.settings["hosts_content"] else content,
             "preferred_leader": preferred,
         }
         for name, node in nodes.items()

@@ -42,6 +42,10 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
     )
     if survey.keeps_newer_files:
         node_work = {name: _node_work.without_hosts_file(work, nodes[name]) for name, work in node_work.items()}
+    if survey.inputs.saved and survey.runs_upstream and not (any(file_changes.values()) or survey.inputs.recovering):
+        for name, work in node_work.items():
+            if "files" in work and not nodes[name].settings["hosts_content"]:
+                work["hosts_file_modified"] = survey.inputs.saved[1]
     restores_leader = all(work["back"] is None or work["back"]["leader_agreed"] for work in node_work.values())
     generations = {name: node.generation for name, node in nodes.items()}
     firewalls = {name: node.generation["generation"] for name, node in nodes.items() if node.has_firewall}
@@ -180,7 +184,9 @@ def _with_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> Run
     successor, former = run_plan["successor"], sorted(chosen.effects.stepping_down & survey.leaders)
     if not (successor and former) or successor in survey.leaders:
         return run_plan
-    reverted = _leader_rollback.hosts_file_requests({successor: chosen.nodes[successor]}, None, former[0])
+    reverted = _leader_rollback.hosts_file_requests(
+        {successor: chosen.nodes[successor]}, survey.text.decode(), former[0]
+    )
     return {
         **run_plan,
         "handover": {"former": former, "hosts_file": None if survey.is_rollback else reverted.get(successor)},

@@ -27,6 +27,7 @@
   ringrift.p2p.hosts_file:
     path: "{{ p2p_hosts_file }}"
     content: "{{ __p2p_fetched.content | b64decode }}"
+    modified: "{{ __p2p_found.observation.hosts_file.modified }}"
     edits: {}
   diff: true
   register: __p2p_replaced

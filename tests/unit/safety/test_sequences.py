@@ -107,3 +107,30 @@ def test_a_cancelled_failover_makes_no_second_leader_later(play, event):
     assert play.checks.leaders() == {FIRST}
     play.follow_next()
     assert play.checks.leaders() == {THIRD}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("mac_gossips", [False, True])
+@pytest.mark.parametrize("is_bad", [False, True], ids=["rollback", "revert"])
+def test_undoing_an_update_loses_no_edit_of_the_hosts_file(play, mac_gossips, is_bad):
+    play.begin(leader=MAC, by_hand=(), protected=True, mac_gossips=mac_gossips)
+    play.add_note(at_once=True)
+    play.update(is_bad)
+    play.add_note()
+    play.rollback()
+
+
+@pytest.mark.slow
+def test_a_staged_hosts_file_does_not_replace_a_later_edit(play):
+    play.begin(leader=MAC, by_hand=(), protected=True, mac_gossips=True)
+    play.update(is_bad=False, tags={"skip_tags": ("restart",)})
+    play.add_note()
+    play.systemctl(WORKER, "restart")
+
+
+@pytest.mark.slow
+def test_the_rollback_of_a_failover_loses_no_later_edit(play):
+    play.begin(leader=FIRST, by_hand=(), protected=True, mac_gossips=True)
+    play.failover(SECOND)
+    play.add_note(at_once=True)
+    play.rollback()

@@ -164,6 +164,6 @@ def test_all_remaining_steps_are_listed(undo):
 
 
 def test_a_warning_about_the_restored_files_is_printed(undo):
-    node, warning = RecordedNode(generations=["first"]), "could not backdate the hosts file"
+    node, warning = RecordedNode(generations=["first"]), "could not restore a deleted file"
     node.responses["Store.absent"] = lambda check=False: {**Store(node).absent(check), "done": [warning] * (not check)}
     assert warning in undo(node, "apply")[1]

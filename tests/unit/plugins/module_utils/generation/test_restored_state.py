@@ -10,6 +10,7 @@ import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import restored_state
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import REPLACED_HOSTS_FILE, Store
 
 OLD, NEW = "preferred_leader: old\nhosts: {}\n", "preferred_leader: new\nhosts: {a: {}}\n"
@@ -94,17 +95,46 @@ def test_the_original_hosts_file_returns_too_old_for_gossip_to_spread_it(store, 
     assert hosts.read_text() == OLD and 0 < hosts.stat().st_mtime < written - 86400
 
 
-def test_a_hosts_file_that_cannot_be_backdated_is_restored_with_a_warning(store, hosts, monkeypatch):
-    def refuse(*_arguments, **_options):
-        raise PermissionError(1, "Operation not permitted")
-
-    store.present([{"path": str(hosts), "content": NEW}])
-    monkeypatch.setattr(os, "utime", refuse)
-    warning = store.absent()["done"][-1]
-    assert hosts.read_text() == OLD and "Operation not permitted" in warning and warning.endswith(str(hosts))
+EDITED = 1769310000.0
 
 
-def test_a_hosts_file_that_the_undo_removes_causes_no_warning(store, hosts):
-    hosts.unlink()
-    store.present([{"path": str(hosts), "content": NEW}])
-    assert not any("backdate" in line for line in store.absent()["done"]) and not hosts.exists()
+@pytest.fixture
+def replaced(store, hosts):
+    """Return a store whose second generation has replaced the hosts file of the first."""
+    for number, content in enumerate((OLD + "# first\n", NEW)):
+        entry = {"path": str(hosts), "content": content, "modified": EDITED + 600 * number}
+        store.present([entry], generation=str(number))
+    return store
+
+
+def test_a_written_hosts_file_has_the_date_of_its_content(replaced, hosts):
+    assert hosts.stat().st_mtime == EDITED + 600
+
+
+@pytest.mark.parametrize("how", ["rolled_back", "withdrawn"])
+def test_a_restored_hosts_file_keeps_its_date(replaced, hosts, how):
+    getattr(replaced, how)()
+    assert hosts.stat().st_mtime == EDITED
+    replaced.forward()
+    assert hosts.stat().st_mtime == EDITED + 600
+
+
+def test_an_old_copy_keeps_its_date_with_another_leader(replaced, hosts):
+    replaced.rolled_back(hosts_file=request(hosts, None, "other"))
+    assert hosts.stat().st_mtime == EDITED
+
+
+def test_a_hosts_file_keeps_its_date_if_a_change_fails(replaced, hosts, tmp_path):
+    def refuse(_paths):
+        raise GenerationError("systemd rejects the unit")
+
+    with pytest.raises(GenerationError):
+        Store(str(tmp_path / "state"), finish=refuse).present([{"path": str(hosts), "content": OLD}])
+    assert hosts.stat().st_mtime == EDITED + 600
+
+
+def test_a_copy_that_an_earlier_release_has_stored_is_too_old_to_spread(replaced, hosts, tmp_path):
+    history = tmp_path / "state/history.json"
+    history.write_text(history.read_text().replace('"modified"', '"unknown"'))
+    replaced.rolled_back()
+    assert hosts.stat().st_mtime < EDITED - 86400
