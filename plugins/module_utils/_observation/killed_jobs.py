@@ -21,8 +21,10 @@ MAX_AGE = 86400
 MAX_REPORTED_LINES = 5
 # The cleaner that runs at each start logs the beginning of the command line. The other one only logs the PID.
 _KILL = re.compile(r"Killed orphan (?:PID|pid) (?P<pid>\d+)(?:: .*?(?P<command>\S*python.*))?")
-# Self-play is in this package too, and the logged command line may end before the module's name.
-_PACKAGE = re.compile(r"app[./]train(?:ing[./]|i?n?g?$)")
+# Self-play is in this package too, so its name alone does not show a training.
+_PACKAGE = re.compile(r"app[./]training[./]")
+# The orchestrator runs no other module than this one, so a line that is cut off anywhere in these words is a training.
+_QUEUED_TRAINING = "-m app.training.train"
 
 
 def recent(node: ObservedNode) -> list[str]:
@@ -50,5 +52,8 @@ def _is_training(line: str, trainings: t.Container[int]) -> bool:
     kill = _KILL.search(line)
     if kill is None:
         return False
-    command = _PACKAGE.sub("", kill["command"] or "")
-    return int(kill["pid"]) in trainings or job_processes.kind_of(command.split()) == "training"
+    command = kill["command"] or ""
+    arguments = command.partition(" ")[2]
+    if int(kill["pid"]) in trainings or (arguments.startswith("-m") and _QUEUED_TRAINING.startswith(arguments)):
+        return True
+    return job_processes.kind_of(_PACKAGE.sub("", command).split()) == "training"

@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import os
 import re
+import stat
 import time
 import typing as t
 
@@ -23,13 +25,42 @@ _TIMESTAMP = re.compile(r"(\d{4})-(\d\d)-(\d\d)[ T](\d\d):(\d\d):(\d\d)")
 
 
 def open_files(node: ObservedNode) -> list[str]:
-    """Return the files to which the running orchestrator writes its output."""
-    outputs = [node.files.link(f"/proc/{node.main['pid']}/fd/{number}") for number in (2, 1)] if node.main else []
-    return _existing(node, outputs)
+    """Return the files to which the running orchestrator writes its output. A deleted one has its path in `/proc`."""
+    outputs = [f"/proc/{node.main['pid']}/fd/{number}" for number in (2, 1)] if node.main else []
+    deleted = [path for path in _deleted_logs(node) if path in outputs]
+    return [*_existing(node, map(node.files.link, outputs)), *deleted]
 
 
 def _existing(node: ObservedNode, paths: t.Iterable[str | None]) -> list[str]:
     return [path for path in dict.fromkeys(paths) if path and path.startswith("/") and node.files.is_file(path)]
+
+
+@functools.lru_cache(maxsize=1)
+def _deleted_logs(node: ObservedNode) -> list[str]:
+    """Return a descriptor for each deleted log that the running orchestrator still writes to."""
+    if not node.main:
+        return []
+    folder = f"/proc/{node.main['pid']}/fd"
+    logs: dict[str, str] = {}
+    for number in node.files.names(folder):
+        path = f"{folder}/{number}"
+        target = node.files.link(path) or ""
+        if target.endswith(" (deleted)" if number in ("1", "2") else ".log (deleted)"):
+            with contextlib.suppress(OSError):
+                # The link is only writable if the process has opened the file for writing.
+                if os.lstat(node.files.real(path)).st_mode & stat.S_IWUSR and os.path.isfile(node.files.real(path)):
+                    logs.setdefault(target, path)
+    return list(logs.values())
+
+
+def _deleted_tail(node: ObservedNode, path: str, containing: str) -> list[str]:
+    """Return the last lines of a deleted log. `Files` resolves each link by name, so it can't reach one."""
+    with contextlib.suppress(OSError), open(os.open(node.files.real(path), os.O_RDONLY | os.O_NONBLOCK), "rb") as log:
+        status = os.fstat(log.fileno())
+        if stat.S_ISREG(status.st_mode) and not status.st_nlink:
+            log.seek(max(0, status.st_size - LOG_BYTES))
+            return [line for line in log.read(LOG_BYTES).decode("utf-8", "replace").splitlines() if containing in line]
+    return []
 
 
 def search(node: ObservedNode, text: str, max_age: float) -> list[str]:
@@ -57,7 +88,8 @@ def recent_logs(node: ObservedNode, pattern: str, max_age: float) -> list[list[s
 def _file_logs(node: ObservedNode, containing: str = "") -> list[list[str]]:
     others = [mechanism.log_file for mechanism in node.startup.mechanisms]
     paths = _existing(node, [*open_files(node), *others, *(f"{node.path}/{name}" for name in USUAL_LOGS)])
-    return [node.files.tail(path, LOG_BYTES, LOG_BYTES, containing) for path in paths]
+    deleted = [_deleted_tail(node, path, containing) for path in _deleted_logs(node)]
+    return [*(node.files.tail(path, LOG_BYTES, LOG_BYTES, containing) for path in paths), *deleted]
 
 
 def adopt_time_zone(node: ObservedNode) -> None:

@@ -117,7 +117,10 @@ def test_a_read_only_data_folder_is_reported(node):
         ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python scripts/train_nnue.py --db data/selfplay", True),
         ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python scripts/run_gpu_selfplay.py --for training", False),
         ("Killed orphan pid 5 (selfplay, running 15.2m)", False),
-        ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python -m app.trainin", False),
+        ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python -m app.trainin", True),
+        ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python -m app.training.tr", True),
+        ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python -m app.t", True),
+        ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python", False),
         ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python -m app.training.self", False),
         ("Killed orphan PID 1: 04:55:36 2026 /v/bin/python -m app.training.train --b", True),
     ],
@@ -271,3 +274,22 @@ def test_a_circular_import_is_a_fault_of_the_orchestrators_own_code(node):
     error = "ImportError: cannot import name 'X' from partially initialized module 'app.settings' (most likely ...)"
     node.observation["service"]["log"] = [error]
     assert software.imports(node)["own"] == "there"
+
+
+@pytest.mark.parametrize(
+    ("script", "is_read"),
+    [
+        ("exec >>$0; rm $0; echo an error", True),
+        ("exec 2>>$0; rm $0; echo an error >&2", True),
+        ("exec 7>>$0; rm $0; echo an error >&7", True),
+        ("echo an error >$0; exec 7<$0; rm $0", False),
+    ],
+    ids=["stdout", "stderr", "its own log", "only open for reading"],
+)
+def test_a_deleted_log_is_read_while_the_orchestrator_writes_to_it(tmp_path, script, is_read):
+    command = ["sh", "-c", f"exec 9>&1; {script}; echo ready >&9; exec cat", str(tmp_path / "p2p.log")]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
+        process.stdout.readline()
+        node = ObservedNode({"node_id": "a", "path": str(tmp_path)}, Files())
+        node.main, node.systemd = {"pid": process.pid}, False
+        assert orchestrator_log.search(node, "error", 60) == ["an error"] * is_read
