@@ -291,5 +291,5 @@ def test_a_deleted_log_is_read_while_the_orchestrator_writes_to_it(tmp_path, scr
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
         process.stdout.readline()
         node = ObservedNode({"node_id": "a", "path": str(tmp_path)}, Files())
-        node.main, node.systemd = {"pid": process.pid}, False
-        assert orchestrator_log.search(node, "error", 60) == ["an error"] * is_read
+        node.main = {"pid": process.pid}
+        assert (["an error"] in orchestrator_log.recent_logs(node, "error", 60)) is is_read
