@@ -304,6 +304,7 @@ def sample_view(
     is_reachable: bool = True,
     dropped_leader: t.Callable[[], str | None] = lambda: None,
     process_folder: str | None = None,
+    reads_queue: bool = True,
 ) -> NodeReport:
     """Sample `/status` at `node_address` until the watch is finished.
 
@@ -338,8 +339,6 @@ def sample_view(
             watch.add(sample)
             responded_at = time.monotonic()
             stalls.responded()
-            # A stall that falls into a request for the status is not counted, so a thorough watch waits for the next.
-            stalls.is_suspect = stalls.is_suspect or (bool(stalls.slow_statuses) and not watch.brief)
         failures_in_a_row = 0 if sample["answers"] else failures_in_a_row + 1
         remaining = started + watch.duration - time.monotonic()
         if failures_in_a_row:
@@ -361,7 +360,7 @@ def sample_view(
             ):
                 break
             time.sleep(RETRY_INTERVAL)
-        elif remaining <= 0 or (watch.finished() and (stalls.seconds or not stalls.is_suspect)):
+        elif remaining <= 0 or watch.finished():
             break
         else:
             pause = BRIEF_INTERVAL if watch.brief and len(samples) == 1 else interval
@@ -382,7 +381,7 @@ def sample_view(
     status_error = None if status else next(errors, None)
     is_upstream = health is not None and view["voting"] is None and "signing" not in health
     requires_token = http.rejects(node_address, SAMPLE_TIMEOUT) if is_upstream else None
-    is_leader = is_upstream and view["role"] == "leader"
+    is_leader = is_upstream and view["role"] == "leader" and reads_queue
     queue, queue_error = work_queue.read(node_address, health, QUEUE_TIMEOUT) if health and is_leader else (None, None)
     condition = None
     if health and is_upstream and view["answers"]:

@@ -47,8 +47,6 @@ class StallWatch:
         self.seconds: list[float] = []
         # How long each slow request for its status took, with retries, if it was sent while the loop was free.
         self.slow_statuses: list[float] = []
-        # Whether the node has been slow. The next stall is then worth waiting for.
-        self.is_suspect = blocked_since is not None
 
     def measure(self, timeout: float) -> None:
         """Send a request that causes no work. If it times out, the stall lasts until `responded` is called."""

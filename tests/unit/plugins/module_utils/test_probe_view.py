@@ -63,11 +63,11 @@ def test_a_slow_status_is_reported_unless_the_node_was_already_blocked(monkeypat
 
 
 @pytest.mark.parametrize("brief", [False, True])
-def test_a_slow_status_prolongs_only_a_thorough_watch(monkeypatch, brief):
+def test_a_slow_status_does_not_prolong_a_watch(monkeypatch, brief):
     monkeypatch.setattr(stall_watch, "STALL_SECONDS", 0.2)
     watch = probe.ObserverWatch("a", ["a"], 2.0, brief=brief)
     with stalling(0.2, "/status") as address:
-        assert (probe.sample_view(address, watch).view["samples"] > 2) is not brief
+        assert probe.sample_view(address, watch).view["samples"] == 2
 
 
 @pytest.mark.parametrize(("brief", "expected"), [(False, [1.0, 1.0]), (True, [0.25, 1.0])])
