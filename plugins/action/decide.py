@@ -64,9 +64,19 @@ class ActionModule(_task_context.RunAction):
         settled = self._leaders_known(state, observed, views)
         source = _task_context.hosts_file_path(self, task_vars)
         heartbeat_wait = None
-        if awaited or (len(_heartbeat_wait.claimed_leaders(views)) > 1 and not settled):
-            text = _regular_file.read(source)
-            heartbeat_wait = _heartbeat_wait.plan_wait(text, source, setup, observed, views, awaited, final, settled)
+        has_rival_leaders = len(_heartbeat_wait.claimed_leaders(views)) > 1 and not settled
+        if awaited or has_rival_leaders or _heartbeat_wait.queue_readers(observed):
+            heartbeat_wait = _heartbeat_wait.plan_wait(
+                _regular_file.read(source),
+                source,
+                setup,
+                observed,
+                views,
+                awaited,
+                final,
+                settled,
+                state.only_diagnoses,
+            )
         # The heartbeat wait queries nodes again that accept connections but don't respond.
         unresponsive = {name for name in awaited if views.get(name)} if heartbeat_wait else set()
         covered = _cluster_state.responses_by_node(views).keys() | unresponsive

@@ -73,14 +73,13 @@ class ActionModule(node_info.ActionModule):
             "candidates": setup["candidates"],
             "window": settings["p2p_window"],
             "patience": _probe_plan.FIRST_CHECK_SECONDS,
-            # A diagnosis samples for longer, because that shows stalls. In an outage, a quick result matters more.
-            "brief": state.is_verifying or bool(task_vars.get("__p2p_repair_follows")),
-            "brief_without_leader": True,
+            "brief": True,
             "time_limit": settings["p2p_window"] + settings["p2p_answer_limit"],
             # Only nodes that watch others need the names: sending a thousand names to a thousand nodes is slow.
             "expected": state.expected_nodes() if queries_others or name in setup["watch"] else [],
             "watch": setup["watch"],
             "others": setup["others"] if queries_others else {},
+            "read_queue": name in setup["askers"][:1],
             "token_file": _paths.TOKEN,
             **(QUICK if arguments["quick"] else {}),
         }

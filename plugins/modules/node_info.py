@@ -121,6 +121,11 @@ options:
       Their answers are in C(others) of the result.
     type: dict
     default: {}
+  read_queue:
+    description: Whether the work queue of a leader in O(others) is read. A node that leads always reads its own.
+    type: bool
+    default: true
+    version_added: 1.6.0
   time_limit:
     description: How many seconds the whole call may take. The default is O(window) and one minute. If a node takes
       longer, RV(observation_invalid) says so.
@@ -251,6 +256,7 @@ def main() -> None:
             "expected": {"type": "list", "elements": "str", "default": []},
             "watch": {"type": "list", "elements": "str", "default": []},
             "others": {"type": "dict", "default": {}},
+            "read_queue": {"type": "bool", "default": True},
             "token_file": {"type": "path", "default": "/etc/ringrift/cluster-token", "no_log": False},
             "service": {"type": "str", "default": "ringrift-p2p"},
             "lock_paths": {"type": "list", "elements": "str"},

@@ -54,10 +54,9 @@ def start_probes(node: ObservedNode) -> None:
             process_folder=f"{node.procfs}/{node.main['pid']}" if node.main else None,
         )
         _start_query(node, "view", timeout, sample_view, process.own_address(node), watch)
+        sample_other = functools.partial(_sample_other_node, reads_queue=node.parameters.get("read_queue", True))
         for name, addresses in (node.parameters.get("others") or {}).items():
-            _start_query(
-                node, "others", timeout, _sample_other_node, addresses, new_watch(name, expected, window), of=name
-            )
+            _start_query(node, "others", timeout, sample_other, addresses, new_watch(name, expected, window), of=name)
 
 
 def start_candidate_probes(node: ObservedNode) -> None:
@@ -74,7 +73,7 @@ def start_candidate_probes(node: ObservedNode) -> None:
         _start_query(node, "candidates", 3 * probe.CANDIDATES_TOTAL_TIMEOUT, query, candidates, on_tailscale)
 
 
-def _sample_other_node(addresses: t.Sequence[str], watch: ObserverWatch) -> NodeReport | None:
+def _sample_other_node(addresses: t.Sequence[str], watch: ObserverWatch, reads_queue: bool = True) -> NodeReport | None:
     """Sample another node over the window, at the first of its addresses that accepts a connection.
 
     The result is None if none does, and the node did not respond to the samples either.
@@ -91,7 +90,9 @@ def _sample_other_node(addresses: t.Sequence[str], watch: ObserverWatch) -> Node
         uptime = (http.get_json(reachable, "/health", probe.CANDIDATES_TIMEOUT)[1] or {}).get("uptime_seconds")
         watch.uptime = float(uptime) if isinstance(uptime, (int, float)) else 0.0
         blocked_since = queried_at if time.monotonic() - queried_at >= probe.CANDIDATES_TIMEOUT else None
-    report = probe.sample_view(reachable or addresses[0], watch, blocked_since, is_reachable=bool(reachable))
+    report = probe.sample_view(
+        reachable or addresses[0], watch, blocked_since, bool(reachable), reads_queue=reads_queue
+    )
     return report if reachable or report.view["answers"] else None
 
 

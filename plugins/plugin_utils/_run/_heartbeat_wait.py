@@ -90,6 +90,7 @@ def plan_wait(
     awaited: t.Sequence[str],
     final: bool = False,
     leaders_known: bool = False,
+    only_diagnoses: bool = False,
 ) -> HeartbeatWait | None:
     """Plan how to wait for the heartbeats of the `awaited` nodes, and how to monitor the leaders.
 
@@ -104,7 +105,8 @@ def plan_wait(
     ]
     if not reachable:
         return None
-    querying_node = next((name for name in reachable if name in responding), reachable[0])
+    readers = queue_readers(observed)
+    querying_node = next((name for name in (*readers, *reachable) if name in responding), reachable[0])
     watchers = [name for name in responding if name in setup["watch"]]
     # Querying these again would only add timeouts. Their heartbeats decide.
     unresponsive = _unresponsive_with_recent_heartbeat(setup, views)
@@ -115,6 +117,9 @@ def plan_wait(
     _views, state = _cluster_state.views_and_state(views, None, setup["expected"], setup["voters"])
     expected, timeout = _wait_condition(setup, observed, awaited, state["quorum"]["ok"])
     timeout = min(timeout, QUORUM_WAIT_SECONDS) if final else timeout
+    # A process this young is reported as starting or crashing, however long its heartbeats stay away.
+    if only_diagnoses and set(expected) <= set(_joining_nodes(observed, setup["settings"]["p2p_join_grace"])):
+        timeout = min(timeout, SHORT_WAIT_SECONDS)
     cluster = _inputs.read_cluster(text, source, setup["settings"])
     if awaited and not to_query:
         addresses = _inputs.endpoints(awaited, cluster)
@@ -126,7 +131,21 @@ def plan_wait(
         "others": _inputs.endpoints(others, cluster),
         "expected": expected,
         "patience": timeout,
+        "read_queue": bool(readers),
     }
+
+
+def queue_readers(observed: t.Mapping[str, ObserveResult]) -> list[str]:
+    """Return the nodes that reach RingRift's leader, if the one that was to read its work queue does not."""
+    observations = _inputs.observations(observed)
+    readers = []
+    for name, observation in observations.items():
+        reports = observation["self_reports"]
+        if observation["work_queues"] or any(report["queue_error"] for report in reports.values()):
+            return []
+        if any(view and view["role"] == "leader" and other in reports for other, view in observation["others"].items()):
+            readers.append(name)
+    return readers
 
 
 def _until_dead(

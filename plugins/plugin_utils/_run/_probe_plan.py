@@ -136,10 +136,11 @@ def with_heartbeat_wait(
         )
         stalls = {name: [*observation["stalls"].get(name, ()), *seconds] for name, seconds in later["stalls"].items()}
         stalls = {**observation["stalls"], **stalls}
-        merged[querying_node] = {
-            **merged[querying_node],
-            "observation": {**observation, "others": others, "unexpected": unexpected, "stalls": stalls},
-        }
+        observation = {**observation, "others": others, "unexpected": unexpected, "stalls": stalls}
+        observation["work_queues"] = {**later["work_queues"], **observation["work_queues"]}
+        failed = {name: report for name, report in later["self_reports"].items() if report["queue_error"]}
+        observation["self_reports"] = {**observation["self_reports"], **failed}
+        merged[querying_node] = {**merged[querying_node], "observation": observation}
     return merged
 
 

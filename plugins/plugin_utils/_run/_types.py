@@ -16,6 +16,8 @@ class HeartbeatWait(t.TypedDict):
     others: dict[str, list[str]]
     expected: list[str]
     patience: float
+    # The querying node also reads the leader's work queue, because the first check has not.
+    read_queue: bool
 
 
 class LeaderCheckOptions(t.TypedDict):

@@ -13,6 +13,7 @@
     patience: "{{ p2p_unheard.watch.patience }}"
     expected: "{{ p2p_unheard.watch.expected }}"
     others: "{{ p2p_unheard.watch.others }}"
+    read_queue: "{{ p2p_unheard.watch.read_queue }}"
     probes: [view]
   delegate_to: "{{ p2p_unheard.watch.asked }}"
   become: true
