@@ -14,7 +14,7 @@ from .._base import _text
 from .._findings import _catalogue
 from .._findings._catalogue import Code, Trait
 from .._observation import _validation
-from . import _console, _gpus, _headline, _history, _last_day, _next_step, _resolution, _snapshot
+from . import _command_effect, _console, _gpus, _headline, _history, _last_day, _next_step, _resolution, _snapshot
 from ._resolution import CHECK_FAILED, NO_NODE_REACHED, QUORUM_LOST
 from ._types import Report
 
@@ -24,6 +24,7 @@ DAILY_MESSAGE_SECONDS = 86400 - 300
 # These limits keep a message below the 2000 characters that Discord accepts.
 HEADLINE_LENGTH, LINE_LENGTH, SHORT_LINE_LENGTH, COMMAND_LENGTH = 240, 150, 100, 260
 NEW_LINES, RESOLVED_LINES, DAY_LINES, NAMES = 4, 3, 6, 3
+PREVIEW_NOTE = "The command below only previews the repair. To repair, run it without --check."
 # A problem keeps returning if it has appeared this often within a day. That ends after CALM_SECONDS without it.
 RETURNS, DAY, CALM_SECONDS = 3, 86400.0, 6 * 3600.0
 
@@ -71,6 +72,8 @@ class CheckResult(t.NamedTuple):
     # The problems for which one check is enough, and the description of the last 24 hours.
     urgent: t.Collection[str] = (QUORUM_LOST,)
     last_day: t.Sequence[str] = ()
+    # What the check has not covered.
+    coverage: str = ""
 
 
 class NotificationDecision(t.NamedTuple):
@@ -94,7 +97,11 @@ def parse_state(data: object) -> AlertState:
 
 def known_problems(state: AlertState) -> list[str]:
     """Return the problems for which the next check must determine whether they are resolved."""
-    return list(dict.fromkeys([*state["told"], *state.get("undelivered", ())]))
+    return list(dict.fromkeys([*state["told"], *state.get("undelivered", ()), *_last_problems(state)]))
+
+
+def _last_problems(state: AlertState) -> list[str]:
+    return state["looks"][0] if state["looks"] else []
 
 
 # --- the result of a check ---
@@ -129,7 +136,8 @@ def check_result(
     if "ringrift.p2p.stabilize" in command and "--check" not in command:
         command += " --check --diff"
     return CheckResult(
-        headline=" ".join(_headline.lines(report)),
+        headline=" ".join(_headline.findings_lines(report)),
+        coverage=" ".join(_headline.coverage_lines(report)),
         problems=problems,
         command=command,
         state="" if _snapshot.checked_none(after) else _console.counts(after),
@@ -191,7 +199,7 @@ def decide(check: CheckResult, state: AlertState, now: float, storage_error: str
     will not know of this one, so every problem is reported at once.
     """
     first = not state["at"]
-    unverified = [key for key in state["told"] if key not in (*check.problems, *check.absent, *check.dropped)]
+    unverified = [key for key in known_problems(state) if key not in (*check.problems, *check.absent, *check.dropped)]
     recent_checks = [[*check.problems, *unverified], *state["looks"]]
     undelivered = [key for key in state.get("undelivered", ()) if key not in check.dropped]
     appeared = _with_appearances(state, check, now)
@@ -221,7 +229,9 @@ def decide(check: CheckResult, state: AlertState, now: float, storage_error: str
         unchanged = _updated_state(state, check, recent_checks, still_open, [])
         return NotificationDecision(None, unchanged, unchanged)
 
-    lines = [_console.truncate(_text.one_line(check.headline), HEADLINE_LENGTH)]
+    lines = [
+        _console.truncate(_text.one_line(text), HEADLINE_LENGTH) for text in (check.headline, check.coverage) if text
+    ]
     lines += _problem_lines("new", new, NEW_LINES, LINE_LENGTH)
     lines += _problem_lines("resolved", dict.fromkeys(resolved, ""), RESOLVED_LINES, SHORT_LINE_LENGTH)
     if missed:
@@ -241,7 +251,9 @@ def decide(check: CheckResult, state: AlertState, now: float, storage_error: str
     lines = [line.replace("@", "") for line in lines]
     if check.problems and check.command:
         # A command for many nodes can be very long. `diagnose` prints it in full.
-        lines.append(f"next: {check.command if len(check.command) <= COMMAND_LENGTH else _catalogue.DIAGNOSE}")
+        command = check.command if len(check.command) <= COMMAND_LENGTH else _catalogue.DIAGNOSE
+        lines += [PREVIEW_NOTE] if _command_effect.is_preview(command) else []
+        lines.append(f"next: {command}")
     # A missed problem that was not seen to be gone is now an open alert.
     opened = [*new, *(key for key in missed if key not in check.absent)]
     open_alerts = [*(key for key in still_open if key not in resolved), *opened]
@@ -257,7 +269,7 @@ def decide(check: CheckResult, state: AlertState, now: float, storage_error: str
 
 def _with_appearances(state: AlertState, check: CheckResult, now: float) -> dict[str, list[float]]:
     """Return the appearances of the last day, with the problems that the previous check did not have."""
-    previous = state["looks"][0] if state["looks"] else []
+    previous = _last_problems(state)
     times = {key: [at for at in moments if 0 <= now - at <= DAY] for key, moments in state.get("appeared", {}).items()}
     times.update({key: [*times.get(key, ()), now] for key in check.problems if key not in previous})
     return {key: moments for key, moments in times.items() if moments}

@@ -11,9 +11,10 @@ from __future__ import annotations
 import enum
 import typing as t
 
+from ...module_utils._cluster.view import epoch_seconds
 from .._base import _text
 from .._findings._catalogue import SEVERE
-from . import _gpus, _report, _snapshot
+from . import _report, _snapshot, _verdict
 from ._types import ClusterSnapshot, Report
 
 
@@ -48,9 +49,20 @@ class Fact(t.NamedTuple):
 
 
 def lines(report: Report) -> list[str]:
-    """Return the result of a run in a few sentences."""
+    """Return the result of a run in a few sentences, followed by what it has not covered."""
+    return [*findings_lines(report), *coverage_lines(report)]
+
+
+def findings_lines(report: Report) -> list[str]:
+    """Return the result of a run, without what it has not covered."""
     facts = [*_facts_of_cluster(report["after"]), *_facts_of_run(report)]
     return _sentences(facts) or [_without_severe_facts(report)]
+
+
+def coverage_lines(report: Report) -> list[str]:
+    """Return what a run has not covered."""
+    now = epoch_seconds(report["run"]["started"]) or 0.0
+    return _verdict.limits(_verdict.coverage_of(report), report["after"], now)
 
 
 def cluster_lines(snapshot: ClusterSnapshot) -> list[str]:
@@ -153,14 +165,19 @@ def _facts_of_run(report: Report) -> t.Iterator[Fact]:
 
 
 def _without_severe_facts(report: Report) -> str:
-    remaining = len(_report.counted_findings(report["after"]))
-    if not report["reached"]:
+    after, verdict = report["after"], _verdict.of_report(report)
+    if verdict == "degraded":
+        if report["reached"] and _verdict.has_no_usable_gpu(after):
+            return "The nodes are connected, but the check found no usable GPU."
         return "All nodes are connected, but the cluster needs repairs."
-    if not remaining:
-        return "The cluster is healthy."
-    gpus = _gpus.count(report["after"])
-    is_reported = any(finding["code"] == "GPU_UNUSABLE" for finding in _report.counted_findings(report["after"]))
-    # One missing GPU may be a mistake in the hosts file, so its finding is minor.
-    if is_reported and gpus["total"] and not (gpus["ready"] or gpus.get("unknown")):
-        return "The nodes are connected, but the check found no usable GPU."
-    return f"The cluster is healthy, with {_text.pluralize(remaining, 'minor finding')}."
+    counts = {
+        "minor finding": len(_report.counted_findings(after)),
+        "muted finding": sum("muted" in finding and finding["severity"] in SEVERE for finding in after["findings"]),
+    }
+    remaining = " and ".join(_text.pluralize(count, noun) for noun, count in counts.items() if count)
+    if verdict == "healthy":
+        return f"The cluster is healthy, with {remaining}." if remaining else "The cluster is healthy."
+    unchecked = _verdict.coverage_of(report)["unchecked"]
+    checked = [name for name in report["observed"] if name not in unchecked]
+    where = f"on {', '.join(checked)}" if 0 < len(checked) <= 2 else "in what was checked"
+    return _text.one_line(f"No problem was found {where}{f', except {remaining}' if remaining else ''}.")

@@ -13,7 +13,7 @@ import typing as t
 from .._base._settings import MuteSetting
 from .._diagnosis import _activity
 from .._findings import _findings
-from .._findings._catalogue import SEVERITIES, Severity
+from .._findings._catalogue import SEVERE, SEVERITIES, Severity
 from .._observation import _validation
 from ._mutes import covers, end_date
 from ._types import ClusterSnapshot, FindingHistory, FindingRecord, MutedAt, PastCheck, ReportedFinding
@@ -30,6 +30,11 @@ UNMUTED: MutedAt = {"until": "", "severity": "info"}
 def key(finding: _findings.BasicFinding) -> str:
     """Return the key that identifies a finding across runs."""
     return f"{finding['code']} {finding['node'] or ''}".rstrip()
+
+
+def is_severe(finding: ReportedFinding) -> bool:
+    """Return whether a finding alerts, and keeps the cluster from being healthy."""
+    return finding["severity"] in SEVERE and not finding.get("muted")
 
 
 def _is_worse(severity: Severity, than: Severity) -> bool:
@@ -91,6 +96,7 @@ def update_records(
             finding["first_seen"], finding["count"] = record["first_seen"], record["count"]
             finding["new"] = not previous["present"]
             _apply_mutes(finding, mutes, record, now[:10])
+            record["severe"] = is_severe(finding)
     kept = sorted(records, key=lambda name: (records[name]["present"], records[name]["last_seen"]))[-MAX_RECORDS:]
     return {name: records[name] for name in sorted(kept)}
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import itertools
+import statistics
 import time
 import typing as t
 
@@ -20,6 +21,8 @@ KEPT_SECONDS = 7 * DAY
 # A week of checks every five minutes, and as many names as an outage's line can show.
 MAX_CHECKS, MAX_NAMES = 2100, 30
 SHOWN_OUTAGES = MAX_CAUSES = 3
+# A gap is this many times the usual interval between checks, within these seconds. The longest schedule is an hour.
+GAP_INTERVALS, MIN_GAP, MAX_GAP = 2.5, 1800.0, 5400.0
 STOPPED = "stopped by a person or a script"
 # The only cause of a check that knows nothing about the cluster.
 NO_NODE = "no node was reached"
@@ -61,6 +64,20 @@ def _causes(snapshot: ClusterSnapshot, down: t.Collection[str]) -> list[str]:
     return causes + [UNKNOWN] * bool(snapshot.get("unknown"))
 
 
+def gaps(checks: t.Sequence[PastCheck], now: float) -> list[list[float]]:
+    """Return the start and the end of each period without a check that reaches into the last 24 hours."""
+    periods = list(itertools.pairwise(sorted({now, *(check["time"] for check in checks)})))
+    usual = statistics.median(end - start for start, end in periods) if periods else 0.0
+    longest = min(MAX_GAP, max(MIN_GAP, GAP_INTERVALS * usual))
+    return [[start, end] for start, end in periods if end - start > longest and now - end < DAY]
+
+
+def _describe_gaps(periods: t.Sequence[t.Sequence[float]], now: float) -> str:
+    start, end = max(periods, key=lambda period: period[1] - period[0])
+    others = f" and in {_text.pluralize(len(periods) - 1, 'shorter period')}" if periods[1:] else ""
+    return f"no check ran from {clock(start, now)} to {clock(end, now)}{others}"
+
+
 def lines(checks: t.Sequence[PastCheck], snapshot: ClusterSnapshot, now: float, complete: bool) -> list[str]:
     """Return the share of good checks, the outages, and the keepers' restarts. One check alone is no history."""
     last_day = [check for check in checks if now - check["time"] <= DAY]
@@ -73,14 +90,16 @@ def lines(checks: t.Sequence[PastCheck], snapshot: ClusterSnapshot, now: float, 
         connected = sum(not check["down_count"] for check in recent)
         counts.append(f"all nodes were connected in {connected} of {len(recent)} checks")
         outages = _outages(recent, complete)
+    if periods := gaps(checks, now):
+        counts.append(_describe_gaps(periods, now))
     if blind and len(last_day) > 1:
-        counts.append(f"{_text.pluralize(len(blind), 'check')} reached no node, the last at {_clock(blind[-1])}")
+        counts.append(f"{_text.pluralize(len(blind), 'check')} reached no node, the last at {clock(blind[-1])}")
     # All checks are counted in the first line, because a long message only has room for that one.
     result = ["; ".join(counts), *outages] if counts else []
     if restarted:
         count = _text.pluralize(sum(restarts.values()), "restart")
         last = max(snapshot["nodes"][name]["vitals"]["last_restart"] or 0.0 for name in restarted)
-        result.append(f"{count} after a crash or a hang, the last at {_clock(last)}: {_text.compact_names(restarted)}")
+        result.append(f"{count} after a crash or a hang, the last at {clock(last)}: {_text.compact_names(restarted)}")
     return result
 
 
@@ -95,8 +114,8 @@ def _outages(checks: t.Sequence[PastCheck], complete: bool) -> list[str]:
         numbers = [number for number, _check in group]
         if is_outage:
             series, later = checks[numbers[0] : numbers[-1] + 1], checks[numbers[-1] + 1 :]
-            end = _clock(later[0]["time"]) if later else "now"
-            times.setdefault(_describe(series), []).append(f"{_clock(series[0]['time'])} to {end}")
+            end = clock(later[0]["time"]) if later else "now"
+            times.setdefault(_describe(series), []).append(f"{clock(series[0]['time'])} to {end}")
     if complete:
         return [f"{', '.join(spans)}: {what}" for what, spans in times.items()]
     described = [f"{_spans(spans)}: {what}" for what, spans in times.items()]
@@ -121,8 +140,9 @@ def _spans(spans: t.Sequence[str]) -> str:
     return ", ".join(spans) if len(spans) <= 3 else f"{len(spans)} times, first {spans[0]}, last {spans[-1]}"
 
 
-def _clock(moment: float) -> str:
-    return time.strftime("%H:%M", time.localtime(moment))
+def clock(moment: float, now: float = 0.0) -> str:
+    """Return the local time, with the date if it is more than a day before `now`."""
+    return time.strftime("%d %b %H:%M" if now - moment > DAY else "%H:%M", time.localtime(moment))
 
 
 def of_report(report: Report, complete: bool = False) -> list[str]:

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 from .._base import _text
-from .._findings._catalogue import SEVERE, Trait
-from . import _snapshot
-from ._types import ClusterSnapshot, NodeSummary
+from .._findings._catalogue import Trait
+from . import _history, _resolution, _snapshot
+from ._types import ClusterSnapshot, Coverage, NodeSummary
 
 HEADER = ("NODE", "ROLE", "STATE", "UP FOR", "JOBS", "GPU", "DISK", "CODE")
 # In a larger cluster, only the nodes that need attention are listed.
@@ -17,23 +17,23 @@ _ROLES = ("leader", "voter", "worker")
 _UNITS = (("d", 86400, 2), ("h", 3600, 2), ("min", 60, 2), ("s", 1, 0))
 
 
-def lines(snapshot: ClusterSnapshot, width: int | None = None) -> list[str]:
+def lines(snapshot: ClusterSnapshot, coverage: Coverage, width: int | None = None) -> list[str]:
     """Return the table, with the leader first and values that need attention in capitals. It may omit columns."""
-    troubled = {
-        finding["node"]
-        for finding in snapshot["findings"]
-        if finding["severity"] in SEVERE and not finding.get("muted")
-    }
-    rows = [_row(name, node, snapshot, name in troubled) for name, node in snapshot["nodes"].items()]
+    troubled = {finding["node"] for finding in snapshot["findings"] if _history.is_severe(finding)}
+    troubled.update(_resolution.parse_key(key)[1] for key in coverage["unconfirmed"])
+    rows = []
+    for name, node in snapshot["nodes"].items():
+        is_seen = name not in coverage["unchecked"] and name not in coverage["partly_checked"]
+        rows.append(_row(name, node, snapshot, "FAULT" if name in troubled else "ok" if is_seen else "unchecked"))
     rows.sort(key=lambda row: (_ROLES.index(row[1]), _text.natural_key(row[0])))
-    notable = [row for row in rows if row[2] != "ok" or row[5] not in ("busy", "-")]
+    notable = [row for row in rows if row[2] not in ("ok", "unchecked") or row[5] not in ("busy", "-")]
     shown = rows if len(rows) <= MAX_NODES else notable[:MAX_NODES]
     widths = [max(map(len, column)) for column in zip(HEADER, *shown)]
     while width and len(widths) > 3 and sum(widths) + 2 * (len(widths) - 1) > width:
         widths.pop()
     table = ["  ".join(map(str.ljust, row, widths)).rstrip() for row in (HEADER, *shown)] if shown else []
     omitted = len(rows) - len(shown)
-    are_ok = "" if len(shown) == MAX_NODES else ", all ok"
+    are_ok = ", all ok" if all(row[2] == "ok" for row in rows if row not in shown) and len(shown) < MAX_NODES else ""
     return table + [f"{_text.pluralize(omitted, 'node')} not listed{are_ok}"] * bool(omitted)
 
 
@@ -48,11 +48,11 @@ def state_of(node: NodeSummary) -> str | None:
     return "UNKNOWN" if status == "unknown" else None
 
 
-def _row(name: str, node: NodeSummary, snapshot: ClusterSnapshot, is_troubled: bool) -> tuple[str, ...]:
+def _row(name: str, node: NodeSummary, snapshot: ClusterSnapshot, state_if_connected: str) -> tuple[str, ...]:
     is_leader = node.get("acts_as_leader") or name == snapshot["leader"]
     role = "leader" if is_leader else "voter" if node.get("voter") else "worker"
     is_skipped = not Trait.SKIPPED.codes.isdisjoint(node["findings"])
-    state = "skipped" if is_skipped else state_of(node) or ("FAULT" if is_troubled else "ok")
+    state = "skipped" if is_skipped else state_of(node) or state_if_connected
     vitals = node.get("vitals")
     if vitals is None:
         return (_text.one_line(name), role, state, *"-----")

@@ -34,6 +34,7 @@ from . import (
     _report,
     _resolution,
     _snapshot,
+    _verdict,
 )
 from ._types import ClusterSnapshot, NodeSummary, Report, ReportedRestart, SavedPlan
 
@@ -94,8 +95,9 @@ def plan_as_html(plan: SavedPlan, path: str = "PLAN") -> str:
     return _template("plan.html.j2").render(
         plan=_text.sanitize(plan),
         path=shlex.quote(path),
-        # The shared page header needs these two.
+        # The shared page header needs these three.
         healthy=not work,
+        is_partial=False,
         run={"diagnose_only": True},
         work=work,
         plan_text=_plan_text,
@@ -124,7 +126,8 @@ def _rendered(name: str, report: Report) -> str:
         report=report,
         run=report["run"],
         headline=_headline.lines(report),
-        healthy=report["reached"] and not _headline.cluster_lines(after),
+        healthy=report["reached"] and _verdict.of_report(report) == "healthy",
+        is_partial=_verdict.of_report(report) == "partial",
         disconnected=_snapshot.disconnected,
         leader_is_unknown=_snapshot.leader_is_unknown,
         node_status=_snapshot.node_status,

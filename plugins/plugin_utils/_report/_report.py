@@ -21,7 +21,7 @@ from .._findings._catalogue import Code, Severity, Stage
 from .._findings._findings import Finding
 from .._observation._facts import Observations
 from .._plan import _reachability
-from . import _gpus, _history, _last_day, _protection, _resolution, _snapshot
+from . import _gpus, _history, _last_day, _protection, _resolution, _snapshot, _verdict
 from ._run_types import ClusterSummary, PlanSummary, RestartRecord
 from ._types import (
     REPORT_SCHEMA,
@@ -378,4 +378,5 @@ def summary_line(report: Report, path: str | None = None) -> str:
         f" changed={changed} gpus={gpus['ready']}/{gpus['total']} report={path or 'none'}"
         f" quorum_status={_snapshot.quorum_status(after)} unknown_nodes={len(after.get('unknown', ()))}"
         f" unknown_gpus={gpus.get('unknown', 0)} protected={protected}/{protection_known}"
+        f" verdict={_verdict.of_report(report)}"
     )

@@ -16,8 +16,7 @@ import typing as t
 from ...module_utils._node import files, formats
 from .._base import _changes
 from .._base._settings import ReportSettings
-from .._findings._catalogue import SEVERE
-from . import _headline, _history, _last_day, _next_step, _page, _report, _screen
+from . import _command_effect, _headline, _history, _last_day, _next_step, _page, _report, _screen, _verdict
 from ._types import EarlierReport, HostsFileBackup, Report, ReportedRun, SavedPlan
 
 # How many folders to try, because the newest ones may belong to unfinished runs.
@@ -167,7 +166,7 @@ def _expire_repeats(directory: str, report: Report) -> None:
             if CHECK_REPORT_FILES.issuperset(os.listdir(folder)):
                 shutil.rmtree(folder)
     history["repeats"] = [name for name in history["repeats"] if name >= cutoff]
-    has_news = any(finding["new"] and finding["severity"] in SEVERE for finding in report["after"]["findings"])
+    has_news = any(finding["new"] and _history.is_severe(finding) for finding in report["after"]["findings"])
     if run["diagnose_only"] and len(history["runs"]) > 1 and not has_news:
         history["repeats"].append(run["id"])
 
@@ -185,6 +184,11 @@ def write(
     if plan is not None:
         report["run"]["plan"] = os.path.join(target, "plan.json")
     report = with_stored_history(report, settings)
+    step = _next_step.next_step(report)
+    report["verdict"], report["headline"] = _verdict.of_report(report), _headline.lines(report)
+    report["coverage"] = _verdict.coverage_of(report)
+    changes = _command_effect.changes_something(step.command)
+    report["next"] = {"why": step.why, "command": step.command or None, "changes": changes}
     _expire_repeats(directory, report)
     os.makedirs(target, exist_ok=True)
     _write(os.path.join(target, "report.json"), _as_json(report))
@@ -197,9 +201,9 @@ def write(
     files.write_link(os.path.join(directory, "latest"), report["run"]["id"])
     _append(os.path.join(directory, "audit.jsonl"), audit)
     failing = _history.failing(report["after"]["findings"], settings["p2p_fail_on"])
-    step = _next_step.next_step(report)
     summary: dict[str, object] = {
-        "headline": _headline.lines(report),
+        "headline": report["headline"],
+        "verdict": report["verdict"],
         "summary_line": _report.summary_line(report, target),
         "next_step": step.why,
         "next_command": step.command,

@@ -67,8 +67,8 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
         if not (after["quorum"]["ok"] and after["leader_agreed"]):
             return False
         # Only the voters can report on a leader that runs do not manage.
-        node = node if _is_managed(node, report) else ""
-    if node in after["nodes"] and not _is_managed(node, report):
+        node = node if is_managed(node, report) else ""
+    if node in after["nodes"] and not is_managed(node, report):
         return _has_checked_unmanaged(node, after)
     if node:
         return _is_resolved_on_node(code, node, report)
@@ -87,7 +87,7 @@ def _lacks_leaders_log(code: Code, report: Report) -> bool:
     """Return whether the problem may come from the log of an unmanaged leader that responds, and a probe has failed."""
     name = report["after"]["leader"] or ""
     leader = report["after"]["nodes"].get(name)
-    if code not in Trait.NEEDS_QUEUE.codes or leader is None or _is_managed(name, report):
+    if code not in Trait.NEEDS_QUEUE.codes or leader is None or is_managed(name, report):
         return False
     return leader.get("acts_as_leader", False) and "PROBE_FAILED" in leader["findings"]
 
@@ -106,7 +106,8 @@ def _has_spare_voter(snapshot: ClusterSnapshot) -> bool:
     return quorum["ok"] and (snapshot["tolerance"] > 0 or quorum["alive"] == quorum["voters"])
 
 
-def _is_managed(name: str, report: Report) -> bool:
+def is_managed(name: str, report: Report) -> bool:
+    """Return whether runs check this member over SSH."""
     mapped = report["cluster"]["nodes"].get(name)
     return name in report["after"]["nodes"] and not (mapped and mapped["provider"] in _providers.UNMANAGED)
 
@@ -126,7 +127,7 @@ def _required_witnesses(report: Report, witnesses: t.Collection[str] | None) -> 
     return [
         name
         for name in candidates
-        if _is_managed(name, report) and Trait.SKIPPED.codes.isdisjoint(nodes[name]["findings"])
+        if is_managed(name, report) and Trait.SKIPPED.codes.isdisjoint(nodes[name]["findings"])
     ]
 
 

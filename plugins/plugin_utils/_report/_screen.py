@@ -25,8 +25,9 @@ from . import (
     _protection,
     _report,
     _snapshot,
+    _verdict,
 )
-from ._types import ClusterSnapshot, Report
+from ._types import ClusterSnapshot, Coverage, Report
 
 # Beside the causes, the table of nodes is only printed if both together have at most this many lines.
 MAX_TABLE_AND_CAUSES = 18
@@ -59,7 +60,8 @@ def report_lines(
     # A preview has printed its causes above its plan.
     shows_causes = run["diagnose_only"] or not (run["check_mode"] and any(report["work"].values()))
     causes = [line for group in blocks * shows_causes for line in _causes.block_lines(group, after, width)]
-    table = _node_table.lines(after, width) if run["diagnose_only"] and not _snapshot.checked_none(after) else []
+    has_table = run["diagnose_only"] and not _snapshot.checked_none(after)
+    table = _node_table.lines(after, _verdict.coverage_of(report), width) if has_table else []
     changes = [] if run["diagnose_only"] else _console.change_lines(report) or ["nothing"]
     details = {
         "minor": _causes.minor_text(minor),
@@ -89,12 +91,12 @@ def report_lines(
 
 
 def status_lines(
-    snapshot: ClusterSnapshot, verdict: t.Sequence[str], history: t.Sequence[str], moment: float
+    snapshot: ClusterSnapshot, coverage: Coverage, verdict: t.Sequence[str], history: t.Sequence[str], moment: float
 ) -> list[str]:
     """Return the table of nodes and the verdict, with the local time of the check."""
     checked = datetime.datetime.fromtimestamp(moment).astimezone().strftime("Checked on %a %d %b at %H:%M %Z.")
     ending = [*verdict, _state(snapshot), *_gpus.verdict(snapshot), checked]
-    table = [] if _snapshot.checked_none(snapshot) else _node_table.lines(snapshot)
+    table = [] if _snapshot.checked_none(snapshot) else _node_table.lines(snapshot, coverage)
     return _joined(
         table, _layout.labelled("24 h", history, _layout.LOG_WIDTH), _layout.paragraphs(ending, _layout.LOG_WIDTH)
     )
@@ -103,7 +105,9 @@ def status_lines(
 def status_of_report(report: Report) -> list[str]:
     """Return the text of a run's `status.txt`."""
     finished = epoch_seconds(report["run"]["finished"]) or 0.0
-    return status_lines(report["after"], _headline.lines(report), _last_day.of_report(report), finished)
+    return status_lines(
+        report["after"], _verdict.coverage_of(report), _headline.lines(report), _last_day.of_report(report), finished
+    )
 
 
 def _state(snapshot: ClusterSnapshot) -> str:

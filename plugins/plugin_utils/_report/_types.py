@@ -166,6 +166,7 @@ class FindingRecord(t.TypedDict):
     present: bool
     since: t.NotRequired[t.Annotated[str, "when it last reappeared"]]
     muted: t.NotRequired[MutedAt]
+    severe: t.NotRequired[t.Annotated[bool, "it was critical or high, and not muted, when it was last seen"]]
 
 
 class PastCheck(t.TypedDict):
@@ -193,6 +194,30 @@ class ReportedWork(t.TypedDict):
     jobs: t.NotRequired[t.Annotated[dict[str, str], "node: the jobs that its restart would kill"]]
 
 
+Verdict = t.Literal["healthy", "degraded", "partial", "unknown"]
+# A node is outside the limit, can't be reached, is in maintenance, or has no orchestrator that runs can check.
+UncheckedReason = t.Literal["limit", "no_access", "maintenance", "skipped"]
+
+
+class Coverage(t.TypedDict):
+    """What a check has seen of the cluster."""
+
+    complete: t.Annotated[bool, "`unchecked`, `partly_checked` and `unconfirmed` are empty"]
+    nodes: t.Annotated[int, "all members, including those in maintenance"]
+    unchecked: dict[str, UncheckedReason]
+    partly_checked: t.Annotated[list[str], "the nodes on which a probe gave no result"]
+    unconfirmed: t.Annotated[
+        dict[str, str], "severe findings of earlier checks that were not seen to end, and when they were last seen"
+    ]
+    gaps: t.Annotated[list[list[float]], "the periods without a check that ended in the last 24 hours; epoch seconds"]
+
+
+class ReportedNextStep(t.TypedDict):
+    why: str
+    command: t.Annotated[str | None, "null: no command helps"]
+    changes: t.Annotated[bool, "false: the command is known to change nothing"]
+
+
 class Report(t.TypedDict):
     """The content of `report.json`."""
 
@@ -211,6 +236,12 @@ class Report(t.TypedDict):
     stopped: t.Annotated[list[str], "what stopped the run early"]
     problems: t.Annotated[list[str], "why the goal was not reached"]
     history: FindingHistory
+    verdict: t.NotRequired[
+        t.Annotated[Verdict, "degraded: a problem was found; partial: none was, but not everything was checked"]
+    ]
+    headline: t.NotRequired[t.Annotated[list[str], "the verdict in words"]]
+    coverage: t.NotRequired[Coverage]
+    next: t.NotRequired[ReportedNextStep]
 
 
 class PlannedReason(t.TypedDict):

@@ -8,13 +8,14 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._cluster.view import View
+from .._base import _providers
 from .._base._task_results import ObserveResult
 from .._diagnosis import _cluster_state, _gpus, _vitals
 from .._diagnosis._types import DiagnosisSummary, NodeDiagnosis, no_work
 from .._findings import _catalogue
 from .._hosts_file._types import Cluster
 from .._observation import _failure_detector, _status
-from .._report import _headline, _history, _last_day, _report, _screen
+from .._report import _headline, _history, _last_day, _report, _screen, _verdict
 from .._report._run_types import RunSetup
 from .._report._types import ClusterSnapshot
 from . import _inputs, _probe_plan
@@ -84,5 +85,9 @@ def lines(
     state = snapshot(cluster, setup, observed)
     problems = _headline.cluster_lines(state)
     verdict = [*problems, f"`{_catalogue.DIAGNOSE}` finds the causes."] if problems else [ALL_CONNECTED]
-    last_day = _last_day.lines(_history.parse(earlier)["checks"], state, now, complete=False)
-    return _screen.status_lines(state, verdict, last_day, now)
+    history = _history.parse(earlier)
+    managed = {name for name in state["nodes"] if _providers.is_managed(cluster["hosts"][name])}
+    coverage = _verdict.coverage(state, managed.difference(observed), history, now)
+    verdict += _verdict.limits(coverage, state, now)
+    last_day = _last_day.lines(history["checks"], state, now, complete=False)
+    return _screen.status_lines(state, coverage, verdict, last_day, now)

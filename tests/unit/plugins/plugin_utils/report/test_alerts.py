@@ -74,6 +74,7 @@ def test_the_first_check_reports_the_current_state():
     assert first == [
         "1 of 12 nodes is disconnected.",
         f"new: SERVICE_DOWN {A}: The orchestrator is not running",
+        "The command below only previews the repair. To repair, run it without --check.",
         "next: ansible-playbook ringrift.p2p.stabilize --check --diff",
     ]
 
@@ -153,7 +154,7 @@ def test_an_offline_controller_blames_no_node_and_resolves_nothing(look):
     message = look(offline, alive=0)
     assert "Cannot reach any of the 12 nodes" in message[0] and "network" in message[1]
     assert look(*down(A)) is None
-    assert look(*down(A))[1:-1] == ["resolved: NO_NODE"]
+    assert look(*down(A))[1:-2] == ["resolved: NO_NODE"]
 
 
 def test_an_unreachable_node_keeps_its_other_problems(look):

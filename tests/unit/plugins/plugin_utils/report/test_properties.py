@@ -173,14 +173,14 @@ def test_a_report_without_an_evaluation_resolves_nothing_and_claims_nothing():
 def test_the_headline_is_about_a_finding_of_the_highest_severity(codes, verified):
     findings = [_findings.make(code, cases.names(6)[number]) for number, code in enumerate(codes)]
     diagnosis = cases.diagnosis(6, findings=findings)
-    (headline,) = _headline.lines(_report.build(diagnosis, diagnosis if verified else None, {}, cases.RUN))
+    (headline,) = _headline.findings_lines(_report.build(diagnosis, diagnosis if verified else None, {}, cases.RUN))
     severity = next(
         (level for level in ("critical", "high") if any(item["severity"] == level for item in findings)), None
     )
     if severity:
         assert any(item["summary"] in headline for item in findings if item["severity"] == severity)
     else:
-        assert headline.startswith("The cluster is healthy")
+        assert headline.startswith(("The cluster is healthy", "No problem was found"))
 
 
 @pytest.mark.parametrize("verified", [False, True])

@@ -305,7 +305,7 @@ def test_a_run_that_was_blocked_by_another_one_recommends_waiting():
 def test_the_summary_line():
     assert _report.summary_line(cases.healthy(), "/r/1") == (
         "p2p: connected=22/22 quorum=5/5 tolerance=2 leader=hetzner-node-0 findings=0 changed=0 gpus=0/0 report=/r/1"
-        " quorum_status=ok unknown_nodes=0 unknown_gpus=0 protected=0/0"
+        " quorum_status=ok unknown_nodes=0 unknown_gpus=0 protected=0/0 verdict=healthy"
     )
     lost = _report.build(cases.diagnosis(22, alive=2), None, {}, cases.RUN)
     assert " quorum=2/5 tolerance=0 leader=none " in _report.summary_line(lost)

@@ -166,7 +166,9 @@ def test_the_history_does_not_present_an_unknown_state_as_an_outage(monkeypatch)
 def test_a_problem_in_every_third_check_opens_one_alert_and_the_daily_message_has_it(monkeypatch):
     state, messages = _alerts.parse_state(None), []
     for number, made in enumerate(checks([[A] * (number % 3 == 2) for number in range(49)], monkeypatch)):
-        decision = _alerts.decide(_alerts.check_result(made, state["told"]), state, healthy.NOW + number * 1800)
+        decision = _alerts.decide(
+            _alerts.check_result(made, _alerts.known_problems(state)), state, healthy.NOW + number * 1800
+        )
         state = _alerts.parse_state(json.loads(json.dumps(decision.if_delivered)))
         messages += [decision.text] if decision.text else []
     _first, opened, daily = messages

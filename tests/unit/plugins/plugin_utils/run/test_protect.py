@@ -122,7 +122,7 @@ def test_reports_count_protected_nodes_and_diagnose_recommends_protect(observed)
     lines = _screen.report_lines(report)
     for text in (_page.as_html(report), _page.as_markdown(report)):
         assert "fully protected 0 of 8 nodes" in text and f"kills its trainings: {own.WORKER}" in text
-    assert lines[-1].endswith(" protected=1/8")
+    assert " protected=1/8 " in lines[-1]
     assert _next_step.next_step(report).command == "ansible-playbook ringrift.p2p.protect"
 
 

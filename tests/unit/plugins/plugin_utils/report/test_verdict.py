@@ -1,0 +1,207 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The verdict says what a check has not covered, in every output and over any sequence of checks."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import json
+import pathlib
+import tempfile
+import time
+from unittest import mock
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
+    _command_effect,
+    _history,
+    _last_day,
+    _notify,
+    _report,
+    _report_files,
+    _verdict,
+)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _quick_status
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.report import test_properties as world
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+NODES, WORKER = world.NODES, world.WORKER
+FULL_DISK = next(key for key in world.PROBLEMS if key.startswith("DISK_LOW"))
+MAINTENANCE = {"reason": "a new disk", "from_setting": False}
+
+
+class Controller:
+    """Runs checks through the real evaluation, the alerts and the report files."""
+
+    def __init__(self, folder):
+        self.folder, self.now, self.messages = pathlib.Path(folder), 1769310000.0, []
+        self.settings = {"p2p_reports_directory": str(folder), "p2p_muted_findings": [], "p2p_fail_on": "none"}
+
+    def check(self, problems=(), failures=(), scope=NODES, maintenance=(), hours=0.5, is_disk_full=False):
+        """Return the report, and the text of each output."""
+        self.now += hours * 3600
+        observed = world.with_problems(problems, failures)
+        for name in maintenance:
+            observed[name].get("observation", {})["maintenance"] = {**MAINTENANCE, "since": None}
+        report, moment = world.check(observed, scope), time.gmtime(self.now)
+        started = time.strftime("%Y-%m-%dT%H:%M:%SZ", moment)
+        report["run"].update(id=time.strftime("%Y%m%dT%H%M%SZ", moment), started=started, finished=started)
+        sent, outputs = [], {}
+        sync = mock.Mock(side_effect=OSError(errno.ENOSPC, "No space left on device") if is_disk_full else None)
+        send = mock.patch.object(_notify._webhook, "send", lambda _url, text: sent.append(text))
+        with mock.patch("time.time", lambda: self.now), mock.patch("os.fsync", sync), send:
+            stored = _report_files.with_stored_history(report, self.settings)
+            _notify.notify(str(self.folder), "http://127.0.0.1/hook", stored)
+            with pytest.raises(OSError, match="No space") if is_disk_full else contextlib.nullcontext():
+                outputs["terminal"] = "\n".join(_report_files.write(report, [], self.settings)["lines"])
+                outputs.update({path.name: path.read_text() for path in (self.folder / "latest").iterdir()})
+        self.messages += sent
+        return stored, {**outputs, "chat": "".join(sent)}
+
+
+def test_a_limited_check_states_its_limit_and_the_earlier_finding_in_every_output(tmp_path):
+    controller = Controller(tmp_path)
+    controller.check([FULL_DISK])
+    _limited, outputs = controller.check([FULL_DISK], scope=[WORKER], hours=24)
+    assert len(outputs) == 6
+    for text in outputs.values():
+        assert f"No problem was found on {WORKER}" in text
+        assert "4 of 5 nodes were not checked." in text
+        assert "not seen to end: DISK_LOW" in text
+        assert "healthy" not in text
+    states = {line.split()[0]: line.split()[2] for line in outputs["status.txt"].splitlines()[1:6]}
+    assert [states[name] for name in NODES] == ["FAULT", "unchecked", "unchecked", "ok", "unchecked"]
+    report = json.loads(outputs["report.json"])
+    assert report["verdict"] == "partial"
+    assert report["coverage"]["unchecked"] == {name: "limit" for name in NODES if name != WORKER}
+    assert outputs["terminal"].endswith(" verdict=partial")
+    assert json.loads(controller.check()[1]["report.json"])["verdict"] == "healthy"
+
+
+def test_the_quick_status_keeps_a_fault_that_it_cannot_check(tmp_path):
+    controller = Controller(tmp_path)
+    report, _outputs = controller.check([FULL_DISK])
+    setup = healthy._probe_plan.plan_probes(world.TEXT.encode(), "hosts.yaml", healthy.SETTINGS, [])
+    cluster = _inputs.read_cluster(world.TEXT.encode(), "hosts.yaml", healthy.SETTINGS)
+    lines = _quick_status.lines(cluster, setup, world.HEALTHY, controller.now + 60, report)
+    assert lines[1].split()[:3] == [NODES[0], "leader", "FAULT"]
+    assert "not seen to end: DISK_LOW" in " ".join(lines)
+
+
+def test_a_node_in_maintenance_is_in_the_daily_message(tmp_path):
+    controller = Controller(tmp_path)
+    controller.check()
+    report, outputs = controller.check(maintenance=[WORKER], hours=24)
+    assert _verdict.of_report(report) == "partial"
+    assert f"In maintenance, without alerts: {WORKER}" in outputs["chat"]
+
+
+def test_a_muted_failure_of_a_probe_is_not_a_healthy_cluster():
+    mute = {"code": "PROBE_FAILED", "until": "2027-01-01", "reason": "known"}
+    report = _report.with_history(world.check(world.with_problems([], {WORKER: "disk"})), None, [mute])
+    assert _verdict.of_report(report) != "healthy"
+    assert _verdict.coverage_of(report)["partly_checked"] == [WORKER]
+
+
+def test_limited_checks_in_between_do_not_keep_a_problem_from_being_confirmed(tmp_path):
+    controller = Controller(tmp_path)
+    controller.check()
+    for scope in (NODES, [WORKER], [WORKER]):
+        assert controller.check([FULL_DISK], scope=scope)[1]["chat"] == ""
+    assert f"new: {FULL_DISK}" in controller.check([FULL_DISK])[1]["chat"]
+
+
+@pytest.mark.parametrize(
+    ("interval", "pause", "text"),
+    [
+        (30, 600, "; no check ran from 14:00 to 00:00"),
+        (30, 3 * 1440, "no check ran from 07 Jan 00:00 to 00:00"),
+        (5, 45, "; no check ran from 23:15 to 00:00"),
+        (60, 70, "checks"),
+    ],
+)
+def test_the_last_day_has_the_hours_without_a_check(monkeypatch, interval, pause, text):
+    monkeypatch.setattr(time, "localtime", time.gmtime)
+    now = 9 * 86400.0
+    times = [*(now - 60 * (pause + interval * number) for number in range(50, -1, -1)), now]
+    checks = [{"time": moment, "down": [], "down_count": 0, "had_leader": True, "causes": []} for moment in times]
+    assert _last_day.lines(checks, cases.healthy()["after"], now, complete=False)[0].endswith(text)
+
+
+@pytest.mark.parametrize(
+    ("command", "changes"),
+    [
+        ("", False),
+        ("ansible-playbook ringrift.p2p.diagnose -i 'my hosts.yml'", False),
+        ("ansible-playbook ringrift.p2p.stabilize --check --diff", False),
+        ("ansible-playbook ringrift.p2p.stabilize -l diagnose", True),
+        ("ansible-playbook ringrift.p2p.resume", True),
+        ("ansible a -m ping -vvv", False),
+        (_findings.command_on_node(["tail", "-n", "50", "/var/log/p2p.log"]), False),
+        (_findings.command_on_node(["nvidia-smi", "--gpu-reset"]), True),
+        (_findings.script_on_node("df -h; rm /x"), True),
+        (_findings.script_on_node("cat /dev/null >/x"), True),
+        ("launchctl kickstart gui/501/x", True),
+    ],
+)
+def test_a_command_counts_as_a_change_unless_it_is_known_to_only_read(command, changes):
+    assert _command_effect.changes_something(command) is changes
+
+
+def test_the_stored_report_has_the_next_step(tmp_path):
+    _report, outputs = Controller(tmp_path).check([f"SERVICE_DOWN {NODES[4]}"])
+    report = json.loads(outputs["report.json"])
+    assert report["verdict"] == "degraded"
+    assert report["next"]["command"] == "ansible-playbook ringrift.p2p.stabilize"
+    assert report["next"]["changes"]
+    assert "only previews" in outputs["chat"]
+
+
+steps = st.fixed_dictionaries(
+    {
+        "toggled": st.sets(st.sampled_from(list(world.PROBLEMS)), max_size=1),
+        "failures": st.one_of(st.just({}), world.failed_probes),
+        "scope": world.scopes,
+        "maintenance": st.sets(st.sampled_from(NODES[3:]), max_size=1),
+        "hours": st.sampled_from([0.5, 0.5, 10, 30]),
+        "is_disk_full": st.sampled_from([False, False, False, True]),
+    }
+)
+
+
+@pytest.mark.slow
+@settings(max_examples=80, deadline=None)
+@given(st.lists(steps, min_size=3, max_size=8))
+def test_healthy_resolved_and_silence_can_be_trusted(sequence):
+    with tempfile.TemporaryDirectory() as folder:
+        controller, existing, previous, announced = Controller(folder), set(), set(), set()
+        controller.check()
+        for step in sequence:
+            existing ^= step["toggled"]
+            report, outputs = controller.check(existing, **{key: step[key] for key in step if key != "toggled"})
+            failures = {name for name, probe in step["failures"].items() if probe != "gpus" or name == WORKER}
+            if any("healthy" in text for text in outputs.values()):
+                assert not (existing or failures or step["maintenance"])
+                assert set(step["scope"]) == set(NODES)
+            for line in outputs["chat"].splitlines():
+                label, name, *words = line.replace(",", "").replace(":", "").split()
+                keys = {name, *(f"{name} {node}" for node in NODES if node in words)}
+                if label == "resolved":
+                    assert not keys & existing
+                    announced -= keys
+                elif label in ("new", "worse"):
+                    announced |= keys
+            # The chat leaves out symptoms, and the names of more than three nodes.
+            found = {_history.key(item) for item in report["after"]["findings"] if _history.is_severe(item)}
+            found &= existing - {"QUORUM_AT_RISK"}
+            if len(report["after"]["findings"]) < 5:
+                assert found & previous <= announced
+            previous = found if len(report["after"]["findings"]) < 5 else set()
+            if step["hours"] >= 10 and "terminal" in outputs:
+                assert "no check ran from" in outputs["terminal"]
