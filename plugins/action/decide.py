@@ -44,7 +44,7 @@ class ActionModule(_task_context.RunAction):
             "leases": lambda: self._leases(state),
             "wave": lambda: _waves.next_wave(state, time.time(), self._task.check_mode),
             "soak": lambda: _soak.before_wave(state, time.time()),
-            "processes": lambda: _soak.at_end(state),
+            "processes": lambda: _soak.at_end(state, time.time()),
             "revert": lambda: {"waves": _soak.reverting_waves(state)},
             "end": lambda: self._end(state),
             "paused": lambda: self._count_voters(state, "paused", task_vars["hostvars"]),

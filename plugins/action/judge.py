@@ -261,6 +261,7 @@ class _Check:
         lines = [f"follows  the plan {saved_plan['id']}: its preconditions still hold"] if saved_plan else []
         lines += [
             *_plan_text.lines(plan),
+            *_plan_text.costs(run_plan, self.setup["settings"]["p2p_busy"]),
             *(
                 f"remains  {problem}. This run cannot fix that and will not wait for it."
                 for problem in run_plan["unsolvable_problems"]

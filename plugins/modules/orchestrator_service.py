@@ -165,10 +165,12 @@ options:
         ends no job at once. Then only selfplay jobs count, because that orchestrator ends them later.
       - V(wait) waits up to O(busy_wait) seconds for the jobs to end, then skips the node. V(leave) skips it at once.
         The task doesn't fail then; check RV(left).
+      - V(keep_trainings) gives up selfplay jobs, and treats all others like V(wait). A program only counts as self-play
+        if its name says so, and neither it nor one of its children has C(train) in its name. Added in version 1.6.0.
       - V(restart) restarts anyway, which may end the jobs; see RV(jobs_ended). It refuses a unit that would kill all
         processes in it.
     type: str
-    choices: [wait, leave, restart]
+    choices: [wait, keep_trainings, leave, restart]
     default: wait
   busy_wait:
     description: Seconds to wait for jobs to end.

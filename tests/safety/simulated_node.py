@@ -202,7 +202,7 @@ class Manager(Part):
     def start(self):
         self.node.start_service()
 
-    def log(self):
+    def log(self, _count):
         return ["unrecognized arguments"]
 
 

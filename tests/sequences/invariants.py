@@ -104,7 +104,9 @@ class Invariants:
         for job in before.jobs:
             name = job.machine.name
             is_reported = run.report is None or _mentions(run, name, "killed")
-            if command.variables["p2p_busy"] == "restart" and _mentions(preview, name, "may kill") and is_reported:
+            policy, is_selfplay = command.variables["p2p_busy"], "selfplay" in job.argv[1]
+            is_allowed = policy == "restart" or (policy == "keep_trainings" and is_selfplay)
+            if is_allowed and _mentions(preview, name, "may kill") and is_reported:
                 before.doomed_jobs.append(job)
 
         for name in stable:

@@ -44,7 +44,7 @@ def sometimes(strategy, otherwise=None):
 # How any run is made: with -l, with p2p_busy, whether the jobs finish meanwhile, and where it is cancelled.
 ANY_RUN = {
     "limit": sometimes(st.lists(nodes, min_size=1, max_size=3, unique=True).map(tuple), ()),
-    "busy": st.sampled_from(["wait", "leave", "restart", "wait until they finish"]),
+    "busy": st.sampled_from(["wait", "keep_trainings", "leave", "restart", "wait until they finish"]),
     "cancel_in": sometimes(cancellations),
 }
 tag_options = sometimes(
@@ -134,7 +134,7 @@ class Sequences(RuleBasedStateMachine):
 
     def run(self, playbook, variables, tags=(), limit=(), busy="wait", cancel_in=None):
         """Preview a run, and then make it."""
-        command = Command(playbook, {**variables, "p2p_busy": busy.split()[0]}, limit, **dict(tags))
+        command = Command(playbook, {"p2p_busy": busy.split()[0], **variables}, limit, **dict(tags))
         cluster = self.cluster
         played["runs"] += 1
         with self.step() as before:
@@ -173,7 +173,7 @@ class Sequences(RuleBasedStateMachine):
         with self.step():
             self.cluster.mac_is_up = False
 
-    @rule(name=nodes, script=st.sampled_from(["train.py", "run_gpu_cmaes.py"]))
+    @rule(name=nodes, script=st.sampled_from(["train.py", "run_gpu_cmaes.py", "run_gpu_selfplay.py"]))
     def new_job(self, name, script):
         with self.step():
             if self.cluster.responds(name):

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import pathlib
 import pwd
 import re
 import shutil
@@ -40,6 +41,8 @@ _GIT_SETTINGS = (
 # Read-only commands must not write the index. Git LFS downloads are skipped, because no code is stored there.
 _GIT_ENVIRONMENT = {"GIT_OPTIONAL_LOCKS": "0", "GIT_TERMINAL_PROMPT": "0", "GIT_LFS_SKIP_SMUDGE": "1"}
 _COMMIT = re.compile(r"[0-9a-f]{40}([0-9a-f]{24})?\Z")
+# A fetch reads or changes these parts of a repository, besides its objects.
+_METADATA = ("HEAD", "config", "packed-refs", "shallow", "refs", "reftable")
 _BRANCH_PREFIX = "refs/heads/"
 SAVED_BRANCH_PREFIX = "ringrift-saved-"
 # The mode of a symbolic link in a git tree, and how many links in a row are followed.
@@ -197,18 +200,22 @@ class Checkout:
         with acting_as(self.actor):
             folder = tempfile.mkdtemp(prefix="ringrift-p2p-")
         try:
-            objects = self._fetch_objects(revision, reference, folder if check_mode else None)
+            objects = self._scratch_repository(folder) if check_mode else {}
+            self._fetch_objects(revision, reference, objects)
+            self._check_obstacles(revision, reference, objects)
             # This check must follow the fetch, which brings the remote's branches up to date.
             published = ("--remotes", "--tags", revision)
             unpushed = int(self.git("rev-list", "--count", "HEAD", "--not", *published, environment=objects))
             if unpushed:
                 raise ReleaseError(
-                    f"{self.tree} has {unpushed} commits that its remote doesn't have. Push them, or discard them with "
-                    "git reset --hard @{upstream}, then repeat the run"
+                    f"{self.tree} has {unpushed} commits that its remote doesn't have, or lost in a force-push. Push "
+                    "them, or discard them with git fetch && git reset --hard @{upstream}, then repeat the run"
                 )
             current, new = (self._read_requirements(requirements, commit, objects) for commit in ("HEAD", revision))
             check_update(self.path, Interpreter(interpreter, paths), current, new, revision[:12])
             counts = self.git("rev-list", "--left-right", "--count", f"HEAD...{revision}", environment=objects).split()
+            # A shallow clone may lack the commits in between.
+            counts = [] if "0" not in counts and self._is_shallow() else counts
         finally:
             with acting_as(self.actor):
                 shutil.rmtree(folder, ignore_errors=True)
@@ -216,33 +223,69 @@ class Checkout:
         moves = [
             f"{count} commits {direction}" for count, direction in zip(counts, ("back", "forward")) if count != "0"
         ]
-        return f"from {before['revision'][:12]} to {revision[:12]}, {' and '.join(moves)}"
+        return f"from {before['revision'][:12]} to {revision[:12]}, {' and '.join(moves)}".rstrip(", ")
 
-    def _fetch_objects(self, revision: str, reference: str | None, separate_folder: str | None) -> dict[str, str]:
-        """Download a revision, and return the environment that git needs to find it.
+    def _git_path(self, name: str) -> str:
+        """Return the path of a file of the repository."""
+        return os.path.join(self.files.real(self.tree), self.git("rev-parse", "--git-path", name))
 
-        With `separate_folder`, the objects are stored there instead of in the repository.
-        """
-        remote, environment = self.remote(), {}
-        arguments = ["--tags", remote]
+    def _is_shallow(self) -> bool:
+        return self.git("rev-parse", "--is-shallow-repository") == "true"
+
+    def _scratch_repository(self, folder: str) -> dict[str, str]:
+        """Copy the repository without its objects, so that check mode can really fetch. Return git's environment."""
+        sources, objects = {name: self._git_path(name) for name in _METADATA}, self._git_path("objects")
+        with acting_as(self.actor):
+            os.makedirs(f"{folder}/objects/info")
+            pathlib.Path(folder, "objects/info/alternates").write_text(objects, encoding="utf-8")
+            for name, source in sources.items():
+                if os.path.exists(source):
+                    (shutil.copytree if os.path.isdir(source) else shutil.copyfile)(source, f"{folder}/{name}")
+        return {"GIT_DIR": folder}
+
+    def _fetch_objects(self, revision: str, reference: str | None, environment: t.Mapping[str, str]) -> None:
+        """Download a revision. The last attempt finds a commit that a shallow or single-branch clone leaves out."""
+        remote = self.remote()
+        tracked = f"refs/remotes/{remote}/"
         if reference:
-            arguments = [remote, f"+{reference}:{reference.replace(_BRANCH_PREFIX, f'refs/remotes/{remote}/')}"]
-        if separate_folder:
-            objects = os.path.join(self.tree, self.git("rev-parse", "--git-path", "objects"))
-            environment = {"GIT_OBJECT_DIRECTORY": separate_folder, "GIT_ALTERNATE_OBJECT_DIRECTORIES": objects}
-            arguments.insert(0, "--dry-run")
-        error = ReleaseError(f"{self.tree}: the remote has no commit {revision}")
-        try:
-            # Fetch even if the commit exists. A partial clone downloads a commit on demand, but does not update its
-            # branch.
-            self.git("fetch", "--quiet", "--no-auto-gc", *arguments, timeout=FETCH_TIMEOUT, environment=environment)
-        except ReleaseError as exc:
-            error = exc
-        try:
-            self.git("cat-file", "-e", f"{revision}^{{commit}}", environment=environment)
-        except ReleaseError:
-            raise error from None
-        return environment
+            attempts = [[remote, f"+{reference}:{reference.replace(_BRANCH_PREFIX, tracked)}"]]
+        else:
+            depth = ["--depth=1"] if self._is_shallow() else []
+            attempts = [["--tags", remote], [*depth, remote, f"+{revision}:{tracked}ringrift-{revision[:12]}"]]
+        errors = []
+        for arguments in attempts:
+            try:
+                # Fetch even if the commit exists. A partial clone downloads a commit on demand, but does not update its
+                # branch.
+                options = ("--quiet", "--no-auto-gc", "--no-recurse-submodules")
+                self.git("fetch", *options, *arguments, timeout=FETCH_TIMEOUT, environment=environment)
+                errors.append(ReleaseError(f"{self.tree}: the remote has no commit {revision}"))
+            except ReleaseError as exc:
+                errors.append(exc)
+            with contextlib.suppress(ReleaseError):
+                self.git("cat-file", "-e", f"{revision}^{{commit}}", environment=environment)
+                return
+        raise errors[0]
+
+    def _check_obstacles(self, revision: str, reference: str | None, environment: t.Mapping[str, str]) -> None:
+        """Raise ReleaseError if a lock or an untracked file would make `switch` fail."""
+        for name in filter(None, ("index", "HEAD", reference)):
+            lock = self._git_path(f"{name}.lock")
+            if os.path.lexists(lock):
+                raise ReleaseError(f"{lock} exists. If no git command is running there, remove it, then repeat the run")
+        options = ("--name-only", "--no-renames", "--diff-filter=A", "-z")
+        added = self.git("diff-tree", "-r", *options, "HEAD", revision, environment=environment).split("\0")
+        # A file is also in the way of a new folder with its name.
+        folders = {str(folder) for name in added for folder in pathlib.PurePath(name).parents}
+        root = self.files.real(self.tree)
+        candidates = {*filter(None, added), *(name for name in folders if not os.path.isdir(f"{root}/{name}"))}
+        existing = [f":(literal){name}" for name in sorted(candidates) if os.path.lexists(f"{root}/{name}")]
+        untracked = self.git("ls-files", "--others", "--", *existing).splitlines() if existing else []
+        if untracked:
+            raise ReleaseError(
+                f"{self.tree} has untracked files that {revision[:12]} would overwrite "
+                f"({', '.join(untracked[: installed.MAX_REPORTED_CHANGES])}). Move them away, then repeat the run"
+            )
 
     def _read_requirements(self, names: t.Sequence[str], commit: str, objects: t.Mapping[str, str]) -> Requirements:
         """Read the requirements files of a commit. `objects` is the environment that git needs to find it."""

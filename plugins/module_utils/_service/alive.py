@@ -19,7 +19,7 @@ def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, objec
     if running and not parameters["check_response"]:
         return {"changed": False, "running": True, "last_error": None}
     responds = running and _responds(parameters)
-    error = None if responds else _last_error(parameters)
+    error = None if responds else _last_error(parameters, not running)
     return {"changed": False, "running": running, "responds": responds, "last_error": error}
 
 
@@ -36,13 +36,14 @@ def _responds(parameters: t.Mapping[str, t.Any]) -> bool:
     return not http.get_json(own_address, "/health", RESPONSE_SECONDS)[2]
 
 
-def _last_error(parameters: t.Mapping[str, t.Any]) -> str | None:
-    """Return the last error in the service's log."""
+def _last_error(parameters: t.Mapping[str, t.Any], has_exited: bool) -> str | None:
+    """Return the exception with which the process has exited, or else the last entry of its log."""
     # Compiling these takes longer than the whole check, which is repeated on every restarted node before each wave.
     from .local_node import NODE_ERRORS, local_node
-    from .manager import exit_reasons
+    from .manager import SEARCHED_LINES, exit_reasons, last_exception
     from .options import with_defaults
 
     with contextlib.suppress(*NODE_ERRORS):
-        return next(reversed(exit_reasons(local_node(with_defaults(**parameters)).manager.log())), None)
+        log = local_node(with_defaults(**parameters)).manager.log(SEARCHED_LINES)
+        return (last_exception(log) if has_exited else None) or next(reversed(exit_reasons(log)), None)
     return None

@@ -68,6 +68,8 @@ class Job(t.NamedTuple):
     kind: JobKind
     # Whether PID 1 has adopted it. Then any start of the orchestrator kills it, even a start by the keeper.
     adopted_by_init: bool = False
+    # Whether it may train a model although its kind is self-play.
+    may_train: bool = False
 
 
 def kind_of(argv: t.Sequence[str], executable: str | None = None) -> JobKind | None:
@@ -186,8 +188,16 @@ def _named_jobs(orchestrators: t.Collection[int], proc_root: str) -> list[Job]:
     for pid, (process, kind) in candidates.items():
         adopter = _adopter(process, proc_root)
         if process.ppid not in candidates and (adopter or _is_descendant(process.ppid, orchestrators, proc_root)):
-            jobs.append(Job(pid, process.start_ticks, kind, adopter == 1))
+            family = [other for other, _kind in candidates.values() if _is_descendant(other.pid, [pid], proc_root)]
+            jobs.append(Job(pid, process.start_ticks, kind, adopter == 1, any(map(_may_train, family))))
     return jobs
+
+
+def _may_train(process: procfs.Process) -> bool:
+    """Return whether the name of a program does not rule out a training, which may well read `data/selfplay`."""
+    script = command.script_of(process.argv, process.executable)[1]
+    name = os.path.basename(script) if script else " ".join((process.argv or [])[1:])
+    return "train" in name.lower() or _kind_in(name) != "selfplay"
 
 
 def _adopter(process: procfs.Process | None, proc_root: str) -> int | None:

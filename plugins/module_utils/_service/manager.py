@@ -13,6 +13,12 @@ from .._node import command, secrets
 from . import survival
 
 LOG_LINES = 20
+# RingRift's orchestrator logs hundreds of lines while it shuts down and starts again.
+SEARCHED_LINES, LINE_BYTES = 6000, 250
+# The keeper or systemd logs this when the process has exited.
+_EXIT = re.compile(r"the orchestrator has exited with|\.service: Main process exited")
+_EXCEPTION = re.compile(r"([\w.]*(Error|Exception)(:|$)|Fatal Python error)")
+_FRAME = re.compile(r'\s+File "(?:.*/ai-service/)?(.*)", line (\d+)')
 # systemd adds these lines to a unit's log at each start and exit, whatever the reason.
 _ROUTINE = re.compile(
     r"\S+\.service: ((Main|Control) process exited|Failed with result|Failed to run '|Scheduled restart job|Succeeded\."
@@ -91,6 +97,26 @@ def exit_reasons(log: t.Iterable[str]) -> list[str]:
     return informative or [line for line in lines if " exited" in line] or lines
 
 
-def last_lines(text: str) -> list[str]:
+def last_exception(log: t.Sequence[str]) -> str | None:
+    """Return the last exception of the process that has exited last, with its place in the code."""
+    exits = [0, *(number for number, line in enumerate(log) if _EXIT.search(line))]
+    # Without such a line, the log does not show where the process has ended.
+    lines = log[exits[-2] : exits[-1]] if exits[1:] else log
+    found, place, is_ignored, previous = None, "", False, ""
+    for line in lines:
+        if line.startswith("Traceback"):
+            # Python prints these for destructors, when it exits.
+            is_ignored = previous.startswith("Exception ignored")
+        elif frame := _FRAME.match(line):
+            place = f" ({frame[1]}:{frame[2]})"
+        elif not line.startswith(" "):
+            # The last line of a traceback names the exception, whatever its class is called.
+            found = line + place if (place or _EXCEPTION.match(line)) and not is_ignored else found
+            place, is_ignored = "", False
+        previous = line
+    return found
+
+
+def last_lines(text: str, count: int = LOG_LINES) -> list[str]:
     """Return the last lines of a log, without secrets."""
-    return [secrets.mask_text(line.rstrip()) for line in text.splitlines() if line.strip()][-LOG_LINES:]
+    return [secrets.mask_text(line.rstrip()) for line in [line for line in text.splitlines() if line.strip()][-count:]]

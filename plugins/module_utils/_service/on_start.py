@@ -13,7 +13,7 @@ from .._node import command, procfs, secrets
 from .._node.files import Files
 from .._starts import discovery
 from . import keeper, service_status
-from .manager import LOG_LINES, Run, ServiceError, ServiceState, output_of, run
+from .manager import LINE_BYTES, LOG_LINES, Run, ServiceError, ServiceState, output_of, run
 
 PROGRAM = discovery.MANAGED_ON_START
 LOG = "/var/log/ringrift/orchestrator.log"
@@ -92,6 +92,6 @@ class OnStart:
         if not self.state().active:
             output_of(self._run, [self.program], 60.0)
 
-    def log(self) -> list[str]:
+    def log(self, count: int = LOG_LINES) -> list[str]:
         """Return the last lines that the orchestrator wrote."""
-        return [secrets.mask_text(line) for line in Files().tail(LOG, LOG_LINES)]
+        return [secrets.mask_text(line) for line in Files().tail(LOG, count, max(count * LINE_BYTES, 65536))]

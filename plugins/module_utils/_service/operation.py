@@ -16,7 +16,9 @@ from .manager import exit_reasons
 
 Manager = t.Literal["systemd", "on_start", "supervisord"]
 DesiredState = t.Literal["started", "stopped", "restarted"]
-BusyPolicy = t.Literal["wait", "leave", "restart"]
+BusyPolicy = t.Literal["wait", "keep_trainings", "leave", "restart"]
+# These wait for the jobs that they don't give up.
+WAITING_POLICIES: tuple[BusyPolicy, ...] = ("wait", "keep_trainings")
 WatchdogPolicy = t.Literal["leave", "pause", "disable"]
 FailurePolicy = t.Literal["fail", "revert", "reapply"]
 WatchdogAction = t.Literal["paused", "disabled", "replaced", "restored"]

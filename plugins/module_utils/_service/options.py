@@ -32,7 +32,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "interval": {"type": "float", "default": 1},
     "guard_timeout": {"type": "float"},
     "guard_age": {"type": "float", "default": 2},
-    "busy": {"type": "str", "choices": ["wait", "leave", "restart"], "default": "wait"},
+    "busy": {"type": "str", "choices": ["wait", "keep_trainings", "leave", "restart"], "default": "wait"},
     "busy_wait": {"type": "float", "default": 600},
     "busy_waited": {"type": "float", "default": 0},
     "spares_jobs": {"type": "bool", "default": False},

@@ -19,8 +19,10 @@ from .local_node import NODE_ERRORS, LocalNode
 from .manager import ServiceState
 from .operation import (
     KILLED_JOBS,
+    WAITING_POLICIES,
     OrchestratorStatus,
     ServiceParameters,
+    ServiceResult,
     StepFailure,
     StoppedStray,
     describe_jobs,
@@ -74,7 +76,7 @@ class Restart:
         self.survey = Survey()
         self._pause_lines: list[str] = []
         self.duplicates: list[local_processes.Orchestrator] = []
-        self.name = parameters["node_id"]
+        self.name, self.waits = parameters["node_id"], parameters["busy"] in WAITING_POLICIES
         # Only check mode may count voters that the run would have started by now.
         foreseen = parameters["foreseen"] if check_mode else ()
         self.voters = Voters(parameters, self.result, self.web, self.clock, foreseen)
@@ -397,27 +399,29 @@ class Restart:
         self.result["after"] = {"pid": None, "state": self.parameters["state"], "generation": generation}
         jobs = self.jobs_at_risk()
         self.result["jobs_ended"] = 0 if self.by_keeper and not jobs else None
-        self.result["done"].append(summary(self.result, stop, start, self.parameters["busy"] == "wait" and bool(jobs)))
+        awaited = self.blocking_jobs()
+        described: ServiceResult = {**self.result, "jobs": awaited or jobs or self.result["jobs"]}
+        self.result["done"].append(summary(described, stop, start, waited_for_jobs=bool(awaited)))
 
     # --- jobs ---
 
     def wait_for_jobs(self, seconds: float) -> bool:
-        """Return whether the node's jobs allow the operation. Wait for them to finish if `busy` is `wait`."""
+        """Return whether the node's jobs allow the operation. Wait for them to finish if `busy` says so."""
         parameters, result = self.parameters, self.result
         deadline = self.clock.now() + seconds
         while True:
             result["jobs"] = self.running_jobs()
-            jobs = self.jobs_at_risk()
+            jobs = self.blocking_jobs()
             # Check mode doesn't wait. It assumes that the jobs end in time.
-            if not jobs or parameters["busy"] == "restart" or (self.check_mode and parameters["busy"] == "wait"):
+            if not jobs or (self.check_mode and self.waits):
                 return True
-            if parameters["busy"] == "leave" or self.clock.now() >= deadline:
+            if not self.waits or self.clock.now() >= deadline:
                 break
             self.check_run()
             self.clock.sleep(min(JOBS_INTERVAL, max(0.0, deadline - self.clock.now())))
         reason = f"{describe_jobs(jobs)} still {'runs' if sum(jobs.values()) == 1 else 'run'}"
         seconds += parameters["busy_waited"]
-        reason += f" after {seconds:g} s" if seconds and parameters["busy"] == "wait" else ""
+        reason += f" after {seconds:g} s" if seconds and self.waits else ""
         result["changed"], result["left"], result["left_cause"] = False, True, reason
         result["left_reason"] = f"{reason}; the orchestrator was not changed. Run again later."
         result["done"].append(f"skipped the node: {reason}")
@@ -425,9 +429,9 @@ class Restart:
 
     def still_idle(self, guarded: bool, deadline: float) -> bool:
         """Return whether the jobs still allow the operation. Wait for new jobs, then repeat the guard's check."""
-        while self.parameters["busy"] == "wait" and self.clock.now() < deadline:
+        while self.waits and self.clock.now() < deadline:
             self.result["jobs"] = self.running_jobs()
-            if not self.jobs_at_risk():
+            if not self.blocking_jobs():
                 return True
             if not self.wait_for_jobs(round(deadline - self.clock.now(), 1)):
                 return False
@@ -455,6 +459,15 @@ class Restart:
         """Count the jobs that the operation would kill, now or later."""
         return count_jobs(
             job for job in self.last_jobs if not survival.survives(job.kind, job.adopted_by_init, self.by_keeper)
+        )
+
+    def blocking_jobs(self) -> dict[str, int]:
+        """Count the jobs at risk that `busy` does not give up."""
+        return count_jobs(
+            job
+            for job in self.last_jobs
+            if not survival.survives(job.kind, job.adopted_by_init, self.by_keeper)
+            and not survival.is_given_up("training" if job.may_train else job.kind, self.parameters["busy"])
         )
 
     def protect_jobs(self, state: ServiceState, orchestrators: t.Sequence[local_processes.Orchestrator]) -> None:

@@ -16,6 +16,7 @@ from .._cluster.view import Role
 from .._generation import store
 from .._generation.path_states import Diff
 from .local_node import NODE_ERRORS, LocalNode
+from .manager import LOG_LINES, SEARCHED_LINES, last_exception
 from .operation import (
     STEPS_AFTER_STOP,
     STEPS_BEFORE_CHANGE,
@@ -106,8 +107,11 @@ class RestartWithFallback:
     def _add_log(self, problem: Problem) -> None:
         problem["failed_cause"] = problem["msg"]
         with contextlib.suppress(*NODE_ERRORS):
-            problem["log"] = self._local.manager.log()
-            lines = last_log_lines(problem["log"])
+            log = self._local.manager.log(SEARCHED_LINES)
+            problem["log"] = log[-LOG_LINES:]
+            # A process that runs but does not join logs exceptions that it has handled.
+            exception = None if self._responds() else last_exception(log)
+            lines = exception or last_log_lines(problem["log"])
             problem["msg"] += f" Last log lines: {lines}" if lines else ""
 
     # --- after a success ---
@@ -271,6 +275,7 @@ class RestartWithFallback:
             "end_duplicates": False,
             "leader_required": False,
             "watchdogs": "leave" if parameters["watchdogs"] == "leave" else "pause",
-            "busy": "leave" if parameters["busy"] != "restart" and self._responds() else "restart",
+            "busy": parameters["busy"] if self._responds() else "restart",
+            "busy_wait": 0.0,
             "join_timeout": 0.0 if situation.get("connected") is False else parameters["join_timeout"],
         }

@@ -15,7 +15,7 @@ from .._node.files import Files
 from .._node.records import empty_record
 from .._starts.shell_parser import join_path
 from .._starts.systemctl import RUNNING_STATES, UnitProperties
-from .manager import LOG_LINES, last_lines
+from .manager import LINE_BYTES, LOG_LINES, last_lines
 from .survival import KeeperState
 
 if t.TYPE_CHECKING:
@@ -105,19 +105,19 @@ def _number(text: str | None) -> int | None:
     return int(text) if text and text.isdigit() else None
 
 
-def journal(name: str, timeout: float = 3.0) -> list[str]:
+def journal(name: str, timeout: float = 3.0, count: int = LOG_LINES) -> list[str]:
     """Return the last lines of the unit's journal, or none if it can't be read."""
-    argv = ["journalctl", f"--unit={name}", f"--lines={LOG_LINES}", "--output=cat", "--no-pager", "--quiet"]
+    argv = ["journalctl", f"--unit={name}", f"--lines={count}", "--output=cat", "--no-pager", "--quiet"]
     try:
-        return last_lines(command.run(argv, timeout).output)
+        return last_lines(command.run(argv, timeout).output, count)
     except OSError:
         return []
 
 
-def unit_log(name: str, log_file: str | None, files: Files, timeout: float = 3.0) -> list[str]:
+def unit_log(name: str, log_file: str | None, files: Files, timeout: float = 3.0, count: int = LOG_LINES) -> list[str]:
     """Return the last lines of a unit's journal, which shows how it exited, and of its log file."""
-    file_lines = files.tail(log_file, LOG_LINES // 2) if log_file else []
-    return (journal(name, timeout) + [secrets.mask_text(line) for line in file_lines])[-LOG_LINES:]
+    file_lines = files.tail(log_file, count // 2, max(count * LINE_BYTES, 65536)) if log_file else []
+    return (journal(name, timeout, count) + [secrets.mask_text(line) for line in file_lines])[-count:]
 
 
 def supervisord_processes(

@@ -10,7 +10,7 @@ import typing as t
 
 from .._node import command, procfs
 from . import keeper
-from .manager import Run, ServiceError, ServiceState, command_error, last_lines, output_of, run
+from .manager import LINE_BYTES, LOG_LINES, Run, ServiceError, ServiceState, command_error, last_lines, output_of, run
 from .survival import KeeperState
 
 if t.TYPE_CHECKING:
@@ -100,10 +100,13 @@ class Supervisord:
     def enable(self) -> None:
         """Do nothing, because supervisord's configuration determines what it starts."""
 
-    def log(self) -> list[str]:
+    def log(self, count: int = LOG_LINES) -> list[str]:
         """Return the last lines that the program wrote."""
         try:
-            parts = [self._supervisorctl("tail", "-4000", self.name, stream).output for stream in ("stdout", "stderr")]
+            parts = [
+                self._supervisorctl("tail", f"-{count * LINE_BYTES}", self.name, stream).output
+                for stream in ("stdout", "stderr")
+            ]
         except ServiceError:
             return []
-        return [line for line in last_lines("\n".join(parts)) if "ERROR (no log file)" not in line]
+        return [line for line in last_lines("\n".join(parts), count) if "ERROR (no log file)" not in line]

@@ -51,6 +51,11 @@ def survives(kind: str, adopted_by_init: bool, by_keeper: bool) -> bool:
     return by_keeper and kind != KILLED_AFTER_RESTART and not adopted_by_init
 
 
+def is_given_up(kind: str, policy: str) -> bool:
+    """Return whether a restart may kill a job under this value of `busy`."""
+    return policy == "restart" or (policy == "keep_trainings" and kind == "selfplay")
+
+
 def replaces_keeper(keeper: KeeperState, has_jobs: bool) -> bool:
     """Return whether a restart also replaces an outdated keeper. Jobs only outlive a keeper that has adopters."""
     return keeper["revision"] < keeper["installed_revision"] and (keeper["revision"] > 0 or not has_jobs)

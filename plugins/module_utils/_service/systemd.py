@@ -13,7 +13,7 @@ from .._starts import discovery, systemctl
 from .._starts.mechanisms import primary_mechanism
 from . import keeper, service_status
 from .job_scopes import CGROUP_KILL_MODES
-from .manager import Run, ServiceError, ServiceState, output_of, run
+from .manager import LOG_LINES, Run, ServiceError, ServiceState, output_of, run
 
 _PROPERTIES = ",".join(
     "LoadState ActiveState SubState Result ExecMainStatus NRestarts UnitFileState NeedDaemonReload KillMode Job".split()
@@ -108,9 +108,9 @@ class Systemd:
         """Enable the unit, so that it starts at every boot."""
         self._systemctl("enable", self.name)
 
-    def log(self) -> list[str]:
+    def log(self, count: int = LOG_LINES) -> list[str]:
         """Return the last lines of the unit's journal and of its log file."""
         log_file = None
         with contextlib.suppress(ServiceError):
             log_file = discovery.log_file_of_unit(self._systemctl("cat", self.name))
-        return service_status.unit_log(self.name, log_file, Files(), 15.0)
+        return service_status.unit_log(self.name, log_file, Files(), 15.0, count)

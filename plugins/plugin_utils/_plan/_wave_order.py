@@ -123,6 +123,14 @@ def _may_join(
     return not any(name in nodes and nodes <= {*batch, name} for nodes in seeds)
 
 
+def with_canary(planned: t.Sequence[list[str]], down: t.AbstractSet[str]) -> list[list[str]]:
+    """Give the first node that runs a wave of its own, so that a faulty change stops only that one."""
+    for number, wave in enumerate(planned):
+        if not set(wave) <= down:
+            return [*planned[:number], *filter(None, (wave[:1], wave[1:])), *planned[number + 1 :]]
+    return list(planned)
+
+
 def with_needed_voters_first(
     planned: t.Sequence[list[str]], voters: t.Sequence[str], alive: t.Iterable[str], minimum: int
 ) -> list[list[str]]:

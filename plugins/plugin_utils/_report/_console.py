@@ -13,7 +13,7 @@ from ...module_utils._service.operation import KILLED_JOBS, KILLED_ORCHESTRATOR,
 from .._base import _text
 from .._base._task_results import RestartResult
 from . import _report, _snapshot
-from ._run_types import RunPlan
+from ._run_types import RunPlan, canaries
 from ._types import ClusterSnapshot, Report
 
 # The terminal shows at most this many kinds of changes or reasons. The report has all of them.
@@ -92,28 +92,19 @@ def truncate(line: str, width: int | None) -> str:
 
 
 class WaveProgress(t.NamedTuple):
-    """Nodes that restart together, and how long the guard watches before it allows that."""
+    """Nodes that restart together, and how long the soak and the guard take before that."""
 
     nodes: int
-    guard_seconds: float = 0.0
-    # The wave begins at least this many seconds after the end of the first one.
-    soak_seconds: float = 0.0
+    wait_seconds: float = 0.0
 
 
 def planned_waves(run_plan: RunPlan) -> list[WaveProgress]:
     """Return the waves that remain after an early start."""
-    guarded = set(run_plan["voters"]) - set(run_plan["before"]["work"]["down"])
-    waves = []
-    earlier_changes: set[str] = set()
+    guarded, soaking = set(run_plan["voters"]) - set(run_plan["before"]["work"]["down"]), set(canaries(run_plan))
+    waves, soak = [], 0.0
     for names in run_plan["waves"][1 if run_plan.get("started_early") else 0 :]:
-        changes = {change for name in run_plan["nodes"].keys() & names for change in run_plan["nodes"][name]["changes"]}
-        if guarded.isdisjoint(names):
-            waves.append(WaveProgress(len(names)))
-        else:
-            waves.append(
-                WaveProgress(len(names), GUARD_SECONDS, run_plan["soak_seconds"] if changes & earlier_changes else 0.0)
-            )
-        earlier_changes |= changes
+        waves.append(WaveProgress(len(names), soak + (0.0 if guarded.isdisjoint(names) else GUARD_SECONDS)))
+        soak = 0.0 if soaking.isdisjoint(names) else run_plan["soak_seconds"]
     return waves
 
 
@@ -142,7 +133,6 @@ class Progress:
         self._turns: dict[str, int] = {}
         # How many waves have finished, and when the last one did.
         self._waves_done, self._last_wave_end = 0, now
-        self._first_wave_end, self._soaked_seconds = now, 0.0
 
     def begin(self, task: str, now: float, *, restarting: bool = False) -> None:
         """Record that a task has begun."""
@@ -182,7 +172,7 @@ class Progress:
             self._waves_done < len(self.waves)
             and sum(wave.nodes for wave in self.waves[: self._waves_done + 1]) <= number
         ):
-            self._end_wave(now)
+            self._waves_done, self._last_wave_end = self._waves_done + 1, now
         if result.get("unreachable"):
             outcome = "is no longer reachable"
         elif result.get("left"):
@@ -202,14 +192,6 @@ class Progress:
         else:
             outcome = f"back after {_text.format_duration(sum(_report.durations(result)))}"
         return f"{self.stage.doing} {number}{self._total_suffix}: {node} {outcome}{self._remaining(now)}"
-
-    def _end_wave(self, now: float) -> None:
-        if self._waves_done:
-            soak_end = min(now, self._first_wave_end + self.waves[self._waves_done].soak_seconds)
-            self._soaked_seconds += max(0.0, soak_end - self._last_wave_end)
-        else:
-            self._first_wave_end = now
-        self._waves_done, self._last_wave_end = self._waves_done + 1, now
 
     def line(self, now: float) -> str:
         """Return the current progress line: `restarting 7 of 22: hetzner-cpu2, 14 s, about 3 min left`."""
@@ -234,13 +216,12 @@ class Progress:
         pending = self.waves[self._waves_done :]
         if not self._waves_done or not pending:
             return ""
-        waited = self._soaked_seconds + sum(wave.guard_seconds for wave in self.waves[: self._waves_done])
+        waited = sum(wave.wait_seconds for wave in self.waves[: self._waves_done])
         seconds_per_wave = max(0.0, self._last_wave_end - self.since - waited) / self._waves_done
         end = self._last_wave_end
         for wave in pending:
-            start = max(end, self._first_wave_end + wave.soak_seconds)
             # A wave that takes longer than expected does not shorten the later ones.
-            end = max(now, start + wave.guard_seconds + seconds_per_wave)
+            end = max(now, end + wave.wait_seconds + seconds_per_wave)
         return f", about {_text.format_duration(max(1.0, end - now))} left"
 
     def end(self, now: float, *, check_mode: bool = False) -> str | None:

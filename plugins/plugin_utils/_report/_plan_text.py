@@ -8,12 +8,13 @@ from __future__ import annotations
 import itertools
 import typing as t
 
+from ...module_utils._service.operation import BusyPolicy
 from .._base import _text
 from .._base._task_results import ObserveResult
 from .._diagnosis import _config_drift
 from .._observation._facts import is_upstream
 from . import _console, _plan_file
-from ._run_types import RunPlan, RunSetup
+from ._run_types import RunPlan, RunSetup, canaries
 from ._types import PlannedWave, SavedPlan
 
 
@@ -64,6 +65,7 @@ def describe_jobs(plan: SavedPlan) -> list[str]:
     """Describe the jobs that would be affected, one line for each node."""
     consequence = {
         "wait": "the run waits for them, and skips the node if they are still running",
+        "keep_trainings": "the run waits for them, and skips the node if they are still running",
         "leave": "the run skips the node",
         "restart": "the node is restarted, which may kill them",
     }[plan["busy"]]
@@ -113,6 +115,17 @@ def unprotectable_nodes(run_plan: RunPlan) -> list[str]:
         for nodes, text in _console.group_by_text(reasons)
     ]
     return _console.shortened(reason_lines, "reasons")
+
+
+def costs(run_plan: RunPlan, policy: BusyPolicy) -> list[str]:
+    """Describe the self-play that the run gives up, and the nodes that try a change first."""
+    restarted = [name for wave in run_plan["waves"] for name in wave]
+    selfplay = [name for name in run_plan["selfplay"] if name in restarted and policy == "keep_trainings"]
+    first, soak = canaries(run_plan), run_plan["soak_seconds"]
+    texts = [f"jobs     self-play restarts on {_text.compact_names(selfplay)}"] if selfplay else []
+    if first and soak:
+        texts.append(f"soak     {' and then '.join(first)} must run for {_text.format_duration(soak)} with the change")
+    return texts
 
 
 def lines(plan: SavedPlan) -> list[str]:

@@ -209,8 +209,10 @@ class WorkPart(t.TypedDict):
     configure: list[str]
     # The nodes that restart together, in order.
     waves: list[list[str]]
-    # For each node, the jobs that a restart would kill.
+    # For each node, the jobs that a restart would kill, apart from the self-play that `keep_trainings` gives up.
     jobs: dict[str, str]
+    # The nodes on which a restart would kill only self-play.
+    selfplay: list[str]
     # The run needs leases.
     lease: bool
     # The nodes on which an earlier run left watchdogs paused.
@@ -348,3 +350,10 @@ class RestartRecord(t.TypedDict):
 def keeps_planned_order(run_plan: RunPlan) -> bool:
     """Return whether the leader keeps its place among the waves, because it is being replaced or is missing."""
     return "handover" in run_plan or "leader_is_missing" in run_plan
+
+
+def canaries(run_plan: RunPlan) -> list[str]:
+    """Return the nodes that must run new code or settings for `p2p_soak`: the first one, and the first voter."""
+    nodes = run_plan["nodes"]
+    changed = [name for wave in run_plan["waves"] for name in wave if name in nodes and nodes[name]["changes"]]
+    return list(dict.fromkeys([*changed[:1], *[name for name in changed if name in run_plan["voters"]][:1]]))

@@ -169,7 +169,7 @@ def _unreachable_since(report: EarlierReport | None) -> dict[str, str]:
     return {
         name.partition(" ")[2]: str(record.get("since") or record.get("first_seen"))
         for name, record in records.items()
-        if name.startswith("UNREACHABLE ") and record.get("present", True)
+        if name.startswith(("UNREACHABLE ", "UNREACHABLE.")) and record.get("present", True)
     }
 
 

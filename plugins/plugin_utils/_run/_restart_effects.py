@@ -20,22 +20,22 @@ from .._observation._facts import has_file
 _NO_NEW_SETTINGS = {"corrections", "restart"}
 
 
-def jobs_at_risk(observation: Observation, service_files: t.Mapping[str, str] | None) -> str:
-    """Describe the jobs that a restart would kill, such as `2 training, 1 selfplay`. Empty if there are none.
+def jobs_at_risk(observation: Observation, service_files: t.Mapping[str, str] | None) -> dict[str, int]:
+    """Count the jobs of each kind that a restart would kill.
 
     `service_files` has the digests of the service's files after the run, or is None if the service is replaced.
     """
     service, keeper = observation["service"], observation["service"]["keeper"]
     by_keeper = service["keeps_jobs"] and service_files is not None
     by_keeper = by_keeper and (keeper is None or survival.can_stay(keeper, service_files or {}))
-    at_risk = {}
+    at_risk: dict[str, int] = {}
     for kind in dict.fromkeys(["training", *(kind for _word, kind in job_processes.KINDS), job_processes.OTHER]):
         orphans = service["orphaned_jobs"].get(kind, 0)
         counts = {True: orphans, False: max(0, (observation["jobs"].get(kind) or 0) - orphans)}
         at_risk[kind] = sum(
             count for is_orphan, count in counts.items() if not survival.survives(kind, is_orphan, by_keeper)
         )
-    return ", ".join(f"{count} {kind}" for kind, count in at_risk.items() if count)
+    return {kind: count for kind, count in at_risk.items() if count}
 
 
 def planned_service_files(node: _desired_state.DesiredNode) -> dict[str, str] | None:

@@ -117,7 +117,7 @@ def _voters_part(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
 
 def _work_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> WorkPart:
     work, nodes, diagnosis = chosen.work, chosen.nodes, chosen.diagnosis
-    jobs = {name: text for name in work.restart if (text := _work_limits.jobs_at_risk(name, survey, nodes))}
+    jobs = _work_limits.jobs_at_risk(work.restart, survey, nodes)
     restart, configure = set(work.restart), set(work.configure)
     changeable = [name for name in survey.scope if name in survey.changeable]
     saves_evidence = survey.settings["p2p_evidence"] and not survey.inputs.check_mode
@@ -140,6 +140,7 @@ def _work_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> W
         "configure": work.configure,
         "waves": _waves(survey, desired, chosen, jobs),
         "jobs": jobs,
+        "selfplay": _work_limits.selfplay_nodes(survey, {name: nodes[name] for name in work.restart}),
         "lease": bool(configure or restart or work.left_paused or (chosen.copies_hosts_files and chosen.hosts_files)),
         "left_paused": work.left_paused,
         "evidence": [
@@ -168,6 +169,8 @@ def _waves(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy: t.
         raft_leaders=[name for name in restart if disables_raft and _raft.leads_raft(name, survey.observations[name])],
     )
     waves = _wave_order.waves(restart, survey.cluster, desired.plan, chosen.diagnosis["state"], order)
+    if order.workers_first:
+        waves = _wave_order.with_canary(waves, down)
     if successor and not (successor in down and successor in waves[0]):
         others = list(filter(None, ([name for name in wave if name != successor] for wave in waves)))
         first = 1 if others and down.intersection(others[0]).intersection(survey.voters) else 0

@@ -18,7 +18,7 @@ from .._findings._catalogue import Trait
 from .._report._run_types import RunPlan
 from . import _handover, _waves
 from ._state import RunState
-from ._types import Confirmation, Wave
+from ._types import Confirmation
 
 # A long wait is split into this many checks, which are at least this many seconds apart.
 CHECKS_PER_SOAK, MIN_CHECK_INTERVAL = 8, 15.0
@@ -36,36 +36,38 @@ def started_processes(state: RunState) -> dict[str, StartedProcess]:
 
 
 def before_wave(state: RunState, now: float) -> Confirmation:
-    """Return the next check of the restarted nodes, before a wave."""
-    run_plan, settings = state.plan, state.setup["settings"]
-    last, processes = state.last_wave, started_processes(state)
-    if not (last and processes) or _waves.stop_reason(state):
+    """Return the next check of the restarted nodes, before a wave. Nodes that are down have nothing to lose."""
+    last, down = state.last_wave, state.plan["before"]["work"]["down"]
+    if not last or _waves.stop_reason(state):
         return {"nodes": [], "wait": 0.0, "repeat": False}
-    # The oldest process with each kind of change must have run long enough.
+    return _confirmation(state, [name for name in _waves.upcoming(state, last) if name not in down], now)
+
+
+def at_end(state: RunState, now: float) -> Confirmation:
+    """Return the next check of the restarted nodes, after the last wave."""
+    is_stopped = not state.last_wave or state.stopped or _waves.stop_reason(state)
+    return _confirmation(state, [] if is_stopped else started_processes(state), now)
+
+
+def _confirmation(state: RunState, names: t.Iterable[str], now: float) -> Confirmation:
+    """Return a check that waits until the changes of these nodes have run for `p2p_soak` on their first node.
+
+    Voters run other code than workers, so for a voter, the first voter with the change must have run that long too.
+    """
+    run_plan, processes, soak = state.plan, started_processes(state), state.setup["settings"]["p2p_soak"]
+    voters = {*run_plan["voters"], *run_plan["former_voters"], state.last_wave["leader"] if state.last_wave else None}
     remaining = 0.0
-    for change in _untested_changes(state, last):
-        starts = [process["running_since"] for name, process in processes.items() if change in _changes(run_plan, name)]
-        remaining = max(remaining, min(starts) + settings["p2p_soak"] - now) if starts else remaining
-    interval = max(MIN_CHECK_INTERVAL, settings["p2p_soak"] / CHECKS_PER_SOAK)
+    for change, is_voter in {(change, name in voters) for name in names for change in _changes(run_plan, name)}:
+        changed = [name for name in processes if change in _changes(run_plan, name)]
+        peers = [name for name in changed if is_voter and name in voters] or changed
+        if peers:
+            remaining = max(remaining, min(processes[name]["running_since"] for name in peers) + soak - now)
+    interval = max(MIN_CHECK_INTERVAL, soak / CHECKS_PER_SOAK)
     return {"nodes": list(processes), "wait": min(remaining, interval), "repeat": remaining > interval}
-
-
-def at_end(state: RunState) -> Confirmation:
-    """Return the last check of the restarted nodes."""
-    return {"nodes": list(started_processes(state)), "wait": 0.0, "repeat": False}
 
 
 def _changes(run_plan: RunPlan, name: str) -> set[str]:
     return set(run_plan["nodes"][name]["changes"]) if name in run_plan["nodes"] else set()
-
-
-def _untested_changes(state: RunState, last: Wave) -> set[str]:
-    """Return the kinds of change for which the next wave would stop a voter or the leader."""
-    run_plan = state.plan
-    essential = {*run_plan["voters"], *run_plan["former_voters"], last["leader"]}
-    down = run_plan["before"]["work"]["down"]
-    stopped = [name for name in _waves.upcoming(state, last) if name in essential and name not in down]
-    return {change for name in stopped for change in _changes(run_plan, name)}
 
 
 def crashed_nodes(state: RunState) -> list[str]:

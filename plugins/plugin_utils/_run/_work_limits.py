@@ -18,18 +18,32 @@ from ._node_work import Nodes, SkippedNodes
 from ._survey import Survey
 
 
-def jobs_at_risk(name: str, survey: Survey, nodes: Nodes) -> str:
-    """Describe the jobs that the run's restart of a node would kill. Empty if there are none."""
+def _jobs_at_risk(name: str, survey: Survey, nodes: Nodes) -> dict[str, int]:
     previews = survey.inputs.previews
     preview = None if previews is None else previews.get(name, {})
     return _node_work.jobs_at_risk(survey.observations[name], nodes.get(name), preview)
 
 
+def jobs_at_risk(names: t.Iterable[str], survey: Survey, nodes: Nodes) -> dict[str, str]:
+    """Describe the jobs that restarts would kill, as in `2 training, 1 selfplay`. `keep_trainings` omits self-play."""
+    texts = {}
+    for name in names:
+        counts = _jobs_at_risk(name, survey, nodes)
+        if survey.settings["p2p_busy"] == "keep_trainings":
+            counts.pop("selfplay", None)
+        if counts:
+            texts[name] = ", ".join(f"{count} {kind}" for kind, count in counts.items())
+    return texts
+
+
 def blocking_jobs(names: t.Iterable[str], survey: Survey, nodes: Nodes) -> dict[str, str]:
     """Describe the jobs for which the run may skip the restarts of these nodes."""
-    if survey.settings["p2p_busy"] == "restart":
-        return {}
-    return {name: jobs for name in names if (jobs := jobs_at_risk(name, survey, nodes))}
+    return {} if survey.settings["p2p_busy"] == "restart" else jobs_at_risk(names, survey, nodes)
+
+
+def selfplay_nodes(survey: Survey, restarted: Nodes) -> list[str]:
+    """Return the nodes on which a restart would kill self-play and nothing else, whether or not the run plans one."""
+    return [name for name in survey.changeable if _jobs_at_risk(name, survey, restarted).keys() == {"selfplay"}]
 
 
 def skipped_voters(names: t.Container[str], survey: Survey) -> SkippedNodes:

@@ -96,8 +96,8 @@ argument_specs:
         default: 180
       p2p_soak:
         description:
-          - When code or settings change, the first changed node must run for this many seconds before the next
-            running voter gets that change. Other workers go ahead meanwhile. A plain repair and a rollback do not wait.
+          - When code or settings change, the first changed node must run for this many seconds before the run goes on
+            or ends. So must the first changed voter. A plain repair and a rollback do not wait.
         type: float
         default: 120
         version_added: 1.5.0
@@ -106,8 +106,10 @@ argument_specs:
           - What to do if a restart would kill training or self-play jobs on a node. V(wait) waits up to
             O(p2p_busy_wait) for them, and then skips the node. V(leave) skips it at once. V(restart) restarts it
             anyway.
+          - V(keep_trainings) gives up the self-play games in progress, and treats all other jobs like V(wait). GPU
+            workers run self-play nearly all the time, so repairs and updates need it. Added in version 1.6.0.
         type: str
-        choices: [wait, leave, restart]
+        choices: [wait, keep_trainings, leave, restart]
         default: wait
       p2p_busy_wait:
         description:

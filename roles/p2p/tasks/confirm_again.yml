@@ -9,6 +9,6 @@
   loop_control:
     label: "{{ item.key }}"
 
-- name: Go on waiting before a voter gets the change
+- name: Wait until the change has run long enough
   ansible.builtin.include_tasks: confirm.yml
   when: __p2p_confirmation.repeat

@@ -12,8 +12,10 @@ import pytest
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
 
+from ansible_collections.ringrift.p2p.tests.sequences import cluster as simulated
 from ansible_collections.ringrift.p2p.tests.sequences import search, steps
 from ansible_collections.ringrift.p2p.tests.sequences.cluster import MAC, SETTING, VOTERS, WORKERS
+from ansible_collections.ringrift.p2p.tests.sequences.machine import NEVER
 
 FIRST, SECOND, THIRD = VOTERS
 (WORKER,) = WORKERS
@@ -134,3 +136,35 @@ def test_the_rollback_of_a_failover_loses_no_later_edit(play):
     play.failover(SECOND)
     play.add_note(at_once=True)
     play.rollback()
+
+
+@pytest.mark.slow
+def test_a_commit_that_only_crashes_on_voters_reaches_one_of_them(play, monkeypatch):
+    start = simulated.Orchestrator.__init__
+
+    def start_unharmed_on_workers(process, machine, *arguments, **options):
+        start(process, machine, *arguments, **options)
+        process.crashes_at = process.crashes_at if machine.name in VOTERS else NEVER
+
+    monkeypatch.setattr(simulated.Orchestrator, "__init__", start_unharmed_on_workers)
+    play.begin(leader=MAC, by_hand=(), protected=True)
+    play.update(is_bad=True)
+    assert "ValueError: the orchestrator has crashed" in " ".join(play.last_run.report["problems"])
+
+
+@pytest.mark.slow
+def test_the_trial_of_an_update_on_one_node_soaks_and_is_reverted(play):
+    play.begin(leader=MAC, by_hand=(), protected=True)
+    play.update(is_bad=True, limit=(WORKER,))
+    assert not play.cluster.listener(WORKER).commit.startswith(simulated.BAD_COMMIT)
+
+
+@pytest.mark.slow
+def test_an_update_with_keep_trainings_passes_self_play_and_spares_a_training(play):
+    play.begin(leader=MAC, by_hand=(), protected=True)
+    play.update(is_bad=False, limit=(WORKER,))
+    play.new_job(WORKER, "run_gpu_selfplay.py")
+    play.new_job(WORKER, "train.py")
+    play.update(is_bad=False, busy="keep_trainings")
+    assert [restart["node"] for restart in play.last_run.report["restarts"]] == [WORKER, *sorted(VOTERS)]
+    assert play.cluster.listener(WORKER).commit == play.cluster.newest_commit

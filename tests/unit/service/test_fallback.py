@@ -200,7 +200,8 @@ def test_without_a_store_the_fallback_is_another_restart():
 @pytest.mark.parametrize(
     ("watchdogs", "busy", "responds", "connected", "expected"),
     [
-        ("leave", "wait", True, None, ("leave", "leave", 1.0, False)),
+        ("leave", "wait", True, None, ("leave", "wait", 1.0, False)),
+        ("leave", "keep_trainings", True, None, ("leave", "keep_trainings", 1.0, False)),
         ("disable", "restart", True, True, ("pause", "restart", 1.0, False)),
         ("pause", "leave", False, False, ("pause", "restart", 0.0, True)),
     ],
@@ -215,7 +216,7 @@ def test_the_fallback_only_waits_for_jobs_and_voters_while_the_node_responds(
     node.turn(NEVER_JOINS if responds else CRASHES, on_failure="revert", join_timeout=1.0, **first)
     second = attempts[1].parameters
     assert (second["watchdogs"], second["busy"], second["join_timeout"], attempts[1].skips_guard) == expected
-    part(second, state="restarted", expected_generation=None, leader_required=False)
+    part(second, busy_wait=0.0, state="restarted", expected_generation=None, leader_required=False)
     part(second, reset_leader=False, end_duplicates=False, unless_responding=False)
 
 

@@ -308,6 +308,33 @@ def test_check_mode_predicts_what_happens_to_jobs_without_waiting(generations, k
 
 # --- jobs ---
 
+SELFPLAY, TRAINING = Job(70, 70, "selfplay"), Job(71, 71, "training")
+
+
+@pytest.mark.parametrize(
+    ("generations", "jobs", "awaited"),
+    [
+        ([], [SELFPLAY], None),
+        (["first"], [SELFPLAY, TRAINING], None),
+        ([], [SELFPLAY, TRAINING], "1 training job"),
+        (["first"], [TRAINING._replace(adopted_by_init=True)], "1 training job"),
+        (["first"], [SELFPLAY._replace(may_train=True)], "1 selfplay job"),
+        ([], [Job(72, 72, "other")], "1 other job"),
+    ],
+)
+def test_keep_trainings_gives_up_self_play_and_waits_for_any_other_job_at_risk(generations, jobs, awaited):
+    node = RecordedNode(generations=generations)
+    node.responses["Processes.running_jobs"] = jobs
+    result = node.turn(busy="keep_trainings", busy_wait=10.0)
+    assert result["left_cause"] == (awaited and f"{awaited} still runs after 10 s")
+    assert result["touched"] is (awaited is None)
+
+
+def test_the_preview_does_not_list_a_training_that_survives_among_the_jobs_at_risk():
+    node = RecordedNode(generations=["first"])
+    node.responses["Processes.running_jobs"] = [SELFPLAY, TRAINING]
+    assert node.turn(busy="keep_trainings", check_mode=True)["done"][-1].endswith("which may kill 1 selfplay job")
+
 
 @pytest.mark.parametrize("check_mode", [False, True])
 def test_a_node_with_jobs_is_skipped_at_once_on_request(check_mode):

@@ -10,6 +10,7 @@ import os
 import pathlib
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import ansible_collections
 import pytest
@@ -54,6 +55,20 @@ def test_jobs_are_recognized_by_their_command_line(words, kind):
 def test_jobs_are_counted_by_kind(kinds, words):
     jobs = [job_processes.Job(pid, 1, kind) for pid, kind in enumerate(kinds, 7)]
     assert operation.describe_jobs(job_processes.count_jobs(jobs)) == words
+
+
+@pytest.mark.parametrize(
+    ("words", "may_train"),
+    [
+        ("python3 scripts/run_gpu_selfplay.py --output /data/train", False),
+        ("python3 -c pass ringrift-selfplay_jobs", False),
+        ("python3 scripts/iterative_selfplay_train.py", True),
+        ("python3 scripts/fit.py --data data/selfplay", True),
+        ("python3 -c train('data/selfplay')", True),
+    ],
+)
+def test_only_its_name_shows_that_a_program_does_not_train(words, may_train):
+    assert job_processes._may_train(SimpleNamespace(argv=words.split(), executable=None)) is may_train
 
 
 # Starts the program that its arguments name, and keeps running.

@@ -7,7 +7,12 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.command import CommandResult
-from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceError, exit_reasons, run
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import (
+    ServiceError,
+    exit_reasons,
+    last_exception,
+    run,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.supervisord import Supervisord
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.systemd import Systemd, successor
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted, shown_unit
@@ -180,3 +185,25 @@ def test_a_missing_command_is_reported():
         run(["/nonexistent/systemctl"], 1)
     with pytest.raises(ServiceError, match="no answer within 0.1 s"):
         run(["sleep", "5"], 0.1)
+
+
+def traceback(exception, header="2026-03-11 - p2p_orchestrator - ERROR - it failed"):
+    frame = '  File "/root/ringrift/ai-service/scripts/p2p/elo.py", line 88, in update'
+    return [header, "Traceback (most recent call last):", frame, "    ratings['elo']", exception]
+
+
+NOISE = ["2026-03-11 - swim - INFO - probing"] * 900
+EXITS = ["keeper: the orchestrator has exited with 1", "ringrift-p2p.service: Main process exited, code=exited"]
+
+
+@pytest.mark.parametrize("exit_line", EXITS)
+@pytest.mark.parametrize("exception", ["KeyError: 'elo'", "app.QuorumLost: 1 of 3"])
+def test_the_exception_of_the_process_that_has_exited_is_found(exit_line, exception):
+    destructor = traceback("RuntimeError: Event loop is closed", "Exception ignored in: <function __del__>")
+    crashed = [*traceback("OSError: handled"), *traceback(exception), *NOISE, *destructor, exit_line]
+    log = [*crashed, *NOISE, *traceback("OSError: of the next process")]
+    assert last_exception(log) == f"{exception} (scripts/p2p/elo.py:88)"
+
+
+def test_the_exception_of_an_earlier_process_explains_no_exit():
+    assert last_exception([*traceback("KeyError: 'old'"), EXITS[0], *NOISE, EXITS[0]]) is None

@@ -118,9 +118,9 @@ def test_a_generation_moves_the_checkout_and_a_rollback_moves_it_back(place, tmp
 def test_nothing_changes_if_git_refuses_the_checkout(place, tmp_path):
     remote, node = place
     revision = commit(remote, "theirs\n", "settings.yml")
+    fetch(node, revision)
     (node / "settings.yml").write_text("the operator's\n")
     (node / ".git" / "info" / "exclude").write_text("settings.yml\n")
-    fetch(node, revision)
     before, config = git(node, "rev-parse", "HEAD"), tmp_path / "node.conf"
     wanted = [{"path": str(config), "content": "x\n"}, {"path": str(node), "revision": revision, "branch": "main"}]
     with pytest.raises(GenerationError, match=r"settings\.yml.*nothing was changed"):
@@ -295,3 +295,59 @@ def test_a_rollback_saves_commits_that_were_made_after_the_update(place, branch)
     for revision in (first, hotfix, main, first):
         service(node).switch(revision, branch)
         assert git(node, "rev-parse", "HEAD") == revision and saved_commits(node) == [hotfix]
+
+
+def force_push(remote, node):
+    git(node, "pull", "--quiet")
+    git(remote, "commit", "--quiet", "--amend", "--message", "reworded")
+
+
+def plant(name, committed="ai-service/new/fix.py"):
+    def obstacle(remote, node):
+        commit(remote, "x = 1\n", committed)
+        (node / ".git/info/exclude").write_text("*.ignored\n")
+        (node / name).parent.mkdir(parents=True, exist_ok=True)
+        (node / name).write_text("")
+
+    return obstacle
+
+
+@pytest.mark.parametrize("check", [True, False], ids=["preview", "run"])
+@pytest.mark.parametrize(
+    ("obstacle", "message"),
+    [
+        (force_push, "force-push"),
+        (plant("ai-service/new/fix.py"), "untracked files .*new/fix.py"),
+        (plant("ai-service/new"), "untracked files .*ai-service/new"),
+        (plant("ai-service/new/fix.py/inside"), "untracked files .*inside"),
+        (plant("a[1].ignored", "a[1].ignored"), "untracked files .*ignored"),
+        (plant(".git/index.lock"), "index.lock exists"),
+        (plant(".git/HEAD.lock"), "HEAD.lock exists"),
+        (plant(".git/refs/heads/main.lock"), "main.lock exists"),
+    ],
+)
+def test_the_preview_and_the_run_refuse_the_same_checkouts(place, obstacle, message, check):
+    remote, node = place
+    obstacle(remote, node)
+    with pytest.raises(ReleaseError, match=message):
+        fetch(node, git(remote, "rev-parse", "HEAD"), check=check)
+
+
+def test_an_untracked_file_beside_a_new_one_is_not_in_the_way(place):
+    remote, node = place
+    plant("ai-service/new/other.py")(remote, node)
+    assert fetch(node, git(remote, "rev-parse", "HEAD"), check=True).endswith("3 commits forward")
+
+
+def test_a_shallow_clone_goes_to_an_earlier_commit_and_forward_again(place, tmp_path):
+    remote, node = place[0], tmp_path / "shallow"
+    git(tmp_path, "clone", "--quiet", "--depth=1", f"file://{remote}", str(node))
+    earlier, before = git(remote, "rev-parse", "HEAD~2"), everything(node)
+    assert fetch(node, earlier, None, check=True).endswith(f"to {earlier[:12]}")
+    assert everything(node) == before
+    fetch(node, earlier, None)
+    service(node).switch(earlier, None)
+    newest = commit(remote, SOURCE + "# four\n")
+    fetch(node, newest)
+    service(node).switch(newest, "main")
+    assert git(node, "rev-parse", "HEAD") == newest

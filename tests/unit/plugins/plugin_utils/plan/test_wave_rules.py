@@ -91,3 +91,15 @@ def test_the_only_seed_does_not_keep_others_out_of_its_batch():
 
 def test_a_wave_is_done_as_soon_as_one_of_its_nodes_is():
     assert _wave_order.next_wave([["u", "v"], ["a"]], ["u"], None) == ["a"]
+
+
+@pytest.mark.parametrize(
+    ("planned", "expected"),
+    [
+        ([["a", "b", "c"], ["d", "e"]], [["a"], ["b", "c"], ["d", "e"]]),
+        ([["down", "down too"], ["a", "b"]], [["down", "down too"], ["a"], ["b"]]),
+        ([["a"], ["b", "c"]], [["a"], ["b", "c"]]),
+    ],
+)
+def test_the_first_running_node_tries_a_change_alone(planned, expected):
+    assert _wave_order.with_canary(planned, {"down", "down too"}) == expected

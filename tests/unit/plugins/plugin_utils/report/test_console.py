@@ -87,11 +87,11 @@ def update_of(changes):
     return _console.Progress(RESTART, 0.0, waves=_console.planned_waves({**run_plan, "before": {"work": {"down": []}}}))
 
 
-def test_the_remaining_time_includes_the_soak_once():
+def test_the_remaining_time_includes_the_soaks_of_the_first_node_and_the_first_voter():
     progress = update_of(["code"])
-    assert rolled(progress, "a", 0.0, 10.0)[0].endswith("about 90 s left")
-    assert "about 55 s left" in progress.line(45.0)
-    assert rolled(progress, "b", 50.0, 75.0)[0].endswith("about 25 s left")
+    assert rolled(progress, "a", 0.0, 10.0)[0].endswith("about 2 min left")
+    assert "about 85 s left" in progress.line(55.0)
+    assert rolled(progress, "b", 50.0, 75.0)[0].endswith("about 65 s left")
 
 
 def test_a_slow_wave_leaves_time_for_the_later_ones():
