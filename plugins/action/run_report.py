@@ -123,6 +123,8 @@ class ActionModule(_task_context.ControllerAction):
             "given": _task_context.inventory_options(),
             "options": options,
             "secret_options": secret_options,
+            "busy": setup["settings"]["p2p_busy"],
+            "selfplay": judgement["selfplay"],
             "tag_options": _task_context.tag_options(task_vars),
             "hosts_file": {"backup": backup, "digest": edited["digest"]} if backup else None,
             "kind": "rollback" if rollback else _rollback.kind_of_run(judgement),

@@ -12,7 +12,7 @@ import typing as t
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node.files import FileState
 from ...module_utils._observation.schema import HostsFile, Observation
-from ...module_utils._service.operation import plan_stop_and_start
+from ...module_utils._service.operation import WAITING_POLICIES, plan_stop_and_start
 from .._base import _text
 from .._base._settings import Settings
 from .._base._task_results import ObserveResult, observation_of
@@ -21,7 +21,7 @@ from .._hosts_file import _hosts_edit, _values
 from .._node_files import _rendering
 from .._plan import _wave_order
 from . import _console, _preconditions
-from ._run_types import NodeWork, RunPlan, RunSetup, keeps_planned_order
+from ._run_types import NodeWork, RunPlan, RunSetup, canaries, keeps_planned_order
 from ._types import PLAN_SCHEMA, PlannedReason, PlannedTime, PlannedWave, SavedPlan
 
 NEW_PLAN_ADVICE = "make a new one: `ansible-playbook ringrift.p2p.plan`"
@@ -251,25 +251,17 @@ def _restart_time(name: str, settings: Settings, measured: RestartTimes) -> floa
     )
 
 
-def _soak(waves: t.Sequence[PlannedWave], run_plan: RunPlan, settings: Settings) -> float:
-    """Estimate how long the first voter waits for new code or settings to prove themselves on other nodes."""
-    changed = [wave for wave in waves if any(run_plan["nodes"][name]["changes"] for name in wave["nodes"])]
-    waited = 0.0
-    for wave in changed[1:]:
-        if wave["voters"] and wave["act"] == "restart":
-            return max(0.0, settings["p2p_soak"] - waited)
-        waited += wave["seconds"]
-    return 0.0
-
-
 def _estimate_time(
     waves: t.Sequence[PlannedWave], run_plan: RunPlan, settings: Settings, measured: RestartTimes
 ) -> PlannedTime:
     verification = 2 * _guard_seconds(settings) + float(settings["p2p_stable_for"]) if run_plan["act"] else 0.0
     # A run waits only once, for all nodes together.
-    job_wait = float(settings["p2p_busy_wait"]) if run_plan["jobs"] and settings["p2p_busy"] == "wait" else 0.0
+    job_wait = (
+        float(settings["p2p_busy_wait"]) if run_plan["jobs"] and settings["p2p_busy"] in WAITING_POLICIES else 0.0
+    )
+    soak = len(canaries(run_plan)) * settings["p2p_soak"]
     return {
-        "seconds": round(sum(wave["seconds"] for wave in waves) + _soak(waves, run_plan, settings) + verification, 1),
+        "seconds": round(sum(wave["seconds"] for wave in waves) + soak + verification, 1),
         "basis": "measured" if any(measured.values()) else "settings",
         "restarts": sum(len(times) for times in measured.values()),
         "jobs": job_wait,

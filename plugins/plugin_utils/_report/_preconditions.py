@@ -217,7 +217,7 @@ def collect(
 
 
 def _work_digest(work: NodeWork, is_flapping: bool) -> str:
-    ignored = ("situation", "reset_leader") if is_flapping else ()
+    ignored = ("hosts_file_modified", *(("situation", "reset_leader") if is_flapping else ()))
     return digest(_text.sanitize({key: value for key, value in work.items() if key not in ignored}))
 
 

@@ -95,6 +95,8 @@ class ReportedRun(RunInfo):
     given: t.NotRequired[str]
     options: t.NotRequired[t.Annotated[list[str], "the -e options that were typed, except secret ones"]]
     secret_options: t.NotRequired[t.Annotated[list[str], "the names of the secret ones"]]
+    busy: t.NotRequired[t.Annotated[str, "the value of `p2p_busy`"]]
+    selfplay: t.NotRequired[t.Annotated[list[str], "the nodes on which a restart would kill only self-play"]]
     tag_options: t.NotRequired[list[str]]
     hosts_file: t.NotRequired[t.Annotated[dict[str, str] | None, "its backup and its digest, for a rollback"]]
     lasting: t.NotRequired[t.Annotated[list[str], "the nodes with changes that a rollback would undo"]]
@@ -312,7 +314,7 @@ class SavedPlan(t.TypedDict):
     waves: list[PlannedWave]
     voters: PlannedQuorum
     time: PlannedTime
-    busy: t.Annotated[t.Literal["wait", "leave", "restart"], "what to do with a node that runs jobs"]
+    busy: t.Annotated[t.Literal["wait", "keep_trainings", "leave", "restart"], "what to do with a node that runs jobs"]
     premises: t.Annotated[Preconditions, "the preconditions; if any has changed, a run with this plan does nothing"]
 
 
