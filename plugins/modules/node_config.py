@@ -349,6 +349,11 @@ written_at:
   returned: when a generation is rolled back
   type: float
   version_added: 1.3.0
+first_written_at:
+  description: When the oldest of these runs wrote files, in epoch seconds, or 0 if that is no longer known.
+  returned: when a generation is rolled back
+  type: float
+  version_added: 1.6.0
 restores:
   description: What the restored files mean for leadership. It has C(hosts_file) (whether one is among them), its
     C(preferred_leader), the managed C(variables) for the coordinator and Raft, and C(sets_coordinator) (whether one of

@@ -128,6 +128,12 @@ def runs_undone_by(record: GenerationRecord) -> RunRange:
     return RunRange(oldest, record.get("run") or run_name_at(written_at))
 
 
+def first_write(history: History, run: str) -> float:
+    """Return when a run first wrote files, or 0 if its record has been merged into a later one and dropped."""
+    times = [record["time"] for record in history["records"] if runs_undone_by(record).newest == run]
+    return min(times, default=0.0)
+
+
 def has_usable_files(situation: Situation) -> bool:
     """Return whether nothing spoke against the files that the node had."""
     return bool(situation.get("answered") or situation.get("stopped"))
@@ -221,10 +227,10 @@ def plan_rollback(
         return None
     if unproved_only and (records[0]["proved"] or _was_just_withdrawn(history, records[0])):
         return None
-    revival = _plan_revival(history, records[0])
+    count = 1 if run is None else _count_since(run, records)
+    revival = _plan_revival(history, records[0]) if count else None
     if revival and revival.revives and (run is None or run > runs_undone_by(revival.revives).newest):
         return revival
-    count = 1 if run is None else _count_since(run, records)
     if count == len(records):
         return plan_rollback_to_origin(history)
     states = {path: state for record in records[:count] for path, state in record["before"].items()}

@@ -42,8 +42,9 @@ class OptionalResultKeys(t.TypedDict, total=False):
     situation: Situation | None
     # These are the digests of the changed files that a service manager may read (see `service_digests`).
     service_files: dict[str, str]
-    # These are the oldest and the newest run that the rollback undoes, and the time at which the newest one wrote.
+    # These are the oldest and the newest run that the rollback undoes, and the times at which they wrote.
     runs: list[str]
+    first_written_at: float
     written_at: float
     restores: RestoredSettings
     # This is a later run than that of the current files, whose own files were withdrawn.
@@ -215,6 +216,7 @@ class Store:
             since = transition.since or history.runs_undone_by(oldest).oldest
             result["runs"] = [since, history.runs_undone_by(newest).newest]
             result["written_at"], result["restores"] = newest["time"], restores
+            result["first_written_at"] = history.first_write(old_history, since)
             return _with_reverted_run(result, old_history)
 
     def _states_of_transition(self, transition: Transition) -> tuple[PathStates, PathStates]:

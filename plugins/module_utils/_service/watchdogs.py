@@ -153,16 +153,29 @@ class Watchdogs:
                 records.pop()
 
     def replace_supervisors(self, survey: Survey, original_startup: bool) -> list[Change]:
-        """Disable the supervisors, whose orchestrator has stopped."""
+        """Disable the supervisors, whose orchestrator has stopped, and the lines that would start them again."""
         for pid, ticks in survey.replaced_processes:
             with contextlib.suppress(OSError):
                 procfs.signal_process(pid, ticks, signal.SIGKILL)
         changes = []
-        for record in self._paused_supervisors:
+        for record in [*self._paused_supervisors, *self._pause_lines_of(self._paused_supervisors)]:
             self._records.keep_disabled({**record, "original_startup": original_startup})
             changes.append(Change("replaced", record))
         self._paused_supervisors = []
         return changes
+
+    def _pause_lines_of(self, supervisors: t.Sequence[WatchdogRecord]) -> list[WatchdogRecord]:
+        """Pause the lines of cron tables and scripts that start these supervisors, and return their records."""
+        starters = {(kind, supervisor["name"]) for supervisor in supervisors for kind in ("cron", "file")}
+        if not starters:
+            return []
+        for line in watchdog_detection.detect(self._files, self._service):
+            if (line["kind"], line["name"]) in starters:
+                # The orchestrator is down now. A line that remains is reported as a watchdog.
+                with contextlib.suppress(WatchdogError):
+                    self._records.disable(line, "manual")
+        records = self._records.recorded()
+        return [record for record in records if record.get("paused") and (record["kind"], record["name"]) in starters]
 
     def disable(self) -> list[Change]:
         """Permanently disable the watchdogs that `disablable` returns."""

@@ -16,9 +16,11 @@ import typing as t
 from ...module_utils._observation.schema import DisabledWatchdog
 from .._base._changes import CONTROLLER
 from .._base._task_results import ConfigResult
+from .._observation._facts import Observations
 from .._report._report_files import ChangingRun
 from .._report._run_types import RunPlan
 from ._inputs import RunError
+from ._node_work import are_files_unused
 
 # Selects all runs, because every run ID sorts after it.
 ALL_RUNS = "0"
@@ -46,6 +48,36 @@ class RollbackPlan(t.NamedTuple):
     reverted: dict[str, tuple[str, str]]
 
 
+class NodeRollback(t.TypedDict):
+    """The oldest run that a rollback undoes on a node, and the node's process and preview before that."""
+
+    since: str
+    pid: int | None
+    preview: ConfigResult
+
+
+class StartedRollback(t.TypedDict):
+    """A rollback that has begun. `undoes` is empty if each node undoes its own last run."""
+
+    id: str
+    undoes: str
+    nodes: dict[str, NodeRollback]
+
+
+def continued_previews(
+    started: StartedRollback, previews: t.Mapping[str, ConfigResult], observations: Observations
+) -> dict[str, ConfigResult]:
+    """Return the previews, with the earlier one of each node that has its old files back but has yet to start them."""
+    continued = dict(previews)
+    for name in started["nodes"].keys() & previews.keys() & observations.keys():
+        earlier, running = started["nodes"][name], observations[name]["running"]
+        is_restored = "previous" in previews[name] and previews[name].get("runs") != earlier["preview"].get("runs")
+        needs_start = running["pid"] in (None, earlier["pid"]) and not are_files_unused(earlier["preview"], running)
+        if is_restored and needs_start:
+            continued[name] = earlier["preview"]
+    return continued
+
+
 def plan_rollback(
     previews: t.Mapping[str, ConfigResult],
     past_runs: t.Sequence[ChangingRun],
@@ -54,6 +86,7 @@ def plan_rollback(
     hosts_digest: str,
     digest_of: t.Callable[[str], str | None],
     watchdogs: Watchdogs,
+    started: StartedRollback | None = None,
 ) -> RollbackPlan:
     """Return what to undo. Raises RunError if neither a report nor a node knows the requested run.
 
@@ -63,11 +96,15 @@ def plan_rollback(
     - `limited` is set if the operator has chosen the nodes.
     - `hosts_digest` is the digest of the current hosts file.
     - `digest_of` returns the digest of a backup, or None if it no longer exists.
+    - `started` is an unfinished rollback. Without `requested_run`, this one only finishes it.
     """
     applied = {name: _last_applied_run(name, preview, watchdogs, past_runs) for name, preview in previews.items()}
     reverted = {} if requested_run else _reverted_runs(previews, applied, past_runs)
     if requested_run:
         run, nodes = requested_run, _nodes_of(requested_run, previews, past_runs, watchdogs)
+    elif started and (started["nodes"].keys() & previews.keys() or not limited):
+        run, nodes, reverted = started["undoes"], list(started["nodes"]), {}
+        applied = {name: node["since"] for name, node in started["nodes"].items()}
     elif limited:
         run, nodes = "", [name for name in previews if name not in reverted]
     else:

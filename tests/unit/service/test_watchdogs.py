@@ -285,6 +285,16 @@ def test_supervisors_are_replaced_once(node, original_startup):
     assert node.calls == [("keep disabled", name, original_startup) for name in (UNIT, "loop.py")]
 
 
+def test_the_lines_that_start_a_replaced_supervisor_stay_disabled(node):
+    node.records = [{**watchdog("cron", name), "key": name, "paused": True} for name in ("loop.py", "other.sh")]
+    node.detected = [watchdog("file", "loop.py"), watchdog("file", "other.sh")]
+    node.watchdogs.pause(Survey([watchdog(name="loop.py")]), "r1")
+    node.calls.clear()
+    changes = node.watchdogs.replace_supervisors(Survey(), True)
+    assert [change.watchdog["kind"] for change in changes] == ["process", "cron"]
+    assert node.calls == [("disable", "loop.py", "manual"), *[("keep disabled", "loop.py", True)] * 2]
+
+
 def test_only_paused_and_active_watchdogs_without_dependents_are_disabled(node):
     node.watchdogs.pause(Survey([], [watchdog()]), "r1")
     node.calls.clear()

@@ -156,7 +156,7 @@ def test_a_rollback_still_tries_a_voter_that_keeps_crashing(observed):
 
 def test_files_that_a_needed_voter_has_never_used_are_rolled_back(observed):
     observed[VOTER]["observation"]["running"]["started_at"] = 100.0
-    previews = {VOTER: {**test_leader_change.preview(LEADER, False), "written_at": 200.0}}
+    previews = {VOTER: {**test_leader_change.preview(LEADER, False), "first_written_at": 200.0}}
     judgement = judge(gone(observed, THIRD), TEXT, previews=previews)
     assert not judgement["refused"] and judgement["nodes"][VOTER]["back"]["state"] == "started"
 

@@ -89,7 +89,7 @@ def test_a_node_that_a_killed_run_left_down_is_rolled_back(ran, preview, told):
 
 
 def test_a_rolled_back_node_is_restarted_with_what_it_ran_before():
-    preview = {"previous": "first", "generation": None, "runs": ["20260125T030000Z"] * 2, "written_at": 1.0}
+    preview = {"previous": "first", "generation": None, "runs": ["20260125T030000Z"] * 2, "first_written_at": 1.0}
     work = _node_work.as_rollback({"service": acts.SERVICE, "ran": False, "state": "started"}, preview)
     node = acts.Node()
     node.restart(**work)

@@ -910,13 +910,13 @@ def test_a_rollback_only_starts_what_ran_before(observed, answered):
         # The process is older than the files, so it has never read them.
         (["r1", "r1"], 100, "started"),
         (["r1", "r1"], -100, "restarted"),
-        # It may have read those of the first run.
-        (["r1", "r2"], 100, "restarted"),
+        (["r1", "r2"], 100, "started"),
+        (["r1", "r2"], -100, "restarted"),
     ],
 )
 def test_a_rollback_restarts_only_a_process_that_has_used_the_files(observed, runs, written, state):
     started_at = observed["nebius-6"]["observation"]["running"]["started_at"]
-    preview = {"previous": "g", "generation": "g", "runs": runs, "written_at": started_at + written}
+    preview = {"previous": "g", "generation": "g", "runs": runs, "first_written_at": started_at + written}
     work = judge(observed, previews={**dict.fromkeys(observed, {}), "nebius-6": preview})["nodes"]["nebius-6"]
     assert (work["back"]["state"], work["back"]["run"]) == (state, "r1")
 
