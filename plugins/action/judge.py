@@ -260,7 +260,7 @@ class _Check:
             return _run_plan.with_outdated_plan(run_plan, saved_plan, differences), []
         lines = [f"follows  the plan {saved_plan['id']}: its preconditions still hold"] if saved_plan else []
         lines += [
-            *_plan_text.lines(plan),
+            *_plan_text.lines(plan, is_brief=not (self.action._task.check_mode or self.state.only_diagnoses)),
             *_plan_text.costs(run_plan, self.setup["settings"]["p2p_busy"]),
             *(
                 f"remains  {problem}. This run cannot fix that and will not wait for it."

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import datetime
+import os
 import typing as t
 
 from ansible import constants as C
@@ -14,7 +15,7 @@ from ansible.errors import AnsibleActionFail
 from ..plugin_utils._base import _changes
 from ..plugin_utils._base._module_action import ActionResult, Variables, warn_about_deprecated_options
 from ..plugin_utils._base._settings import ReportSettings
-from ..plugin_utils._report import _evidence, _notify, _report, _report_files, _reports_directory
+from ..plugin_utils._report import _evidence, _notify, _report, _report_files, _reports_directory, _unfinished_runs
 from ..plugin_utils._report._notify import NotificationOutcome
 from ..plugin_utils._report._types import Report, ReportedRun, SavedPlan
 from ..plugin_utils._run import _finalize, _inputs, _protect, _rollback, _schedule_trial, _soak, _task_context, _waves
@@ -50,6 +51,11 @@ class ActionModule(_task_context.ControllerAction):
         plan = None
         if (arguments["plan"] or preview) and not (judgement.get("moved") or judgement.get("failed")):
             plan = _task_context.build_saved_plan(setup, judgement, state.checks())
+        report["run"]["unfinished"] = _unfinished_runs.describe(
+            _report_files.directory_of(setup["settings"]),
+            os.getppid(),
+            forget=not (arguments["diagnose_only"] or self._task.check_mode),
+        )
         # The alert goes first, because the disk may be full.
         try:
             message = self._send_message(report, setup["settings"], task_vars)

@@ -12,7 +12,7 @@ from ansible_collections.ringrift.p2p.tests.pages import sample_report
 
 FONT_SIZE, CHARACTER_WIDTH, LINE_HEIGHT, MARGIN = 14, 8.45, 18, 16
 # Lines are coloured by their first word.
-COLOURS = {"DOWN": "#ff7b72", "CUT": "#ff7b72", "NO": "#ffa657", "MEDIUM": "#e3b341", "next": "#7ee787"}
+COLOURS = {"DOWN": "#ff7b72", "CUT": "#ff7b72", "NO": "#ffa657", "AT": "#e3b341", "next": "#7ee787"}
 
 
 def picture(text: str) -> str:

@@ -10,7 +10,7 @@ import typing as t
 
 from .._base import _text
 from .._findings._catalogue import BROKEN_HEARTBEATS, CATALOGUE, OUTAGE_SYMPTOMS, SEVERE, Code, Trait, prevents_joining
-from . import _layout, _node_table, _report
+from . import _layout, _node_table, _report, _snapshot
 from ._report import FindingGroup
 from ._types import ClusterSnapshot, ReportedFinding
 
@@ -19,7 +19,7 @@ MAX_BLOCKS = 8
 # Evidence comes from nodes and can have any length. The report has all of it.
 MAX_EVIDENCE_LINES, MAX_EVIDENCE_CHARACTERS = 3, 600
 # The names of a block's nodes, and those of a minor finding, are only counted if they need more characters.
-MAX_NAMES, MAX_MINOR_NAMES = 600, 36
+MAX_NAMES, MAX_REPAIR_NAMES, MAX_MINOR_NAMES = 600, 80, 36
 # A word with a digit, such as a count, an ID or a node's name, together with a unit that follows it.
 _FIGURE = re.compile(r"\S*\d\S*( (s|min|h|times?|stalls?|[kMG]i?B)\b)? ?")
 
@@ -87,6 +87,17 @@ def block_lines(group: FindingGroup, snapshot: ClusterSnapshot, width: int | Non
     return [f"{title:<{columns - len(code) - 2}}  {code}", *_layout.labelled("", filter(None, details), width)]
 
 
+def repair_lines(snapshot: ClusterSnapshot, width: int | None) -> list[str]:
+    """Return the causes that a repair is about to fix, each as one sentence."""
+    lines = []
+    for group in groups_of(snapshot):
+        nodes = [name for name in group["nodes"] if name not in group["skipped"]]
+        if group["repair"] and nodes and group["severity"] != "info":
+            names = _names({**group, "nodes": nodes}, MAX_REPAIR_NAMES) or _report.CLUSTER
+            lines += _layout.labelled(_label(group, snapshot), [_text.one_line(f"{names}: {group['summary']}")], width)
+    return lines
+
+
 def _who_fixes(group: FindingGroup) -> str:
     code, skipped = group["code"], group["skipped"]
     if len(skipped) == len(group["nodes"]):
@@ -123,15 +134,17 @@ def _names(group: FindingGroup, limit: int) -> str:
 
 
 def _label(group: FindingGroup, snapshot: ClusterSnapshot) -> str:
-    """Return what the cause does to its nodes, or else its severity."""
+    """Return what the cause does to its nodes, or to the cluster."""
     code = group["code"]
     states = {_node_table.state_of(snapshot["nodes"][name]) for name in group["nodes"] if name in snapshot["nodes"]}
-    if code in Trait.NO_ACCESS.codes or code in ("PROBE_FAILED", "GPU_UNKNOWN"):
+    if code in Trait.NO_ACCESS.codes or code in ("PROBE_FAILED", "GPU_UNKNOWN", "QUORUM_UNKNOWN", "CONTROLLER_OFFLINE"):
         return "UNKNOWN"
     if group["severity"] != "low" and (code in Trait.WORKLOAD.codes or code == "GPU_COORDINATOR"):
         return "NO WORK"
-    state = states.pop() if len(states) == 1 and group["severity"] in SEVERE else None
-    return state or group["severity"].upper()
+    if code == "LEADER_DOWN" or (code in Trait.QUORUM.codes and _snapshot.quorum_status(snapshot) == "failed"):
+        return "DOWN"
+    suffered = [state for state in ("DOWN", "CUT OFF", "UNKNOWN") if state in states and group["severity"] in SEVERE]
+    return suffered[0] if suffered else "AT RISK"
 
 
 def _other_causes(group: FindingGroup) -> list[str]:

@@ -1,20 +1,19 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Format the terminal output: the progress of a run, its changes and its problems. Pure."""
+"""Format the terminal output: the progress of a run, and its problems. Pure."""
 
 from __future__ import annotations
 
 import re
 import typing as t
 
-from ...module_utils._generation.entries import EDITED_SOURCE
-from ...module_utils._service.operation import KILLED_JOBS, KILLED_ORCHESTRATOR, STEPS_BEFORE_CHANGE, UNTRACKED_TRAINING
+from ...module_utils._service.operation import STEPS_BEFORE_CHANGE
 from .._base import _text
 from .._base._task_results import RestartResult
 from . import _report, _snapshot
 from ._run_types import RunPlan, canaries
-from ._types import ClusterSnapshot, Report
+from ._types import ClusterSnapshot
 
 # The terminal shows at most this many kinds of changes or reasons. The report has all of them.
 MAX_LINES = 8
@@ -106,12 +105,6 @@ def planned_waves(run_plan: RunPlan) -> list[WaveProgress]:
         waves.append(WaveProgress(len(names), soak + (0.0 if guarded.isdisjoint(names) else GUARD_SECONDS)))
         soak = 0.0 if soaking.isdisjoint(names) else run_plan["soak_seconds"]
     return waves
-
-
-# Changes that can't be reverted or that touch the operator's own work. They are printed first and in full.
-PROMINENT_CHANGES = (KILLED_JOBS, EDITED_SOURCE)
-# Without their paths, these kinds of change would seem to describe the node itself.
-KIND_LABELS = {"reset": "reset stale locks", "moved into quarantine": "moved stale locks into quarantine"}
 
 
 class Progress:
@@ -251,13 +244,14 @@ def _fallback_result(result: RestartResult) -> str:
     )
 
 
-def counts(snapshot: ClusterSnapshot) -> str:
+def counts(snapshot: ClusterSnapshot, connected_before: int | None = None) -> str:
     """Return the state of a cluster in one line."""
     if _snapshot.checked_none(snapshot):
         return f"unknown: none of the {snapshot['expected']} nodes could be checked"
     quorum, status, unknown = snapshot["quorum"], _snapshot.quorum_status(snapshot), len(snapshot.get("unknown", ()))
     nodes = f"{snapshot['connected']} of {snapshot['expected']} nodes connected"
     nodes += f" ({unknown} unknown)" if unknown else ""
+    nodes += "" if connected_before is None else f" ({connected_before} before)"
     margin = {"ok": f"can lose {snapshot['tolerance']}", "failed": "quorum lost", "unknown": "quorum unknown"}[status]
     if snapshot["leader_agreed"]:
         leader = f"leader {_text.one_line(snapshot['leader'])}"
@@ -266,10 +260,10 @@ def counts(snapshot: ClusterSnapshot) -> str:
     return f"{nodes}, {quorum['alive']} of {quorum['voters']} voters up ({margin}), {leader}"
 
 
-def _describe_nodes(nodes: t.Sequence[str]) -> str:
+def describe_nodes(nodes: t.Sequence[str], max_characters: int = MAX_NAMES) -> str:
     """Return the names of the nodes, or their number if there are too many."""
     names = _text.compact_names(nodes)
-    return names if len(names) <= MAX_NAMES or len(nodes) == 1 else f"{len(nodes)} nodes"
+    return names if len(names) <= max_characters or len(nodes) == 1 else f"{len(nodes)} nodes"
 
 
 def shortened(lines: list[str], noun: str, limit: int = MAX_LINES) -> list[str]:
@@ -278,42 +272,10 @@ def shortened(lines: list[str], noun: str, limit: int = MAX_LINES) -> list[str]:
     return lines if omitted <= 1 else [*lines[:limit], f"… and {omitted} more {noun}, see the report"]
 
 
-def change_lines(report: Report) -> list[str]:
-    """Return the changes of a run, grouped by kind."""
-    prominent = group_by_text(
-        (node, _text.one_line(change))
-        for node, changes in report["changes"].items()
-        for change in changes
-        if _is_prominent(change)
-    )
-    others = {
-        node: [change for change in changes if not _is_prominent(change)] for node, changes in report["changes"].items()
-    }
-    lines = []
-    for kind, changes_by_node in _report.change_groups(others):
-        node, changes = next(iter(changes_by_node.items()))
-        if len(changes_by_node) > 1:
-            lines.append(f"{KIND_LABELS.get(kind, kind)}: {_describe_nodes(list(changes_by_node))}")
-        elif len(changes) > 2:
-            lines.append(f"{KIND_LABELS.get(kind, kind)}: {len(changes)} changes on {node}")
-        else:
-            lines += [f"{node}: {_text.one_line(change)}" for change in changes]
-    lines = shortened(lines, "changes")
-    untracked = [node for node, changes in others.items() if any(UNTRACKED_TRAINING in change for change in changes)]
-    if untracked and not any(UNTRACKED_TRAINING in line for line in lines):
-        prominent.append((untracked, f"a training outlives the restart; {UNTRACKED_TRAINING}"))
-    return [*(f"{_text.compact_names(nodes)}: {change}" for nodes, change in prominent), *lines]
-
-
-def _is_prominent(change: str) -> bool:
-    """Return whether a change is always shown in full. A killed orchestrator may not have saved its state."""
-    return change.startswith(PROMINENT_CHANGES) or KILLED_ORCHESTRATOR in change
-
-
 def reason_lines(reasons: t.Iterable[str]) -> list[str]:
     """Return why a run did not get further. Equal reasons of several nodes share one line."""
     groups = group_by_text(map(_split_subject, reasons))
-    lines = [f"{'each of ' if len(nodes) > 1 else ''}{_describe_nodes(nodes)}{text}" for nodes, text in groups]
+    lines = [f"{'each of ' if len(nodes) > 1 else ''}{describe_nodes(nodes)}{text}" for nodes, text in groups]
     return shortened(lines, "reasons")
 
 

@@ -44,5 +44,8 @@ def verdict(snapshot: ClusterSnapshot) -> list[str]:
     parts += [
         f"{number} {state}" for number, state in ((faulty, "unusable"), (gpus.get("unknown"), "unknown")) if number
     ]
-    parts += [f"idle: {idle}" if len(idle) <= MAX_NAMES else f"{gpus['without_job']} idle"] * bool(idle)
+    if idle and all(node.get("embedded") for node in snapshot["nodes"].values() if "gpus" in node):
+        parts.append("because the embedded orchestrator starts no jobs")
+    elif idle:
+        parts.append(f"idle: {idle}" if len(idle) <= MAX_NAMES else f"{gpus['without_job']} idle")
     return [f"{', '.join(parts)}."] if gpus["total"] else []

@@ -23,6 +23,7 @@ from ...module_utils._cluster.view import epoch_seconds
 from .._base import _text
 from .._findings import _catalogue
 from . import (
+    _change_text,
     _console,
     _gpus,
     _headline,
@@ -141,7 +142,7 @@ def _rendered(name: str, report: Report) -> str:
         open_findings=_report.counted_findings,
         groups=_groups(after),
         ended=_groups({**before, "findings": resolved}),
-        kinds=_report.change_groups(report["changes"]),
+        changes=_change_text.lines(report),
         nodes=_nodes(report),
         keeping=[node for node, state in after["nodes"].items() if state.get("keeps_jobs")],
         matrix=_matrix(report),

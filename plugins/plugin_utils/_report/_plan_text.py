@@ -128,11 +128,29 @@ def costs(run_plan: RunPlan, policy: BusyPolicy) -> list[str]:
     return texts
 
 
-def lines(plan: SavedPlan) -> list[str]:
-    """Summarize the plan in a few lines."""
+def _brief_lines(plan: SavedPlan) -> list[str]:
+    """Return what a run that is under way starts and restarts, and what that puts at risk."""
+    restarted: dict[str, int] = {}
+    for wave in plan["waves"]:
+        restarted[wave["act"]] = restarted.get(wave["act"], 0) + len(wave_actions(plan, wave).get(wave["act"], ()))
+    steps = [f"{action} {_text.pluralize(count, 'node')}" for action, count in restarted.items() if count]
+    work = ", ".join(steps) or f"change {_text.pluralize(len(plan['nodes']), 'node')} without a restart"
+    summary = [f"plan     {work}, in about {_text.format_duration(plan['time']['seconds'])}"]
+    jobs = describe_jobs(plan)
+    if any(wave["tolerance"] < plan["voters"]["tolerance"] for wave in plan["waves"]):
+        summary.append(f"quorum   {describe_tolerance(plan)}")
+    if steps and not jobs:
+        summary[0] += "; no training is at risk"
+    return summary + _console.shortened([f"jobs     {text}" for text in jobs], "nodes with jobs")
+
+
+def lines(plan: SavedPlan, is_brief: bool = False) -> list[str]:
+    """Summarize the plan. A preview lists each wave and each edit of the hosts file, and the run itself is brief."""
     skipped = [f"skipped  {name}: {_text.one_line('; '.join(reasons))}" for name, reasons in plan["left"].items()]
     if not plan["nodes"] and not plan["hosts_file"]:
         return ["plan     nothing to do", *skipped]
+    if is_brief:
+        return _brief_lines(plan) + _console.shortened(skipped, "skipped nodes")
     restarting = _restarting_waves(plan)
     restarts = sum(map(len, restarting))
     counts = f"{_text.pluralize(len(plan['nodes']), 'node')} to change"

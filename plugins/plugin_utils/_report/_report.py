@@ -331,28 +331,6 @@ def _sort_key(group: FindingGroup) -> tuple[object, ...]:
     )
 
 
-def change_groups(changes: t.Mapping[str, t.Sequence[str]]) -> list[tuple[str, dict[str, list[str]]]]:
-    """Group the changes by kind, as `[("wrote generation", {node: [change]})]`."""
-    kinds: dict[str, dict[str, list[str]]] = {}
-    for node, node_changes in changes.items():
-        for change in node_changes:
-            kinds.setdefault(kind_of_change(change), {}).setdefault(node, []).append(change)
-    return sorted(kinds.items(), key=lambda pair: -len(pair[1]))
-
-
-def kind_of_change(change: str) -> str:
-    """Return the words before the first detail: `wrote generation` for `wrote generation 3f2a: /etc/ringrift`."""
-    words: list[str] = []
-    for word in change.split()[:6]:
-        stripped = word.rstrip(",:;.")
-        if not stripped.replace("-", "").isalpha():
-            break
-        words.append(stripped)
-        if stripped != word:
-            break
-    return " ".join(words) or change
-
-
 def changed_hosts(changes: t.Iterable[str], findings: t.Iterable[ReportedFinding]) -> list[str]:
     """Return the changed nodes and the controller, without nodes that could not be started and were reverted."""
     restored = set(not_started(findings))

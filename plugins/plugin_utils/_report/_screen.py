@@ -15,6 +15,7 @@ from .._diagnosis._types import DiagnosisSummary
 from .._findings import _catalogue
 from . import (
     _causes,
+    _change_text,
     _console,
     _gpus,
     _headline,
@@ -40,6 +41,11 @@ def diagnosis_lines(diagnosis: DiagnosisSummary, width: int | None = None) -> li
     return _joined(blocks, _layout.paragraphs([*_headline.cluster_lines(snapshot), _state(snapshot)], width))
 
 
+def repair_lines(diagnosis: DiagnosisSummary, width: int | None = None) -> list[str]:
+    """Return what a repair is about to fix. Its result has whatever remains."""
+    return _causes.repair_lines(_report.snapshot_of(diagnosis), width)
+
+
 def report_lines(
     report: Report,
     path: str | None = None,
@@ -57,19 +63,26 @@ def report_lines(
     # A repair that had nothing to do stays short.
     is_brief = report["reached"] and not report["changes"] and not run["diagnose_only"]
     blocks, minor = _causes.split(after, 1 if is_brief else _causes.MAX_BLOCKS)
+    has_repaired = report["reached"] and bool(report["changes"]) and not run["check_mode"]
+    if has_repaired:
+        # The verdict counts the other findings, and `diagnose` shows them.
+        blocks = [group for group in blocks if group["severity"] in _catalogue.SEVERE or group["code"] == "BUSY"]
+        minor = []
     # A preview has printed its causes above its plan.
     shows_causes = run["diagnose_only"] or not (run["check_mode"] and any(report["work"].values()))
     causes = [line for group in blocks * shows_causes for line in _causes.block_lines(group, after, width)]
     has_table = run["diagnose_only"] and not _snapshot.checked_none(after)
     table = _node_table.lines(after, _verdict.coverage_of(report), width) if has_table else []
-    changes = [] if run["diagnose_only"] else _console.change_lines(report) or ["nothing"]
+    changes = [] if run["diagnose_only"] else _change_text.lines(report) or ["nothing"]
+    omits_keeper = bool(causes) if run["diagnose_only"] else has_repaired and not run.get("protects")
     details = {
         "minor": _causes.minor_text(minor),
         "24 h": _last_day.of_report(report) if run["diagnose_only"] else [],
-        "keeper": [] if (causes and run["diagnose_only"]) or not shows_causes else _protection.shortfall(after),
-        "planned" if run["check_mode"] and report["changes"] else "done": changes,
+        "keeper": _protection.shortfall(after) if shows_causes and not omits_keeper else [],
+        "planned" if run["check_mode"] and report["changes"] else "changed": changes,
         "why": _console.reason_lines(_unexplained(report)),
         "error": [f"p2p_fail_on: {_text.join_names(failing, 3)}"] if failing else [],
+        "runs": run.get("unfinished", []),
         "message": [notification] if notification else [],
     }
     files = {
@@ -77,8 +90,8 @@ def report_lines(
         "plan": [_relative(f"{path}/plan.html")] if path and run.get("plan") else [],
         "undo": _undo_command(report),
     }
-    before = [f"Before the run: {_console.counts(report['before'])}."] if _has_changed(report) else []
-    verdict = [*_headline.lines(report), _state(after), *before, *_gpus.verdict(after), *_forecast(report)]
+    state = _state(after, report["before"] if report["verified"] else None)
+    verdict = [*_headline.lines(report), state, *_gpus.verdict(after), *_forecast(report)]
     ending = [
         *_layout.paragraphs(verdict, width),
         *_layout.labelled("next", [f"{step.why.rstrip('.:')}:" if step.command else step.why], width),
@@ -110,12 +123,11 @@ def status_of_report(report: Report) -> list[str]:
     )
 
 
-def _state(snapshot: ClusterSnapshot) -> str:
-    return "" if _snapshot.checked_none(snapshot) else f"{_console.counts(snapshot)}."
-
-
-def _has_changed(report: Report) -> bool:
-    return report["verified"] and _console.counts(report["before"]) != _console.counts(report["after"])
+def _state(snapshot: ClusterSnapshot, before: ClusterSnapshot | None = None) -> str:
+    if _snapshot.checked_none(snapshot):
+        return ""
+    has_changed = before is not None and before["connected"] != snapshot["connected"]
+    return f"{_console.counts(snapshot, before['connected'] if before and has_changed else None)}."
 
 
 def _forecast(report: Report) -> list[str]:

@@ -101,6 +101,7 @@ class ReportedRun(RunInfo):
     hosts_file: t.NotRequired[t.Annotated[dict[str, str] | None, "its backup and its digest, for a rollback"]]
     lasting: t.NotRequired[t.Annotated[list[str], "the nodes with changes that a rollback would undo"]]
     kind: t.NotRequired[t.Annotated[str, "what it was for, such as `repair` or `update`"]]
+    unfinished: t.NotRequired[t.Annotated[list[str], "other runs that were killed or are still running"]]
     undoes: t.NotRequired[t.Annotated[str, "the run that a rollback undoes"]]
     required_step: t.NotRequired[t.Annotated[list[str], "what resolves a refusal, and the command for it"]]
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
+    _change_text,
     _console,
     _layout,
     _next_step,
@@ -182,21 +183,46 @@ def test_huge_evidence_is_bounded_but_paths_and_reasons_are_not():
 
 
 @pytest.mark.parametrize(
-    ("change", "label"),
-    [("reset", "reset stale locks"), ("moved into quarantine:", "moved stale locks into quarantine")],
+    ("steps", "lines"),
+    [
+        (["reset /tmp/p2p.pid: PID 7 does not exist"], ["cleared stale locks on a, b"]),
+        (["moved into quarantine: /tmp/p2p.pid: PID 7 does not exist"], ["cleared stale locks on a, b"]),
+        (
+            ["staged generation 4, which is written later", "wrote generation 4: /etc/x"],
+            ["changed the startup of a, b"],
+        ),
+        (["paused cron x (/etc/crontab:1)", "resumed cron x (/etc/crontab:1)"], []),
+        (["paused cron x (/etc/crontab:1)"], ["a, b: paused cron x (/etc/crontab:1)"]),
+        (
+            ["started the orchestrator with its recorded command"],
+            ["a, b: started the orchestrator with its recorded command"],
+        ),
+    ],
 )
-def test_changes_to_locks_on_several_nodes_name_the_locks(change, label):
-    changes = {node: [f"{change} /tmp/p2p.pid: PID 7 does not exist"] for node in ("a", "b")}
-    lines = _screen.report_lines({**cases.repaired(), "changes": changes})
-    assert f"done     {label}: a, b" in lines
+def test_changes_are_in_the_operators_words_and_are_never_cut(steps, lines):
+    assert _change_text.lines({**cases.repaired(), "changes": dict.fromkeys("ab", steps)}) == lines
+
+
+def test_a_repair_shows_the_causes_that_it_fixes_and_only_what_is_severe_afterwards():
+    node, other = cases.names(22)[6:8]
+    unrelated = [_findings.make("RELAY_SHORTAGE", None, ["x"]), _findings.make("PORT_TAKEN", other, ["x"])]
+    before = cases.diagnosis(22, [node], [_findings.make("SEEDS_OVERLAY_ONLY", node), *unrelated])
+    (cause,) = _screen.repair_lines(before)
+    assert cause.startswith(f"DOWN     {node}: The node is not on Tailscale")
+    after = cases.diagnosis(22, findings=unrelated)
+    text = "\n".join(_screen.report_lines(_report.build(before, after, {node: ["wrote generation 1: /x"]}, cases.RUN)))
+    assert f"changed  set reachable seeds on {node}" in text
+    assert "22 of 22 nodes connected (21 before)" in text
+    assert f"AT RISK  {other}" in text
+    assert unrelated[0]["summary"] not in text
 
 
 def test_the_end_shows_why_a_run_stopped_and_what_a_check_would_do():
     report = _report.build(cases.sick(), None, {}, cases.RUN, ["restarts stopped: the guard refused"])
     assert "why      restarts stopped: the guard refused" in _screen.report_lines(report)
     lines = _screen.report_lines(cases.repaired(check_mode=True))
-    assert any(line.startswith("planned  wrote generation: hetzner-node-{6,12}, ") for line in lines)
-    assert not any(line.startswith("done") for line in lines)
+    assert any(line.startswith("planned  changed the startup of 9 nodes") for line in lines)
+    assert not any(line.startswith("changed") for line in lines)
 
 
 def test_the_end_shows_each_reason_that_no_finding_explains():
@@ -214,13 +240,13 @@ def test_the_end_shows_each_reason_that_no_finding_explains():
 def test_many_changes_of_one_kind_on_one_node_are_one_line():
     changes = {"controller": [f"hosts file, n{number}.role: a → b" for number in range(11)], "n1": ["put seeds into x"]}
     report = _report.build(cases.sick(), None, changes, cases.RUN)
-    assert _console.change_lines(report) == ["hosts file: 11 changes on controller", "n1: put seeds into x"]
+    assert _change_text.lines(report) == ["controller: corrected 11 values in the hosts file", "n1: put seeds into x"]
 
 
 def test_killed_jobs_are_the_first_change_and_are_never_shortened():
     changes = {f"n{number}": [f"{'x' * number} changed"] for number in range(1, 20)}
     changes["n19"] += ["killed running jobs: 2 training"]
-    lines = _console.change_lines(_report.build(cases.sick(), None, changes, cases.RUN))
+    lines = _change_text.lines(_report.build(cases.sick(), None, changes, cases.RUN))
     assert lines[0] == "n19: killed running jobs: 2 training" and "more changes" in lines[-1]
 
 
@@ -228,19 +254,16 @@ def test_a_killed_orchestrator_is_not_hidden_among_other_restarts():
     restart = "restarted the orchestrator (stopped after {} s)"
     killed = f"{restart.format(100)}, killed because it did not stop"
     changes = {"a": [restart.format(1)], "b": [killed], "c": [restart.format(2)]}
-    lines = _console.change_lines(_report.build(cases.sick(), None, changes, cases.RUN))
-    assert lines == [f"b: {killed}", "restarted the orchestrator: a, c"]
+    lines = _change_text.lines(_report.build(cases.sick(), None, changes, cases.RUN))
+    assert lines == [f"b: {killed}", "restarted a, c"]
 
 
 def test_the_warning_about_surviving_trainings_is_shown_once():
     warning = "the cluster may assign this training again"
     plain = "restarted the orchestrator (stopped after 1 s)"
     busy = f"{plain}, without killing 1 training job; {warning}"
-    lines = _console.change_lines(
-        _report.build(cases.sick(), None, {"a": [busy], "b": [plain], "c": [busy]}, cases.RUN)
-    )
-    assert lines == [f"a, c: a training outlives the restart; {warning}", "restarted the orchestrator: a, b, c"]
-    assert _console.change_lines(_report.build(cases.sick(), None, {"a": [busy]}, cases.RUN)) == [f"a: {busy}"]
+    lines = _change_text.lines(_report.build(cases.sick(), None, {"a": [busy], "b": [plain], "c": [busy]}, cases.RUN))
+    assert lines == [f"a, c: a training outlives the restart; {warning}", "restarted a, b, c"]
 
 
 def test_equal_reasons_of_many_nodes_share_one_line():

@@ -114,7 +114,7 @@ def test_the_page_shows_the_result_and_the_next_step():
         "13 of 22",
         "22 of 22",
         "Next: CLOCK_SKEW on hetzner-node-0: Start a time service on the node.",
-        "wrote generation: 9",
+        "changed the startup of 9 nodes",
         "hetzner (4 of 4)",
         "★ hetzner-node-0 ⇄",
         "4 up without it, 3 needed",

@@ -134,18 +134,6 @@ def test_equal_findings_are_grouped_and_causes_come_before_consequences():
     assert groups[1]["evidence"] == [("hosts.yaml, line 1", ["x"])]
 
 
-def test_changes_are_counted_by_kind():
-    assert _report.change_groups(cases.repaired()["changes"])[0][0] == "wrote generation"
-    for item, kind in (
-        ("wrote generation 3f2a: /etc/a (created)", "wrote generation"),
-        ("hosts file, g1.role: a → b", "hosts file"),
-        ("started the orchestrator, joined after 3 s", "started the orchestrator"),
-        ("/etc/x written", "/etc/x written"),
-        ("put seeds into scripts/a.py", "put seeds into"),
-    ):
-        assert _report.kind_of_change(item) == kind
-
-
 @pytest.mark.parametrize(
     ("report", "verdict", "step"),
     [

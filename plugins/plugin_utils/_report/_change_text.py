@@ -1,0 +1,87 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Summarize what a run has changed, in the operator's words. The report has every step. Pure."""
+
+from __future__ import annotations
+
+import re
+
+from ...module_utils._generation.entries import EDITED_SOURCE
+from ...module_utils._service.operation import KILLED_JOBS, KILLED_ORCHESTRATOR, UNTRACKED_TRAINING
+from .._base import _text
+from .._base._changes import CONTROLLER
+from .._findings._catalogue import CATALOGUE, RepairKind
+from . import _console, _history
+from ._types import Report
+
+# New files are described by the causes that they fix, and otherwise as a change of the startup.
+NEW_FILES = "changed the startup of"
+FIXES: dict[RepairKind, str] = {
+    "seeds": "set reachable seeds on",
+    "relays": "assigned relays to",
+    "gpu_roles": "corrected the role of",
+}
+# Shorter words for the usual steps, by how a step's sentence begins. An empty text leaves the step to the report.
+STEPS = {
+    r"(wrote|staged|reapplied) generation": NEW_FILES,
+    r"rolled back": "restored the previous files of",
+    r"reset /|moved into quarantine": "cleared stale locks on",
+    EDITED_SOURCE: "edited the seed lists in RingRift's source on",
+    r"started (the keeper|a watcher)": "added recovery from crashes and hangs to",
+    r"replaced \w+ .*\(": "replaced the supervisor of",
+    r"pointed current to": "installed a release on",
+    r"started the orchestrator(?! with)": "started",
+    r"restarted the orchestrator": "restarted",
+    r"resumed |unpacked release|fetched the next|discarded the staged|stopped the watcher|enabled the service": "",
+}
+
+
+def lines(report: Report) -> list[str]:
+    """Return the changes of a run. Those that can't be reverted come first, and are never shortened."""
+    prominent, usual, others = [], [], []
+    for node, changes in report["changes"].items():
+        for change in map(_text.one_line, changes):
+            words = next((words for start, words in STEPS.items() if re.match(start, change)), None)
+            if UNTRACKED_TRAINING in change:
+                prominent.append((node, f"a training outlives the restart; {UNTRACKED_TRAINING}"))
+            if change.startswith(KILLED_JOBS) or KILLED_ORCHESTRATOR in change:
+                prominent.append((node, change))
+            elif words == NEW_FILES:
+                usual += [(node, fix) for fix in _fixes(report, node) or [NEW_FILES]]
+            elif words:
+                usual.append((node, words))
+            elif words is None and not _has_ended(change, changes):
+                others.append((node, change))
+    edits = [(node, change) for node, change in others if node == CONTROLLER and change.startswith("hosts file, ")]
+    if len(edits) > 1:
+        summary = (CONTROLLER, f"corrected {len(edits)} values in the hosts file")
+        others = [summary, *(other for other in others if other not in edits)]
+    order = [*FIXES.values(), *STEPS.values()]
+    grouped = sorted(_console.group_by_text(usual), key=lambda group: order.index(group[1]))
+    return [
+        *_in_full(prominent),
+        *(f"{words} {_console.describe_nodes(nodes, max_characters=70 - len(words))}" for nodes, words in grouped),
+        *_console.shortened(_in_full(others), "changes", 4),
+    ]
+
+
+def _in_full(changes: list[tuple[str, str]]) -> list[str]:
+    return [f"{_text.compact_names(nodes)}: {change}" for nodes, change in _console.group_by_text(changes)]
+
+
+def _has_ended(change: str, changes: list[str]) -> bool:
+    """Return whether a change is the pause of a watchdog that the run has resumed, replaced or disabled since."""
+    step, _space, watchdog = change.partition(" ")
+    return step == "paused" and any(f"{end} {watchdog}" in changes for end in ("resumed", "replaced", "disabled"))
+
+
+def _fixes(report: Report, node: str) -> list[str]:
+    """Return the causes on a node that its new files have fixed, or would fix in check mode."""
+    remaining = set() if report["run"]["check_mode"] else set(map(_history.key, report["after"]["findings"]))
+    kinds = {
+        CATALOGUE[finding["code"]].tag
+        for finding in report["before"]["findings"]
+        if finding["node"] == node and finding["repair"] and _history.key(finding) not in remaining
+    }
+    return [words for kind, words in FIXES.items() if kind in kinds]

@@ -1,0 +1,57 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Keep a file for each run that may change the cluster until it has a report, so that a killed run is noticed."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import pathlib
+import time
+
+from ...module_utils._cluster.lease import identity
+from ...module_utils._node import files, formats
+from . import _last_day
+
+FORMAT = 1
+PREFIX = ".unfinished-"
+PLAYBOOKS = ("protect", "recover", "rollback", "rotate", "stabilize")
+
+
+def _process(pid: int) -> list[object]:
+    """Return what distinguishes a process from any later one with the same PID."""
+    holder = identity(pid)
+    return [holder["boot_id"], holder["pid_start"]]
+
+
+def mark(directory: str, playbook: str, pid: int) -> None:
+    """Record that the process `pid` runs a playbook. A run does not depend on this, so errors are ignored."""
+    record = {formats.KEY: FORMAT, "playbook": playbook, "started": time.time(), "pid": pid, "process": _process(pid)}
+    with contextlib.suppress(OSError):
+        os.makedirs(directory, exist_ok=True)
+        files.write(os.path.join(directory, f"{PREFIX}{pid}.json"), json.dumps(record).encode())
+
+
+def describe(directory: str, own_pid: int, *, forget: bool) -> list[str]:
+    """Describe the other runs without a report, and remove this run's own file.
+
+    With `forget`, the runs that have ended are not described again. A check must leave them to the next repair.
+    """
+    sentences, now = [], time.time()
+    for path in sorted(pathlib.Path(directory).glob(f"{PREFIX}*.json")):
+        with contextlib.suppress(OSError, ValueError, LookupError, TypeError):
+            record = json.loads(path.read_bytes())
+            if record[formats.KEY] != FORMAT:
+                continue
+            is_running = record["process"] == _process(record["pid"])
+            run = f"The {record['playbook']} of {_last_day.clock(record['started'], now)}"
+            if not is_running:
+                sentences.append(f"{run} was killed or failed before its report. Its work may be unfinished.")
+            elif record["pid"] != own_pid:
+                sentences.append(f"{run} is still running (PID {record['pid']}).")
+            is_obsolete = forget or now - record["started"] > _last_day.KEPT_SECONDS
+            if record["pid"] == own_pid or (is_obsolete and not is_running):
+                path.unlink()
+    return sentences
