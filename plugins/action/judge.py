@@ -37,6 +37,7 @@ from ..plugin_utils._run import (
     _secrets_file,
     _soak,
     _task_context,
+    _unfinished_rollback,
     _voter_hosts_files,
     _waves,
 )
@@ -164,17 +165,19 @@ class _Check:
         settings, requested_run = self.setup["settings"], self.setup["settings"]["p2p_run"] or ""
         if settings["p2p_plan"]:
             raise AnsibleActionFail("a rollback cannot follow a saved plan: run it without p2p_plan")
-        past_runs = _report_files.runs_with_changes(
-            _report_files.directory_of(settings), self.setup["run"]["id"], requested_run
-        )
+        directory, run_id = _report_files.directory_of(settings), self.setup["run"]["id"]
+        past_runs = _report_files.runs_with_changes(directory, run_id, requested_run)
         hosts_path = os.path.realpath(self.source)
         past_runs = _rollback.without_other_clusters(past_runs, hosts_path, self.digest, _regular_file.digest)
         previews = {name: node.rollback_preview for name, node in self.state.nodes.items()}
         limited = bool(self.task_vars.get("ansible_limit"))
         observations = _inputs.observations(self.observed)
         watchdogs = {name: observation["disabled_watchdogs"] for name, observation in observations.items()}
+        started = _unfinished_rollback.read(directory, past_runs)
+        if started and requested_run in ("", started["undoes"]):
+            previews = _rollback.continued_previews(started, previews, observations)
         rollback = _rollback.plan_rollback(
-            previews, past_runs, requested_run, limited, self.digest, _regular_file.digest, watchdogs
+            previews, past_runs, requested_run, limited, self.digest, _regular_file.digest, watchdogs, started
         )
         backup = None if rollback.edited_since else rollback.hosts_file
         inputs = self._common_inputs()._replace(
@@ -183,6 +186,8 @@ class _Check:
             undoes_all_runs=requested_run == _rollback.ALL_RUNS,
         )
         run_plan = _rollback.with_rollback(self._evaluate(inputs), rollback)
+        if (run_plan["act"] or started) and not self.action._task.check_mode:
+            _unfinished_rollback.record(directory, run_id, rollback, observations)
         return run_plan, _rollback_text.lines(run_plan, rollback, past_runs, watchdogs)
 
     def result(self) -> RunPlan:

@@ -323,7 +323,7 @@ def test_a_node_with_correct_files_and_an_old_voter_list_is_told_to_restart(prot
 @pytest.mark.parametrize("restored", [None, "first"])
 def test_the_rollback_of_any_protect_does_not_restart_the_original_orchestrator(protected, restored):
     started_at = protected[own.WORKER]["observation"]["running"]["started_at"]
-    preview = {"previous": "last", "generation": restored, "runs": ["r2", "r2"], "written_at": started_at + 100}
+    preview = {"previous": "last", "generation": restored, "runs": ["r2", "r2"], "first_written_at": started_at + 100}
     run_plan = healthy.judge(own.TEXT, list(protected), protected, previews={own.WORKER: preview})
     node = acts.Node()
     node.restart(back=run_plan["nodes"][own.WORKER]["back"])
