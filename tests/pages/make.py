@@ -11,12 +11,11 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "playbooks" / "collections"))
 
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _types
-from ansible_collections.ringrift.p2p.tests.pages import measured, sample_report, schemas, settings, terminal
+from ansible_collections.ringrift.p2p.tests.pages import findings, measured, sample_report, schemas, settings, terminal
 
 PAGES = {
-    "findings.md": _findings.as_markdown,
+    "findings.md": findings.page,
     "settings.md": settings.page,
     "measured.md": measured.page,
     "examples/report.html": sample_report.page,

@@ -5,13 +5,15 @@
 
 from __future__ import annotations
 
+import collections
 import itertools
 import re
 import typing as t
 import urllib.parse
 
 from ...module_utils._cluster.stall_watch import STALL_SECONDS
-from ...module_utils._observation import orchestrator_log
+from ...module_utils._node import secrets
+from ...module_utils._observation import logged_errors, orchestrator_log
 from ...module_utils._observation.schema import Stall
 
 # The event loop requests its own health, and then sleeps for this many seconds.
@@ -84,3 +86,49 @@ def _late_probes(requests: t.Iterable[Request]) -> list[tuple[float, float]]:
     if sum(PROBE_INTERVAL <= ended - began < late for began, ended in intervals) < MIN_PUNCTUAL_PROBES:
         return []
     return [(began, ended) for began, ended in intervals if late <= ended - began < SILENCE_SECONDS]
+
+
+# Work that is disabled in the hosts file, or needs a GPU that the node lacks, is refused all the time.
+_REFUSAL = re.compile(r"\[capacity\] (?P<node>\S+) rejected(?: for \w+)?: (?!\w+_enabled=false|no GPU)(?P<reason>.*)")
+_LOW_MEMORY = re.compile(r"available VRAM .* for (?P<work_type>\w+)$")
+# A refusal is quoted for this many seconds.
+RECENT_SECONDS = 300.0
+# A worker with room for a job asks every 10 s. Refusals last if they span LASTING_SECONDS without a longer gap.
+LASTING_SECONDS, MAX_GAP_SECONDS = 300.0, 120.0
+
+
+class Refusal(t.NamedTuple):
+    """The leader's last refusal of one kind to a node."""
+
+    reason: str
+    # This is only known if the reason is a lack of GPU memory.
+    work_type: str | None
+    # For how long it has been repeated until now, or 0 if it has stopped.
+    seconds: float
+
+
+Refusals = t.Mapping[str, t.Sequence[Refusal]]
+
+
+def parse_refusals(lines: t.Iterable[str], now: float) -> Refusals:
+    """Return the recent refusals to each node, with the latest one last. Several files may have the same entries."""
+    entries: dict[tuple[str, str | None], dict[float, str]] = collections.defaultdict(dict)
+    for line in lines:
+        if (match := _REFUSAL.search(line)) and (moment := orchestrator_log.time_of(line)):
+            low_memory = _LOW_MEMORY.match(match["reason"])
+            entries[match["node"], low_memory["work_type"] if low_memory else None][moment] = match["reason"]
+    refusals = collections.defaultdict(list)
+    for (node, work_type), reasons in sorted(entries.items(), key=lambda item: max(item[1])):
+        if now - max(reasons) <= RECENT_SECONDS:
+            reason = secrets.mask_text(reasons[max(reasons)])[: logged_errors.MAX_LENGTH]
+            refusals[node].append(Refusal(reason, work_type, _repeated_for(reasons, now)))
+    return dict(refusals)
+
+
+def _repeated_for(times: t.Collection[float], now: float) -> float:
+    first = last = max(times)
+    for later, earlier in itertools.pairwise([now, *sorted(times, reverse=True)]):
+        if later - earlier > MAX_GAP_SECONDS:
+            break
+        first = earlier
+    return last - first

@@ -14,8 +14,8 @@ from ...module_utils._node import secrets
 from ...module_utils._observation import journal, logged_errors, orchestrator_log
 from ...module_utils._observation.schema import LoggedError, Stall
 from .._findings._catalogue import DIAGNOSE
-from . import _access_log, _crashes, _machine, _refusals
-from ._log_messages import ERROR_LINES
+from . import _access_log, _commands
+from ._commands import ERROR_LINES
 
 # The orchestrator logs these when it starts, and when it stops for a signal or for an update.
 START_MESSAGE = "Initializing P2P orchestrator"
@@ -32,6 +32,8 @@ START_LINES = 40
 _EXIT_REASON = re.compile(r"^([\w.]*(Error|Exception)\b|Fatal Python error).*|\[Watchdog\] Event loop appears.*")
 # The errors of a leader that does not respond are quoted for this many seconds.
 RECENT_SECONDS = 300.0
+# Its crashes are counted over this many seconds.
+CRASH_WINDOW = 3600.0
 # This stands for the node of an agent that could not be read.
 UNKNOWN_NODE = ""
 
@@ -61,7 +63,7 @@ class LeaderLog(t.NamedTuple):
     exit_reason: str | None = None
     # Whether the orchestrator has just written an entry.
     is_active: bool = False
-    refusals: _refusals.Refusals = {}
+    refusals: _access_log.Refusals = {}
     # The log has the requests since this time, and among them the last one for work from each node.
     first_request_at: float | None = None
     claims: t.Mapping[str, _access_log.Claim] = {}
@@ -75,7 +77,7 @@ class LeaderLog(t.NamedTuple):
 
     def search_command(self, pattern: str = ERROR_LINES) -> str:
         """Return the command that shows the latest matching lines, or without a log the one that checks again."""
-        return _machine.search_command(self.paths, pattern) if self.paths else DIAGNOSE
+        return _commands.search_command(self.paths, pattern) if self.paths else DIAGNOSE
 
 
 def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfReport | None) -> LeaderLog:
@@ -98,7 +100,7 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
         crashed_after=_lifetimes(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
         is_active=is_active(log),
-        refusals=_refusals.parse(itertools.chain.from_iterable(log.files.values()), log.read_at),
+        refusals=_access_log.parse_refusals(itertools.chain.from_iterable(log.files.values()), log.read_at),
         first_request_at=requests[0].time if is_current else None,
         claims=_access_log.last_claims(requests),
         last_errors=[logged_errors.masked(error) for error in recent],
@@ -129,7 +131,7 @@ def _lifetimes(log: LocalLog) -> list[float]:
     return [
         start - previous
         for previous, start in itertools.pairwise(sorted(_lines_with(START_MESSAGE, log, 0.0)))
-        if log.read_at - start <= _crashes.LOOP_WINDOW and not any(previous <= stop <= start for stop in stops)
+        if log.read_at - start <= CRASH_WINDOW and not any(previous <= stop <= start for stop in stops)
     ]
 
 

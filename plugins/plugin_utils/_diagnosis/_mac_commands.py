@@ -14,8 +14,8 @@ from ...module_utils._starts.mechanisms import COORDINATOR_VARIABLE
 from ...module_utils._starts.tokens import VARIABLE as TOKEN_VARIABLE
 from .._base import _providers
 from .._hosts_file._types import Cluster
+from .._observation import _tokens
 from .._observation._facts import Observations
-from . import _tokens
 
 # RingRift's two installers name the orchestrator's agent com.ringrift.p2p and com.ringrift.p2p-orchestrator. The agent
 # com.ringrift.resilience starts an orchestrator of its own when none responds. The paths end up in "$@".

@@ -19,20 +19,18 @@ from .._node_files import _paths
 from .._observation import _failure_detector
 from .._observation._facts import has_file, is_upstream, process_age, responds
 from .._observation._status import HealthStatus
-from . import _config_drift
 from ._types import NodeTarget, RequiredWork
+from ._view import NodeView
+from .node import _config_drift
 
 # The node and the code of a finding.
 Subject = t.Tuple[t.Optional[str], Code]
 
 
-def defer(finding: Finding) -> Finding:
-    """Return a copy of the finding that is left to the node's next start."""
-    remedy = (
-        "No action is needed. The node is connected, and uses the planned configuration at its next start, once a run "
-        "has written it."
-    )
-    return {**_findings.without_repair(finding), "severity": "info", "remedy": remedy}
+def deferred_if_connected(finding: Finding, node: NodeView) -> Finding:
+    """Leave a finding to the node's next start if it is connected. It does not restart for better seeds or relays."""
+    can_wait = node.connected and node.name in node.view.context.targets
+    return _findings.with_obstacle(finding, "can_wait") if can_wait else finding
 
 
 def deferred_nodes(
@@ -109,7 +107,7 @@ def defer_drift(
             if not has_file(observations[node], _paths.START):
                 continue
             if not _has_urgent_drift(observations[node], targets[node]):
-                finding = defer(finding)
+                finding = _findings.with_obstacle(finding, "can_wait")
         remaining.append(finding)
     return remaining
 
@@ -194,11 +192,10 @@ def without_futile_repairs(findings: t.Sequence[Finding]) -> list[Finding]:
     codes: dict[str | None, set[Code]] = {}
     for finding in findings:
         codes.setdefault(finding["node"], set()).add(finding["code"])
-    remedy = "Resolve the node's other findings first. Until then, a restart would not help, so runs skip the node."
     updated = []
     for finding in findings:
         if finding["repair"] in ("restart", "configure") and _restart_is_futile(codes[finding["node"]]):
-            finding = {**_findings.without_repair(finding), "remedy": remedy, "first": f"{_catalogue.DIAGNOSE} -l NODE"}
+            finding = _findings.with_obstacle(finding, "restart_is_futile")
         updated.append(finding)
     return updated
 

@@ -13,7 +13,8 @@ import shlex
 import typing as t
 
 from .._base._failure_causes import FailureCause
-from ._catalogue import CATALOGUE, SEVERITIES, Code, Severity, Stage, Trait
+from ._advice import HINTS, OBSTACLES, Hint, ObstacleName
+from ._catalogue import CAUSES, SEVERITIES, Cause, Code, Severity, Stage, Trait, code_of
 
 
 class KnownCause(t.TypedDict):
@@ -27,6 +28,7 @@ class BasicFinding(t.TypedDict):
     """The part of a finding about a node or the cluster that reports show."""
 
     code: Code
+    cause_name: t.Annotated[Cause, "what has to be fixed: the code, with a suffix if the code has several causes"]
     severity: Severity
     node: t.Annotated[str | None, "null: the cluster"]
     summary: str
@@ -36,6 +38,7 @@ class BasicFinding(t.TypedDict):
     repair: t.Annotated[Stage | None, "the stage that repairs it; null: a person has to"]
     first: t.NotRequired[t.Annotated[str | None, "the first command to run, if it is not the usual one"]]
     headline: t.NotRequired[t.Annotated[str, "the first line of a run, if this is its most severe finding"]]
+    obstacle: t.NotRequired[t.Annotated[ObstacleName, "why runs do not repair it, or why its remedy is another one"]]
     dead_leader: t.NotRequired[t.Annotated[str, "the leader that is down"]]
     cause: t.NotRequired[t.Annotated[KnownCause, "why a node can't be checked, if that is known"]]
     problem: t.NotRequired[t.Annotated[str, "the entry of `problems` that it explains"]]
@@ -63,38 +66,69 @@ class Finding(BasicFinding, _Details):
 class FindingDetails(_Details, total=False):
     """The optional keys that `make` accepts."""
 
+    # The command of the catalogue's entry, with the node's own paths and IDs.
     first: str | None
-    headline: str
 
 
 def make(
-    code: Code,
+    cause: Cause,
     node: str | None = None,
     evidence: t.Iterable[str] = (),
-    *,
-    summary: str | None = None,
-    remedy: str | None = None,
-    severity: Severity | None = None,
+    names: t.Mapping[str, str] | None = None,
     **details: t.Unpack[FindingDetails],
 ) -> Finding:
-    """Create a finding. Texts that are not passed come from the catalogue."""
-    entry = CATALOGUE[code]
+    """Create a finding from the catalogue's entry. `names` has the values for the placeholders in its texts."""
+    entry = CAUSES[cause]
     finding: Finding = {
-        "code": code,
-        "severity": severity or entry.severity,
+        "code": code_of(cause),
+        "cause_name": cause,
+        "severity": entry.severity,
         "node": node,
-        "summary": summary or entry.summary,
+        "summary": entry.summary,
         "evidence": [str(line) for line in evidence],
-        "remedy": remedy or entry.remedy,
+        "remedy": _filled_in(entry.remedy, names),
         "repairable": entry.repair is not None,
         "repair": entry.repair,
     }
+    if entry.headline:
+        finding["headline"] = _filled_in(entry.headline, names)
+    if entry.fails_run:
+        finding["missed"] = True
     return t.cast(Finding, {**finding, **details})
 
 
+def _filled_in(text: str, names: t.Mapping[str, str] | None) -> str:
+    return re.sub(r"<(\w+)>", lambda match: (names or {}).get(match[1], match[0]), text)
+
+
+def with_obstacle(
+    finding: Finding, name: ObstacleName, names: t.Mapping[str, str] | None = None, first: str | None = None
+) -> Finding:
+    """Return a copy of the finding that runs don't repair, with the remedy for that obstacle."""
+    obstacle = OBSTACLES[name]
+    changed: Finding = {
+        **without_repair(finding),
+        "obstacle": name,
+        "severity": obstacle.severity or finding["severity"],
+        "remedy": _filled_in(obstacle.remedy, names),
+    }
+    if first or obstacle.first:
+        changed["first"] = first or obstacle.first
+    if obstacle.fails_run:
+        changed["missed"] = True
+    return changed
+
+
+def with_hint(finding: Finding, hint: Hint, **names: str) -> Finding:
+    """Return a copy of the finding with one more sentence in its remedy."""
+    return {**finding, "remedy": f"{finding['remedy']} {_filled_in(HINTS[hint], names)}"}
+
+
 def with_cause(finding: Finding, cause: FailureCause | None) -> Finding:
-    """Return the finding with the reason why a node can't be checked, if that is known."""
-    return {**finding, "cause": {"meaning": cause.meaning, "remedy": cause.remedy}} if cause else finding
+    """Return the finding with the reason why a node can't be checked and its remedy, if that is known."""
+    if cause is None:
+        return finding
+    return {**finding, "remedy": cause.remedy, "cause": {"meaning": cause.meaning, "remedy": cause.remedy}}
 
 
 def without_repair(finding: Finding) -> Finding:
@@ -102,9 +136,9 @@ def without_repair(finding: Finding) -> Finding:
     return {**finding, "repairable": False, "repair": None}
 
 
-def requiring_operator(finding: Finding, first: str) -> Finding:
-    """Return a copy of the finding that only an operator can resolve, with `first` as the command to start with."""
-    return {**without_repair(finding), "first": first, "missed": True}
+def waits(finding: BasicFinding) -> bool:
+    """Return whether time may resolve a finding, so that another check is a useful next step."""
+    return OBSTACLES[finding["obstacle"]].waits if "obstacle" in finding else CAUSES[finding["cause_name"]].waits
 
 
 def sort_findings(findings: t.Iterable[Finding]) -> list[Finding]:
@@ -131,7 +165,7 @@ def first_command(findings: t.Sequence[BasicFinding]) -> str:
     nodes = list(
         dict.fromkeys(finding["node"] for finding in findings if finding["node"] and finding.get("first") == command)
     )
-    return with_node_names(command or CATALOGUE[findings[0]["code"]].first, nodes)
+    return with_node_names(command or CAUSES[findings[0]["cause_name"]].first, nodes)
 
 
 def with_node_names(command: str, nodes: t.Sequence[str]) -> str:
@@ -158,56 +192,3 @@ def _quoted(command_line: str) -> str:
 def health_command(address: str | None) -> str | None:
     """Return the command that shows which node responds at an address. The address may come from another node."""
     return f"curl -m 3 {shlex.quote(f'http://{address}/health')}" if address else None
-
-
-def _is_fixed_by_run(code: Code) -> bool:
-    # A voter list has no stage of its own. It is repaired together with the node's other files.
-    return CATALOGUE[code].repair is not None or code == "VOTERS_DIFFER"
-
-
-def _on_request(code: Code) -> str:
-    return ", on request" if code in ("RIVAL_MANAGER", "TOKEN_MISMATCH") else ""
-
-
-def as_markdown() -> str:
-    """Return the text of `docs/findings.md`."""
-    lines = [
-        "<!-- Generated from plugins/plugin_utils/_findings/_catalogue.py by `make docs`. -->",
-        "",
-        "# Findings",
-        "",
-        "A finding is one problem that a run has detected. Every finding has one of these codes, and evidence.",
-        "",
-        "- A severity that *varies* depends on the evidence; the code's section says how.",
-        "- *Fixed by* is the usual case. A run shows whether `stabilize` fixes the finding at hand.",
-        "- With `p2p_notify`, critical and high findings send an alert unless they are muted, usually only when",
-        "  a second check confirms them. Those of severity `info` are left out of a report's count of findings.",
-        "- Where a run knows more, it prints a more specific remedy or command, such as `tail` for a node that",
-        "  [logs to a file](emergency.md#logs).",
-        "- A finding can also remain if the run skips its node, for example as [BUSY](#busy).",
-        "",
-        "| Code | Meaning | Severity | Fixed by |",
-        "|---|---|---|---|",
-    ]
-    for code, entry in sorted(CATALOGUE.items()):
-        fixed_by = f"`stabilize`{_on_request(code)}" if _is_fixed_by_run(code) else "you"
-        severity = f"{entry.severity} (varies)" if entry.other_severity else entry.severity
-        lines.append(f"| [{code}](#{code.lower()}) | {entry.summary} | {severity} | {fixed_by} |")
-    for code, entry in sorted(CATALOGUE.items()):
-        repairs = f"`stabilize` repairs it{_on_request(code)}"
-        fixed_by = repairs if _is_fixed_by_run(code) else "It is up to you to follow the remedy"
-        log_note = ". RingRift's own unit [logs to a file](emergency.md#logs) instead."
-        severity = f"{entry.severity}, but {entry.other_severity}" if entry.other_severity else entry.severity
-        lines += [
-            "",
-            f"## {code}",
-            "",
-            f"{entry.summary}. Severity: {severity}. {fixed_by}.",
-            "",
-            f"- Remedy: {entry.remedy}",
-            f"- First command: `{entry.first}`{log_note if 'journalctl -u ringrift' in entry.first else ''}",
-            f"- If it remains: {entry.if_unresolved}",
-        ]
-    # The manual spells commands as in a checkout.
-    text = re.sub(r"(?<=ansible-playbook )ringrift\.p2p\.(\w+)", r"playbooks/\1.yml", "\n".join(lines))
-    return with_node_names(text + "\n", [])

@@ -15,7 +15,7 @@ from ...module_utils._node import address as addresses
 from .._base import _name_matching, _providers
 from .._base._host import Host
 from .._findings import _findings
-from .._findings._catalogue import Code, Severity
+from .._findings._catalogue import Cause
 from .._findings._findings import Finding
 from . import _gpu_roles, _values
 from ._hosts_edit import Edits
@@ -24,7 +24,6 @@ from ._types import Cluster
 from ._values import EXCLUDING_STATUS
 from ._yaml_tree import ValidationError
 
-_AS_WRITTEN = "Runs use it as written, as RingRift does. Correct it, or mute the finding if it is intended."
 _GONE_WORDS = re.compile(r"\b(terminated|destroyed|decommissioned|retired|deleted)\b", re.IGNORECASE)
 
 
@@ -33,12 +32,10 @@ class _Contradiction(t.NamedTuple):
 
     # The key whose line is reported. None means the line with the host's name.
     key: str | None
-    summary: str
-    remedy: str | None = None
+    problem: str
+    advice: str | None = None
     evidence: tuple[str, ...] = ()
-    code: Code = "FILE_CONTRADICTION"
-    # None means the default severity of the code.
-    severity: Severity | None = None
+    cause: Cause = "FILE_CONTRADICTION.entry"
 
 
 def find(
@@ -51,19 +48,8 @@ def find(
         for problem in (*_contradictions(host, hosts), *_gpu_contradictions(host, gpu_role)):
             line = host["lines"].get(problem.key or "", host["line"])
             path = f"hosts.{name}.{problem.key}" if problem.key else f"hosts.{name}"
-            findings.append(
-                _finding(
-                    source,
-                    problem.code,
-                    name,
-                    line,
-                    path,
-                    problem.summary,
-                    problem.evidence,
-                    problem.remedy,
-                    problem.severity,
-                )
-            )
+            evidence = [*filter(None, [problem.advice]), *problem.evidence]
+            findings.append(_finding(source, problem.cause, name, line, path, problem.problem, evidence))
     return findings + _shared_address_findings(cluster)
 
 
@@ -72,19 +58,15 @@ def misspelling_findings(corrections: t.Iterable[Correction], source: str) -> li
     findings = []
     for correction in corrections:
         before, after = _name_matching.quote_name(correction["before"]), _values.format_value(correction["after"])
-        summary = f"{before} should be {after}"
-        findings.append(_finding(source, "FILE_MISSPELT", None, correction["line"], correction["path"], summary))
+        line, path = correction["line"], correction["path"]
+        findings.append(_finding(source, "FILE_MISSPELT.corrected", None, line, path, f"{before} should be {after}"))
     return findings
 
 
 def accepted_error_findings(errors: t.Iterable[ValidationError], source: str) -> list[Finding]:
     """Return a finding for each value that may be a mistake, but that runs use as written and don't correct."""
     return [
-        _findings.without_repair(
-            _finding(
-                source, "FILE_MISSPELT", None, error.line, error.path, error.message, remedy=_AS_WRITTEN, severity="low"
-            )
-        )
+        _finding(source, "FILE_MISSPELT.may_be_intended", None, error.line, error.path, error.message)
         for error in errors
     ]
 
@@ -92,13 +74,12 @@ def accepted_error_findings(errors: t.Iterable[ValidationError], source: str) ->
 def repeated_names(repeated: t.Mapping[str, t.Mapping[str, int]], source: str) -> list[Finding]:
     """Return a finding for each name that a list repeats. `repeated` is {path of the list: {name: line}}."""
     findings = []
-    remedy = "Remove the duplicate, or replace it with the node that you meant."
     for path, names in repeated.items():
-        # A repeated voter leaves the cluster with one voter fewer than it appears to have.
-        severity: Severity | None = "medium" if path == "p2p_voters" else None
+        cause: Cause = "FILE_CONTRADICTION.repeated_voter" if path == "p2p_voters" else "FILE_CONTRADICTION.entry"
         for name, line in names.items():
-            summary = f"{name} is listed twice in {path}, but counts only once"
-            findings.append(_finding(source, "FILE_CONTRADICTION", None, line, path, summary, (), remedy, severity))
+            findings.append(
+                _finding(source, cause, None, line, path, f"{name} is listed twice in {path}, but counts only once")
+            )
     return findings
 
 
@@ -115,18 +96,9 @@ def manual_edit_findings(blocked: t.Mapping[str, t.Sequence[str]], edits: Edits)
 
 
 def _finding(
-    source: str,
-    code: Code,
-    node: str | None,
-    line: int,
-    path: str,
-    summary: str,
-    evidence: t.Sequence[str] = (),
-    remedy: str | None = None,
-    severity: Severity | None = None,
+    source: str, cause: Cause, node: str | None, line: int, path: str, problem: str, evidence: t.Sequence[str] = ()
 ) -> Finding:
-    lines = [f"{source}, line {line}: {path}", *evidence]
-    return _findings.make(code, node, lines, summary=summary, remedy=remedy, severity=severity, line=line, path=path)
+    return _findings.make(cause, node, [f"{source}, line {line}: {path}: {problem}", *evidence], line=line, path=path)
 
 
 def _contradictions(host: Host, hosts: t.Mapping[str, Host]) -> t.Iterator[_Contradiction]:
@@ -163,7 +135,7 @@ def _provider_contradictions(host: Host) -> t.Iterator[_Contradiction]:
 def warnings(cluster: Cluster) -> list[str]:
     """Return warnings for all users of the inventory, including those who never read a report."""
     differences = [
-        f"{cluster['source']}: {name}: {difference.summary}. {difference.remedy}"
+        f"{cluster['source']}: {name}: {difference.problem}. {difference.advice}"
         for name, host in cluster["hosts"].items()
         for difference in _inventory_differences(host)
     ]
@@ -223,11 +195,9 @@ def _address_contradictions(host: Host) -> t.Iterator[_Contradiction]:
         address_keys = [
             key for key, value in entry.items() if addresses.is_ip_address(addresses.split_ssh_target(str(value))[1])
         ]
-        advice = "Write it as ssh_host." if address_keys else "Set its address in ssh_host."
         summary = f"The node is excluded, because {host['excluded_reason']}"
         summary += f"; {address_keys[0]} is not read" if address_keys else ""
-        remedy = f"{advice} To exclude it on purpose, set a status such as offline."
-        yield _Contradiction(address_keys[0] if address_keys else None, summary, remedy, severity="medium")
+        yield _Contradiction(address_keys[0] if address_keys else None, summary, cause="FILE_CONTRADICTION.no_address")
     target = str(entry.get("ssh_host") or "")
     command = _values.parse_ssh_command(target)
     user, _host, port = addresses.split_ssh_target(command.target if command else target)
@@ -285,7 +255,7 @@ def _gpu_contradictions(host: Host, gpu_role: _gpu_roles.GpuRole) -> t.Iterator[
                 f"it should have role: {role}, training_enabled: true",
                 "it is not a coordinator by preferred_leader, coordinator_nodes or elo_sync.coordinator",
             ),
-            code="GPU_COORDINATOR",
+            cause="GPU_COORDINATOR",
         )
 
 
@@ -317,7 +287,7 @@ def _voter_findings(cluster: Cluster, lines: t.Mapping[str, int], voter_lines: t
             summary = f"The node can't be a voter: {unfit[0]}" if unfit else f"The voter {name!r} is not in this file"
             if host and line >= host["line"] and "p2p_voter" in host["entry"]:
                 path = f"hosts.{name}.p2p_voter"
-            findings.append(_finding(source, "VOTER_UNFIT", name, line, path, summary, unfit))
+            findings.append(_finding(source, "VOTER_UNFIT", name, line, path, summary, unfit[1:]))
     has_members = any(host["belongs"] for host in hosts.values())
     count = len(voter_lines)
     problem = None
@@ -330,11 +300,10 @@ def _voter_findings(cluster: Cluster, lines: t.Mapping[str, int], voter_lines: t
     hosts_line = lines.get("hosts", 1)
     if problem:
         line = lines.get("p2p_voters", hosts_line)
-        remedy = "List three or five voters in p2p_voters, at different providers, that the other nodes can reach."
-        findings.append(_finding(source, "FILE_CONTRADICTION", None, line, "p2p_voters", problem, remedy=remedy))
+        findings.append(_finding(source, "FILE_CONTRADICTION.voter_count", None, line, "p2p_voters", problem))
     if hosts and not has_members:
         summary = "No host in this file is part of the cluster"
-        findings.append(_finding(source, "FILE_CONTRADICTION", None, hosts_line, "hosts", summary))
+        findings.append(_finding(source, "FILE_CONTRADICTION.entry", None, hosts_line, "hosts", summary))
     return findings
 
 
@@ -348,11 +317,8 @@ def _coordinator_findings(cluster: Cluster, lines: t.Mapping[str, int]) -> list[
         if host is not None and not host["belongs"]:
             problem = f"is not part of the cluster: {host['excluded_reason']}"
         if problem:
-            remedy = "Correct preferred_leader, coordinator_nodes or elo_sync.coordinator."
             summary, line = f"The coordinator {name!r} {problem}", lines.get(section, 1)
-            findings.append(
-                _finding(cluster["source"], "FILE_CONTRADICTION", None, line, section, summary, remedy=remedy)
-            )
+            findings.append(_finding(cluster["source"], "FILE_CONTRADICTION.coordinator", None, line, section, summary))
     return findings
 
 
@@ -383,6 +349,6 @@ def _shared_address_findings(cluster: Cluster) -> list[Finding]:
             line = host["lines"].get(key, host["line"])
             summary = f"{address[0]}:{address[1]} is also the address of {other}"
             evidence = [f"{other}: line {hosts[other]['line']}"]
-            finding = _finding(source, "FILE_CONTRADICTION", name, line, f"hosts.{name}.{key}", summary, evidence)
+            finding = _finding(source, "FILE_CONTRADICTION.entry", name, line, f"hosts.{name}.{key}", summary, evidence)
             findings.append({**finding, "duplicate_of": other})
     return findings

@@ -21,7 +21,7 @@ from ...module_utils._starts.mechanisms import CoordinatorSetting
 from .._base import _failure_causes
 from .._base._changes import TaskFailure
 from .._diagnosis._types import DiagnosisContext, DiagnosisSummary, NodeDiagnosis, NodeTarget
-from .._findings import _findings
+from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
 from .._hosts_file._types import Cluster
 from .._node_files import _firewall
@@ -148,10 +148,11 @@ def report(partial: Partial) -> Report:
 
 
 def _with_cause_and_problem(stored: t.Any, problems: t.Iterable[str]) -> Finding:
-    """Return a finding with the two keys that reports of earlier releases lack."""
+    """Return a finding with the keys that reports of earlier releases lack."""
     finding: Finding = stored.copy()
+    finding.setdefault("cause_name", _catalogue.causes_of(finding["code"])[0])
     if finding["code"] == "UNREACHABLE" and "cause" not in finding and finding["evidence"]:
-        finding = _findings.with_cause(finding, failure(finding["evidence"][0]).cause)
+        finding = {**_findings.with_cause(finding, failure(finding["evidence"][0]).cause), "remedy": finding["remedy"]}
     matching = [line for line in problems if finding["code"] in line and (finding["node"] or "") in line]
     if matching and "problem" not in finding:
         finding["problem"] = matching[0]

@@ -9,7 +9,7 @@ import re
 import typing as t
 
 from .._base import _text
-from .._findings._catalogue import BROKEN_HEARTBEATS, CATALOGUE, OUTAGE_SYMPTOMS, SEVERE, Code, Trait, prevents_joining
+from .._findings._catalogue import CATALOGUE, CAUSES, OUTAGE_SYMPTOMS, SEVERE, Code, Trait, prevents_joining
 from . import _layout, _node_table, _report, _snapshot
 from ._report import FindingGroup
 from ._types import ClusterSnapshot, ReportedFinding
@@ -30,7 +30,7 @@ def _is_symptom(finding: ReportedFinding, of_node: t.Sequence[ReportedFinding], 
     if code in OUTAGE_SYMPTOMS:
         explains = (Trait.JOINING | Trait.DELAYS_JOINING).codes | {"START_LIMIT_HIT"}
         severe = (other for other in others if other["severity"] in SEVERE)
-        return any(other["code"] in explains or prevents_joining(other["code"], other["summary"]) for other in severe)
+        return any(other["code"] in explains or prevents_joining(other["cause_name"]) for other in severe)
     if code == "SEED_DEAD":
         return "LEADER_DOWN" in codes
     if code == "STALE_LOCK":
@@ -44,7 +44,7 @@ def _is_symptom(finding: ReportedFinding, of_node: t.Sequence[ReportedFinding], 
 
 def _explains_missing_voter(finding: ReportedFinding) -> bool:
     """Return whether a voter's block replaces that of QUORUM_AT_RISK, if a run would repair the latter."""
-    return finding["code"] in ("SERVICE_DOWN", "IMPORTS_BROKEN") or finding["summary"] == BROKEN_HEARTBEATS
+    return finding["code"] in ("SERVICE_DOWN", "IMPORTS_BROKEN") or CAUSES[finding["cause_name"]].prevents_joining
 
 
 def groups_of(snapshot: ClusterSnapshot) -> list[FindingGroup]:
@@ -99,11 +99,11 @@ def repair_lines(snapshot: ClusterSnapshot, width: int | None) -> list[str]:
 
 
 def _who_fixes(group: FindingGroup) -> str:
-    code, skipped = group["code"], group["skipped"]
+    skipped = group["skipped"]
     if len(skipped) == len(group["nodes"]):
         return "stabilize has to skip it."
     # A voter list has no repair stage. It is written with the node's other files.
-    if group["repair"] or (code == "VOTERS_DIFFER" and group["remedy"] == CATALOGUE[code].remedy):
+    if group["repair"] or group["cause_name"] == "VOTERS_DIFFER.other_list":
         return f"stabilize fixes it, except on {_text.compact_names(skipped)}." if skipped else "stabilize fixes it."
     return "" if group["severity"] == "low" else "It needs you."
 

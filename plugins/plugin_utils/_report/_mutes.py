@@ -14,6 +14,7 @@ import typing as t
 from .._base._name_matching import HOST_NAMES, NameMatcher
 from .._base._settings import MuteSetting
 from .._findings import _findings
+from .._findings._catalogue import CATALOGUE
 
 KEYS = ("code", "node", "until", "reason")
 # `strptime` reads month names in the controller's locale, so they are replaced with `m` and their number first.
@@ -46,7 +47,7 @@ def _entry_errors(mute: MuteSetting) -> t.Iterator[str]:
     for key in mute:
         if key not in KEYS:
             yield f": unknown key {key}.{_suggestion(NameMatcher(KEYS), str(key))}"
-    catalog = NameMatcher(_findings.CATALOGUE)
+    catalog = NameMatcher(CATALOGUE)
     codes = _split_names(mute.get("code"))
     if not codes:
         yield f".code: {mute.get('code')!r} is not a finding code or a list of them. docs/findings.md lists the codes."
@@ -77,7 +78,7 @@ def _split_names(value: object) -> list[str] | None:
 
 def expand(mutes: t.Sequence[MuteSetting], groups: t.Mapping[str, t.Sequence[str]]) -> ExpandedMutes:
     """Expand valid mutes. A node may be a host, a pattern such as `vast-*`, or one of the inventory's `groups`."""
-    hosts, codes = NameMatcher(groups.get("all", ()), kind=HOST_NAMES), NameMatcher(_findings.CATALOGUE)
+    hosts, codes = NameMatcher(groups.get("all", ()), kind=HOST_NAMES), NameMatcher(CATALOGUE)
     expanded = ExpandedMutes([], [])
     for number, mute in enumerate(mutes):
         selectors = _split_names(mute.get("node") or []) or []

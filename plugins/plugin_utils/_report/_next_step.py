@@ -200,7 +200,7 @@ class _OpenFindings:
 
     def cause_of(self, group: FindingGroup) -> FindingGroup:
         """Return the finding that keeps the nodes of this group disconnected, or else the group itself."""
-        causes = (other for other in self.manual if _catalogue.prevents_joining(other["code"], other["summary"]))
+        causes = (other for other in self.manual if _catalogue.prevents_joining(other["cause_name"]))
         return next((other for other in causes if set(group["nodes"]) & set(other["out"])), group)
 
     def blocking_repair(self) -> FindingGroup | None:
@@ -214,7 +214,7 @@ class _OpenFindings:
         nodes = {name for group in repairs for name in group["nodes"]}
         for group in self.manual:
             is_severe = group["severity"] in _catalogue.SEVERE
-            prevents_connection = is_severe and _catalogue.prevents_joining(group["code"], group["summary"])
+            prevents_connection = is_severe and _catalogue.prevents_joining(group["cause_name"])
             if _severity_rank(group) < most_severe or (prevents_connection and nodes <= set(group["out"])):
                 return group
         return None
@@ -236,8 +236,7 @@ def _severity_rank(group: FindingGroup) -> int:
 
 def _manual_step(group: FindingGroup) -> NextStep:
     where = "" if group["nodes"] == [CLUSTER] else f" on {_text.join_names(group['nodes'], 3)}"
-    waits = "check again" in group["remedy"].lower()
-    return NextStep(f"{group['code']}{where}: {_text.one_line(group['remedy'])}", group["first"], waits)
+    return NextStep(f"{group['code']}{where}: {_text.one_line(group['remedy'])}", group["first"], group["waits"])
 
 
 def rerun_command(run: ReportedRun) -> str:

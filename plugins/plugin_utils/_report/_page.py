@@ -155,7 +155,7 @@ def _groups(snapshot: ClusterSnapshot) -> list[TemplateValues]:
     return [
         {
             **group,
-            "stays": _catalogue.CATALOGUE[group["code"]].if_unresolved,
+            "stays": _catalogue.CAUSES[group["cause_name"]].if_unresolved,
             "lines": [
                 evidence if len(set(nodes)) == len(group["nodes"]) else f"{_text.join_names(nodes, 4)}: {evidence}"
                 for evidence, nodes in group["evidence"]

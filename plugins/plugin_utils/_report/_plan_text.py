@@ -11,7 +11,7 @@ import typing as t
 from ...module_utils._service.operation import BusyPolicy
 from .._base import _text
 from .._base._task_results import ObserveResult
-from .._diagnosis import _config_drift
+from .._diagnosis.node import _config_drift
 from .._observation._facts import is_upstream
 from . import _console, _plan_file
 from ._run_types import RunPlan, RunSetup, canaries

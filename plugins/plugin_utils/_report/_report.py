@@ -17,7 +17,7 @@ from .._base._settings import MuteSetting
 from .._base._task_results import RestartResult
 from .._diagnosis._types import DiagnosisSummary
 from .._findings import _findings
-from .._findings._catalogue import Code, Severity, Stage
+from .._findings._catalogue import Cause, Code, Severity, Stage
 from .._findings._findings import Finding
 from .._observation._facts import Observations
 from .._plan import _reachability
@@ -253,6 +253,9 @@ class FindingGroup(t.TypedDict):
     """Equal findings of many nodes."""
 
     code: Code
+    cause_name: Cause
+    # Time may resolve it.
+    waits: bool
     severity: Severity
     summary: str
     remedy: str
@@ -287,7 +290,13 @@ def group_findings(findings: t.Iterable[ReportedFinding], nodes: t.Mapping[str, 
     """Return equal findings as one group each. `nodes` is the state of the nodes, as far as it is known."""
     equal: dict[object, list[ReportedFinding]] = {}
     for finding in findings:
-        key = (finding["code"], finding["severity"], finding["summary"], finding["remedy"], str(finding.get("muted")))
+        key = (
+            finding["cause_name"],
+            finding["severity"],
+            finding["summary"],
+            finding["remedy"],
+            str(finding.get("muted")),
+        )
         equal.setdefault(key, []).append(finding)
     return sorted((_group(group, nodes) for group in equal.values()), key=_sort_key)
 
@@ -300,6 +309,8 @@ def _group(findings: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSum
             evidence.setdefault(line, []).append(finding["node"] or CLUSTER)
     return {
         "code": first["code"],
+        "cause_name": first["cause_name"],
+        "waits": _findings.waits(first),
         "severity": first["severity"],
         "summary": first["summary"],
         "remedy": _findings.with_node_names(

@@ -19,7 +19,7 @@ from ansible.utils.vars import load_extra_vars
 
 from .._base import _settings
 from .._base._settings import OptionSpec, RawVariables
-from .._diagnosis import _unmanaged_leader
+from .._diagnosis.leader import _unmanaged
 from . import _command_line
 
 display = Display()
@@ -84,6 +84,6 @@ def requests_leader(scopes: t.Iterable[RawVariables], loader: DataLoader) -> boo
     node = value if isinstance(value, str) and re.fullmatch(r"[\w.-]+", value) else None
     display.warning(
         "Ignoring p2p_leader, because it is not set on the command line. "
-        f"To change the leader, run `{_unmanaged_leader.failover_command(node)}`."
+        f"To change the leader, run `{_unmanaged.failover_command(node)}`."
     )
     return False

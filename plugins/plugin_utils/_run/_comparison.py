@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import typing as t
 
-from .._diagnosis import _diagnosis, _voters
+from .._diagnosis import _diagnosis
 from .._diagnosis._types import Diagnosis, DiagnosisContext, NodeTarget
+from .._diagnosis.cluster import _voters
 from .._hosts_file import _gpu_roles
 from .._observation import _facts
 from .._plan import _leader_succession
@@ -65,7 +66,7 @@ def _requested_by_file(name: str, survey: Survey, desired: DesiredCluster) -> li
         new_voters = name in (*change.former, *change.desired)
     else:
         # A node with its own voter list gets the list from the hosts file too.
-        has_own_list = bool(_voters.check_voter_list(name, observation, survey.cluster))
+        has_own_list = _voters.has_other_voters(name, observation, survey.cluster)
         new_voters = has_own_list or _may_dial_old_voter_address(name, survey, desired)
     # A node that takes no work only reads its new role at its next start. Until then, its GPU is idle.
     view = observation["view"]

@@ -11,7 +11,8 @@ import typing as t
 from ...module_utils._cluster.heartbeats import RECENT_HEARTBEAT_SECONDS
 from ...module_utils._cluster.view import LEADER_STABLE_SECONDS, View
 from .._base._task_results import ObserveResult, observation_of
-from .._diagnosis import _cluster_state, _crashes
+from .._diagnosis import _cluster_state
+from .._diagnosis.node import _crashes
 from .._observation import _facts, _failure_detector, _presence, _rare_heartbeats
 from .._report._run_types import RunSetup
 from . import _inputs
@@ -51,7 +52,7 @@ def awaited_nodes(
         joining = _joining_nodes(observed, setup["settings"]["p2p_join_grace"])
         decided.update(name for name in joining if name not in setup["voters"])
         observations = _inputs.observations(observed)
-        decided.update(name for name in joining if _crashes.cannot_start(name, observations[name]))
+        decided.update(name for name in joining if _crashes.cannot_start(observations[name]))
     relevant = {*setup["scope"], *setup["voters"]}
     awaited = [name for name in expected if name in relevant and name not in decided]
     awaited += [name for name in _unresponsive_with_recent_heartbeat(setup, views) if name not in awaited]

@@ -15,7 +15,7 @@ from .._base import _changes
 from .._base._name_matching import HOST_NAMES, NameMatcher
 from .._base._settings import Settings
 from .._base._task_results import ObserveResult, observation_of
-from .._diagnosis import _gone_machines
+from .._diagnosis.node import _gone_machines
 from .._hosts_file import _hosts_edit, _parser
 from .._hosts_file._types import Cluster
 from .._observation._facts import Observations

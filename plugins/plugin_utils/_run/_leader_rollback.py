@@ -16,7 +16,7 @@ from ...module_utils._starts.environment_files import is_true
 from ...module_utils._starts.mechanisms import COORDINATOR_VARIABLE
 from .._base import _providers
 from .._base._task_results import ConfigResult
-from .._diagnosis._config_drift import HOSTS_FILE_SUFFIX
+from .._diagnosis.node._config_drift import HOSTS_FILE_SUFFIX
 from .._hosts_file._types import Cluster
 from .._node_files._desired_state import DesiredNode
 from .._observation import _facts

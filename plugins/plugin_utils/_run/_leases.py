@@ -10,7 +10,7 @@ import typing as t
 from ...module_utils._cluster import lease
 from .._base import _changes
 from .._base._task_results import LeaseResult
-from .._diagnosis import _voters
+from .._diagnosis.cluster import _voters
 from .._report._run_types import RunPlan
 
 

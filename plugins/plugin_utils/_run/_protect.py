@@ -9,8 +9,8 @@ import typing as t
 
 from ...module_utils._service import keeper_state, survival
 from .._base._settings import Settings
-from .._diagnosis import _protection
 from .._diagnosis._types import Diagnosis, DiagnosisSummary
+from .._diagnosis.node import _protection
 from .._findings._catalogue import Code
 from .._node_files import _desired_state, _paths, _rendering
 from .._observation._facts import file_digest

@@ -10,8 +10,9 @@ import typing as t
 from ...module_utils._cluster.view import View
 from .._base import _providers
 from .._base._task_results import ObserveResult
-from .._diagnosis import _cluster_state, _gpus, _vitals
+from .._diagnosis import _cluster_state
 from .._diagnosis._types import DiagnosisSummary, NodeDiagnosis, no_work
+from .._diagnosis.node import _gpus, _vitals
 from .._findings import _catalogue
 from .._hosts_file._types import Cluster
 from .._observation import _failure_detector, _status

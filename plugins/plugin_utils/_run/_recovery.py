@@ -18,8 +18,10 @@ from ...module_utils._observation.schema import Observation
 from .._base import _providers
 from .._base._settings import Settings
 from .._base._task_results import ObserveResult
-from .._diagnosis import _gone_machines, _voters
+from .._diagnosis.cluster import _voters
+from .._diagnosis.node import _gone_machines
 from .._findings import _catalogue
+from .._findings._advice import NEW_MACHINE
 from .._hosts_file import _hosts_edit, _yaml_tree
 from .._hosts_file._hosts_edit import Edits
 from .._hosts_file._types import Cluster
@@ -93,7 +95,7 @@ def plan_recovery(
             advice = f"Run this instead: `{_catalogue.STABILIZE} -e p2p_gone={to_remove}`"
         if not _form_quorum([name for name in survivors if name not in unmanaged], voter_lists):
             # A change of voters needs leases on a quorum, and unmanaged voters hold none.
-            advice = f"To replace a lost voter, {_voters.NEW_MACHINE}"
+            advice = f"To replace a lost voter, {NEW_MACHINE}"
         errors.append(f"{', '.join(survivors)} still form a quorum, so no recovery is needed. {advice}")
     # These are new machines with the names of lost voters. They are up, but have none of the lost voters' state.
     replaced = [name for name in lost if (view := views.get(name)) and view["state_lost"]]

@@ -12,7 +12,7 @@ import typing as t
 
 from .._base import _text
 from .._base._outcome import OutcomeStatus, StartedProcess
-from .._diagnosis import _machine
+from .._diagnosis import _commands
 from .._findings import _catalogue, _findings
 from .._findings._catalogue import Trait
 from .._report._run_types import RunPlan
@@ -22,8 +22,6 @@ from ._types import Confirmation
 
 # A long wait is split into this many checks, which are at least this many seconds apart.
 CHECKS_PER_SOAK, MIN_CHECK_INTERVAL = 8, 15.0
-CHANGE_FAILED = "The node does not run with the requested change, which has failed in this run"
-FIX_CHANGE = "Fix the new code or settings before you run `stabilize` with them again."
 
 
 def started_processes(state: RunState) -> dict[str, StartedProcess]:
@@ -91,7 +89,7 @@ def with_failed_change(final_plan: RunPlan, state: RunState) -> RunPlan:
     findings: list[_findings.Finding] = []
     for finding in final_plan["before"]["findings"]:
         if finding["node"] in names and finding["code"] in Trait.DRIFT.codes:
-            findings.append({**_findings.without_repair(finding), "summary": CHANGE_FAILED, "remedy": FIX_CHANGE})
+            findings.append(_findings.with_obstacle(finding, "change_failed"))
         else:
             findings.append(finding)
     return {**final_plan, "before": {**final_plan["before"], "findings": findings}}
@@ -184,5 +182,5 @@ def required_step(state: RunState, lasting: t.Collection[str]) -> list[str]:
     if remaining:
         return [f"{problem}. Roll back {_text.join_names(remaining, 3)}", _catalogue.ROLLBACK]
     observation = state.node(crashed[0]).final_check.get("observation")
-    show_log = _findings.with_node_names(_machine.log_command(observation) or _catalogue.SHOW_LOG, crashed[:1])
+    show_log = _findings.with_node_names(_commands.log_command(observation) or _catalogue.SHOW_LOG, crashed[:1])
     return [f"{problem}, so the change was rolled back. Fix it before you try again. The log shows the error", show_log]

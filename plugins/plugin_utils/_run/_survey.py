@@ -13,9 +13,10 @@ from ...module_utils._observation.schema import HostsFile, Observation, RemoteRe
 from .._base import _changes, _providers
 from .._base._settings import Settings
 from .._base._task_results import ConfigResult, ObserveResult
-from .._diagnosis import _config_drift, _gone_machines, _skipped_nodes
 from .._diagnosis._activity import Activity
 from .._diagnosis._leader_log import LocalLog
+from .._diagnosis.cluster import _hosts_file
+from .._diagnosis.node import _gone_machines, _skipped_nodes
 from .._findings._findings import Finding
 from .._hosts_file import _file_findings, _spelling
 from .._hosts_file._types import Cluster
@@ -143,7 +144,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
         text = _inputs.set_preferred_leader(text, source, new_leader)
         cluster = _inputs.read_cluster(text, source, settings)
     saved = inputs.saved
-    older_file = _config_drift.older_hosts_file(observations, inputs.outside_files, cluster, *saved) if saved else []
+    older_file = _hosts_file.older_hosts_file(observations, inputs.outside_files, cluster, *saved) if saved else []
     repairs = _tags.RepairSelection(settings.get("p2p_tags"))
     cluster["findings"] = repairs.file_findings(
         [*cluster["findings"], *_file_findings.misspelling_findings(misspelt, source)]

@@ -15,9 +15,8 @@ from ...module_utils._observation import process
 from ...module_utils._starts import invocation
 from ...module_utils._starts.tokens import VARIABLE
 from .._base import _text
-from .._diagnosis import _tokens
 from .._node_files._desired_state import DesiredNode
-from .._observation import _facts, _failure_detector
+from .._observation import _facts, _failure_detector, _tokens
 
 
 def blocked_nodes(

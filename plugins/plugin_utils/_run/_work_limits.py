@@ -8,8 +8,8 @@ from __future__ import annotations
 import typing as t
 
 from .._base import _providers
-from .._diagnosis import _unmanaged_leader
 from .._diagnosis._types import Diagnosis
+from .._diagnosis.leader import _unmanaged
 from .._findings import _catalogue
 from .._observation import _facts
 from .._plan import _needed_voters, _voter_change
@@ -117,7 +117,7 @@ def leader_refusals(
     for name in excluded:
         unchanged[name] = f"{selection if name in survey.inputs.observed else '--limit excludes'} {name}"
     is_edit = survey.file_changes["preferred_leader"] or survey.is_leader_edited
-    unlimited = _unmanaged_leader.failover_command(requested) if requested else _catalogue.STABILIZE
+    unlimited = _unmanaged.failover_command(requested) if requested else _catalogue.STABILIZE
     obstacles = _leader_change.Obstacles(
         unchanged,
         jobs=blocking_jobs(survey.leaders & nodes.keys(), survey, nodes),

@@ -96,7 +96,7 @@ def printed() -> list[str]:
     """All of them, each once."""
     found = [command for page in PAGES for command in commands((ROOT / page).read_text("utf-8"))]
     findings = [
-        text for entry in _catalogue.CATALOGUE.values() for text in (entry.first, entry.remedy, entry.if_unresolved)
+        text for entry in _catalogue.CAUSES.values() for text in (entry.first, entry.remedy, entry.if_unresolved)
     ]
     messages = [text for path, texts in MESSAGES.items() if path.name != "_catalogue.py" for text in texts]
     for text in [*findings, *ROLES, *messages]:

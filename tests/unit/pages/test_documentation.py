@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import ast
 import fnmatch
 import os
 import re
@@ -14,7 +13,6 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import CATALOGUE
 from ansible_collections.ringrift.p2p.tests.pages import make, sample_report
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -81,19 +79,6 @@ def test_the_sample_report_shows_the_causes_that_the_readme_lists():
     codes = {finding["code"] for finding in report["after"]["findings"]}
     assert {"STALE_LOCK", "SEEDS_OVERLAY_ONLY", "GPU_COORDINATOR", "NAT_WITHOUT_RELAY", "LOOP_BLOCKED"} <= codes
     assert (report["after"]["connected"], report["after"]["expected"]) == (13, 22)
-
-
-def test_the_catalogue_says_when_a_code_gets_another_severity():
-    sources = (path.read_text(encoding="utf-8") for path in (ROOT / "plugins" / "plugin_utils").rglob("*.py"))
-    calls = [node for source in sources for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Call)]
-    varying = {
-        argument.value
-        for call in calls
-        if any(keyword.arg == "severity" for keyword in call.keywords)
-        for argument in call.args
-        if isinstance(argument, ast.Constant) and argument.value in CATALOGUE
-    }
-    assert len(varying) > 10 and not [code for code in varying if not CATALOGUE[code].other_severity]
 
 
 def test_the_error_messages_that_the_emergency_page_explains_exist():

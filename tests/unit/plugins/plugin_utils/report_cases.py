@@ -9,6 +9,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import opera
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 
 PROVIDERS = ("hetzner", "lambda", "nebius", "runpod", "vast", "vultr")
 RUN = {
@@ -110,7 +111,7 @@ def sick(size=22, out=9):
     nodes = names(size)
     lost = [nodes[3], *nodes[5 : 4 + out]]
     findings = [
-        _findings.make(
+        any_finding(
             "SERVICE_DOWN" if number % 2 else "STALE_LOCK",
             name,
             ["no orchestrator process"] if number % 2 else [f"/tmp/p2p_{name}.lock: pid 4711 is dead"],

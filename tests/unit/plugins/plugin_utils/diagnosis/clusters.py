@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis, _view
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._released import _completion
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, partial
@@ -117,3 +117,10 @@ def codes(result, node):
 
 def all_codes(result):
     return [item["code"] for item in result["findings"]]
+
+
+def apply(rule, name, seen, host=None):
+    """Return the findings of a rule for a cluster that consists of one node."""
+    hosts = partial.cluster({"hosts": {name: {"name": name, "belongs": True, **(host or {})}}, "voters": []})
+    context = _completion.context({})
+    return list(rule(_view.build(hosts, _completion.plan({}, hosts), {name: seen}, SETTINGS, context)))

@@ -7,9 +7,10 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import history
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _crashes, _machine
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.node import _crashes
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _facts, _failure_detector
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step, _screen
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.clusters import apply
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_failover
 
 RUN, DAY = "20260125T030000.000000Z", 86400.0
@@ -59,7 +60,7 @@ def cluster():
     ],
 )
 def test_crashes_count_without_systemd(cluster, facts, expected):
-    findings = _crashes.find("a", crashing(cluster, test_failover.WORKER, **facts))
+    findings = apply(_crashes.find, "a", crashing(cluster, test_failover.WORKER, **facts))
     assert [finding["code"] for finding in findings] == [expected] * bool(expected)
     assert all("last error: KeyError: 'x'" in finding["evidence"] for finding in findings)
 
@@ -68,7 +69,7 @@ def test_crashes_count_without_systemd(cluster, facts, expected):
 def test_a_single_crash_matters_after_a_lack_of_resources(cluster, shortage, severity):
     seen = crashing(cluster, test_failover.WORKER, [120])
     seen["journal"]["shortage_before_exit"] = shortage
-    (finding,) = _crashes.find("a", seen)
+    (finding,) = apply(_crashes.find, "a", seen)
     assert finding["severity"] == severity and finding["evidence"][1].endswith(shortage or "KeyError: 'x'")
 
 
@@ -135,8 +136,10 @@ def test_restarts_from_outside_are_a_loop(cluster, starts, others, is_reported):
         hangs=[seen["time"] - others.get("hang", DAY)],
         run_restart_at=seen["time"] - others.get("run_restart_at", DAY),
     )
-    loops = [item for item in _crashes.find(test_failover.WORKER, seen) if item["code"] == "RESTART_LOOP"]
-    assert [(item["severity"], item["summary"]) for item in loops] == [("medium", _crashes.FROM_OUTSIDE)] * is_reported
+    loops = [item for item in apply(_crashes.find, test_failover.WORKER, seen) if item["code"] == "RESTART_LOOP"]
+    assert [(item["severity"], item["cause_name"]) for item in loops] == [
+        ("medium", "RESTART_LOOP.from_outside")
+    ] * is_reported
 
 
 @pytest.mark.parametrize(
@@ -155,9 +158,9 @@ def test_a_bug_at_the_start_needs_other_code_and_no_repair(cluster, error, secon
     seen = crashing(cluster, test_failover.WORKER, [50, 35, 20])
     for crash in seen["journal"]["exits"]:
         crash.update(error=error, seconds=seconds)
-    assert [finding["code"] for finding in _crashes.find(test_failover.WORKER, seen)] == ["RESTART_LOOP"]
+    assert [finding["code"] for finding in apply(_crashes.find, test_failover.WORKER, seen)] == ["RESTART_LOOP"]
     seen.update(health=None, view=None)
-    codes = [finding["code"] for finding in _crashes.find(test_failover.WORKER, seen)]
+    codes = [finding["code"] for finding in apply(_crashes.find, test_failover.WORKER, seen)]
     assert codes == ["RESTART_LOOP", *["IMPORTS_BROKEN"] * is_bug]
 
 
@@ -174,7 +177,9 @@ def test_a_bug_at_the_start_needs_other_code_and_no_repair(cluster, error, secon
 def test_the_same_crash_twice_in_a_row_is_more_than_a_note(cluster, ages, first_error, uptime, severity):
     seen = crashing(cluster, test_failover.WORKER, ages, uptime=uptime)
     seen["journal"]["exits"][0]["error"] = first_error
-    assert [(item["code"], item["severity"]) for item in _crashes.find("a", seen)] == [("CRASH_RECOVERED", severity)]
+    assert [(item["code"], item["severity"]) for item in apply(_crashes.find, "a", seen)] == [
+        ("CRASH_RECOVERED", severity)
+    ]
 
 
 @pytest.mark.parametrize(("status", "severity"), [(137, "medium"), (1, "low"), (None, "low")])
@@ -182,7 +187,7 @@ def test_two_crashes_without_an_error_are_only_alike_if_both_are_kills(cluster, 
     seen = crashing(cluster, test_failover.WORKER, [90, 20], status=status)
     for crash in seen["journal"]["exits"]:
         crash["error"] = None
-    assert [item["severity"] for item in _crashes.find("a", seen)] == [severity]
+    assert [item["severity"] for item in apply(_crashes.find, "a", seen)] == [severity]
 
 
 @pytest.mark.parametrize(
@@ -197,7 +202,7 @@ def test_two_crashes_without_an_error_are_only_alike_if_both_are_kills(cluster, 
 )
 def test_many_crashes_are_severe_even_if_they_are_too_slow_for_a_loop(cluster, ages, severity):
     seen = crashing(cluster, test_failover.WORKER, ages, uptime=ages[-1] - 10.0)
-    (finding,) = _crashes.find(test_failover.WORKER, seen)
+    (finding,) = apply(_crashes.find, test_failover.WORKER, seen)
     assert (finding["code"], finding["severity"]) == ("CRASH_RECOVERED", severity)
 
 
@@ -217,22 +222,22 @@ def test_the_crashes_that_systemd_has_counted_over_months_are_no_loop(cluster, j
     seen["service"]["restarts"], now = 5, seen["time"]
     seen["journal"].update({key: [now + age for age in journal.get(key, ())] for key in ("starts", "hangs")})
     seen["journal"]["requested_at"] = now + journal["requested_at"] if "requested_at" in journal else None
-    assert [finding["code"] for finding in _crashes.find(test_failover.WORKER, seen)] == codes
+    assert [finding["code"] for finding in apply(_crashes.find, test_failover.WORKER, seen)] == codes
     seen.update(view=None, health=None)
     assert _failure_detector.is_recovering_from_crash(seen) is bool(codes)
 
 
 def test_an_old_series_of_crashes_is_not_severe_again_after_a_reboot(cluster):
     seen = crashing(cluster, test_failover.WORKER, [72400, 72300, 72200, 72100, 72000], uptime=60.0)
-    assert [finding["severity"] for finding in _crashes.find(test_failover.WORKER, seen)] == ["low"]
+    assert [finding["severity"] for finding in apply(_crashes.find, test_failover.WORKER, seen)] == ["low"]
 
 
 def test_restarts_from_outside_do_not_hide_crashes(cluster):
     seen = crashing(cluster, test_failover.WORKER, [200, 30], status=137)
     seen["journal"]["starts"] = [seen["time"] - age for age in (5000, 1500, 900, 400, 190, 20)]
-    assert [item["summary"] for item in _crashes.find(test_failover.WORKER, seen)] == [
-        _crashes.AGAIN,
-        _crashes.FROM_OUTSIDE,
+    assert [item["cause_name"] for item in apply(_crashes.find, test_failover.WORKER, seen)] == [
+        "CRASH_RECOVERED.again",
+        "RESTART_LOOP.from_outside",
     ]
 
 
@@ -242,4 +247,4 @@ def test_a_unit_that_is_restarting_after_a_crash_was_not_stopped(cluster, age, r
     seen["service"].update(active=False, state="inactive/dead", log=["Released supervisor role"])
     seen["running"]["pid"], seen["protection"] = None, {"hang_seconds": 180}
     assert _facts.was_stopped(seen) is is_stopped
-    assert ("KeyError" in _machine.last_logged(seen)[0]) is (age == 10)
+    assert ("KeyError" in _crashes.last_logged(seen)[0]) is (age == 10)

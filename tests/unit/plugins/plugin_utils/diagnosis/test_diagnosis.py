@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import copy
-import typing as t
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
@@ -54,16 +53,6 @@ def test_a_node_that_is_still_joining_is_not_restarted():
     assert diagnose(others)["work"]["restart"] == []
 
 
-def test_each_entry_of_the_catalogue_is_complete():
-    assert sorted(_findings.CATALOGUE) == list(t.get_args(_findings.Code))
-    for code, entry in _findings.CATALOGUE.items():
-        assert entry.summary and not entry.summary.endswith(".") and entry.remedy.endswith("."), code
-
-
-def test_no_first_command_needs_a_file_that_only_a_repair_writes():
-    assert not [code for code, entry in _findings.CATALOGUE.items() if "/etc/ringrift/" in entry.first]
-
-
 def test_a_diagnosis_does_not_change_the_observations():
     observations = {name: partial.observation(observation(name)) for name in NODES}
     kept = copy.deepcopy(observations)
@@ -75,7 +64,8 @@ def test_a_diagnosis_does_not_change_the_observations():
 def test_a_node_that_is_too_slow_for_the_check_is_inspected_without_python():
     result = diagnose({"gpu1": None}, invalid={"gpu1": "it sent no complete response within 240 s"})
     (finding,) = (finding for finding in result["findings"] if finding["node"] == "gpu1")
-    assert "overloaded" in finding["summary"] and "-m raw" in finding["first"]
+    assert finding["cause_name"] == "OBSERVATION_INVALID.too_slow"
+    assert "-m raw" in _findings.first_command([finding])
 
 
 def test_an_invalid_response_of_one_node_is_a_finding_and_not_an_error():

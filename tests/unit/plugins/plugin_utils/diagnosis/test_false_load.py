@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _false_load
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.work import _false_load
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import HOUR, WorkingCluster
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import WORKER
 

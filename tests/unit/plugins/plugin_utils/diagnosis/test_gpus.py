@@ -9,12 +9,13 @@ import shlex
 import typing as t
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _gpus, _machine
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.node import _gpus, _software
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
 from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils import test_gpu_probe as probe
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis import clusters
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.clusters import apply
 
 CUDA, CPU = {"version": "2.9.1+cu128", "cuda": "12.8"}, {"version": "2.9.1+cpu", "cuda": None}
 PYTHON = "/home/ubuntu/ringrift/venv/bin/python"
@@ -38,7 +39,7 @@ def seen(gpus: t.Any, torch: t.Any = ..., jobs: int | None = 0, machine: str = "
 def judged(observation: t.Any, where: t.Any) -> tuple[t.Any, list[str]]:
     """`((total, ready, without a job[, unknown]), [code])`."""
     counted = _gpus.count(observation, where)
-    found = _gpus.find("n", observation, where)
+    found = apply(_gpus.find, "n", observation, where)
     return counted and tuple(counted.values()), [item["code"] for item in found]
 
 
@@ -115,15 +116,15 @@ def test_an_unknown_gpu_is_neither_ready_nor_failed() -> None:
 
 
 def test_a_gpu_that_only_the_hosts_file_lists_is_reported_as_missing() -> None:
-    (found,) = _gpus.find("n", seen(NONE, CPU), host("GH200"))
+    (found,) = apply(_gpus.find, "n", seen(NONE, CPU), host("GH200"))
     assert found["severity"] == "medium" and "the hosts file lists GH200" in found["evidence"][0]
     assert judged(seen(NONE), host("GH200")) == ((1, 0, 0), BROKEN)
 
 
 def test_the_remedy_differs_between_a_machine_and_a_rented_container(tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM}, "mismatch")
-    (own,) = _gpus.find("n", seen(gpus), host("H100", "nebius"))
-    (rented,) = _gpus.find("n", seen(gpus), host("RTX 5090", "vast"))
+    (own,) = apply(_gpus.find, "n", seen(gpus), host("H100", "nebius"))
+    (rented,) = apply(_gpus.find, "n", seen(gpus), host("RTX 5090", "vast"))
     assert "Driver/library version mismatch" in own["evidence"][0] and own["evidence"] == rented["evidence"]
     assert own["remedy"].startswith("Reboot the machine") and "provider" in rented["remedy"]
     assert not own["repairable"] and not own.get("missed")
@@ -132,7 +133,7 @@ def test_the_remedy_differs_between_a_machine_and_a_rented_container(tmp_path) -
 def test_pytorch_without_cuda_is_reported_with_the_command_that_replaces_it(tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM})
     assert judged(seen(gpus, CPU), host("GH200")) == ((1, 0, 0), ["TORCH_WITHOUT_CUDA"])
-    (found,) = _gpus.find("n", seen(gpus, CPU), host("GH200"))
+    (found,) = apply(_gpus.find, "n", seen(gpus, CPU), host("GH200"))
     assert found["first"] == (
         f"ansible NODE -b -m command -a 'env PIP_BREAK_SYSTEM_PACKAGES=1 {PYTHON} -m pip install torch==2.9.1+cu128 "
         "--index-url https://download.pytorch.org/whl/cu128'"
@@ -143,10 +144,10 @@ def test_a_missing_pytorch_is_not_replaced_by_one_without_cuda(tmp_path) -> None
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM})
     observation = seen(gpus)
     observation["orchestrator"]["imports"].update(ok=False, missing="torch.nn")
-    (found,) = _machine.check_imports("n", observation)
+    (found,) = apply(_software.check_imports, "n", observation)
     assert " install --extra-index-url https://download.pytorch.org/whl/cu128 torch'" in str(found["first"])
     observation["gpus"] = NONE
-    (found,) = _machine.check_imports("n", observation)
+    (found,) = apply(_software.check_imports, "n", observation)
     assert " install torch'" in str(found["first"])
 
 
@@ -154,7 +155,7 @@ def test_text_from_a_node_never_becomes_part_of_a_command(tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM})
     observation = seen(gpus, {"version": "2.9.1'; reboot; '", "cuda": None})
     observation["orchestrator"]["interpreter"] = "/opt/{{ lookup('pipe', 'reboot') }}/python"
-    (found,) = _gpus.find("n", observation, host("GH200"))
+    (found,) = apply(_gpus.find, "n", observation, host("GH200"))
     *before, words = shlex.split(str(found["first"]))
     assert before == ["ansible", "NODE", "-b", "-m", "command", "-a"] and "{{" not in words
     assert "torch==2.9.1+cu128" in shlex.split(words) and "; reboot" not in words
@@ -163,7 +164,7 @@ def test_text_from_a_node_never_becomes_part_of_a_command(tmp_path) -> None:
 def test_a_command_only_lists_the_nodes_that_it_applies_to(tmp_path) -> None:
     gpus = probe.observed(tmp_path, {**probe.CARD, **probe.PROGRAM})
     others = [seen(gpus, {"version": version, "cuda": None}) for version in ("2.9.1+cpu", "2.8.0+cpu", "2.9.1+cpu")]
-    found = [item for name, one in zip("abc", others) for item in _gpus.find(name, one, host("GH200"))]
+    found = [item for name, one in zip("abc", others) for item in apply(_gpus.find, name, one, host("GH200"))]
     command = _findings.first_command(found)
     assert command.startswith("ansible a,c ") and "torch==2.9.1+cu128" in command
 
@@ -222,7 +223,7 @@ def one_gpu(driver, capability, name="NVIDIA GeForce", **more):
 def test_pytorch_must_suit_the_driver_and_the_gpu(driver, capability, version, cuda, cause, replacement) -> None:
     observation = seen(one_gpu(driver, capability), {"version": version, "cuda": cuda}, machine="x86_64")
     assert judged(observation, host("RTX")) == (((1, 0, 0), ["TORCH_INCOMPATIBLE"]) if cause else ((1, 1, 1), []))
-    for finding in _gpus.find("n", observation, host("RTX")):
+    for finding in apply(_gpus.find, "n", observation, host("RTX")):
         assert finding["severity"] == "high" and cause in finding["evidence"][0]
         assert f"torch=={replacement} " in finding["first"] if replacement else "Upgrade" in finding["remedy"]
 

@@ -65,12 +65,12 @@ def test_a_leader_with_the_same_revision_is_not_reported(version, requested):
 def test_an_unknown_revision_is_only_reported_by_an_update(version, responds):
     assert not find(version, NEW, responds=responds)
     (finding,) = find(version, NEW, NEW, responds=responds)
-    assert finding["severity"] == "low" and "may keep" in finding["summary"]
+    assert finding["severity"] == "low" and finding["cause_name"] == "REVISION_SKEW.leader_not_updated"
 
 
 def test_a_new_release_does_not_reach_the_leader_either():
     (finding,) = find(f"main@{OLD[:9]}", OLD, release="r2")
-    assert "may keep" in finding["summary"] and "pull --ff-only" in finding["first"]
+    assert finding["cause_name"] == "REVISION_SKEW.leader_not_updated" and "pull --ff-only" in finding["first"]
 
 
 def test_a_leader_that_is_down_or_managed_is_not_reported():

@@ -44,8 +44,9 @@ def test_dangerous_versions_and_settings_are_reported():
     the_cluster = {**cluster(), "protocols": {"raft": True, "swim": True}}
     wanted = {name: {**item, "release": None} for name, item in targets().items()}
     result = diagnose({"v2": unsafe}, the_cluster=the_cluster, targets=wanted)
-    evidence = {item["code"]: item["evidence"] for item in result["findings"] if item["node"] == "v2"}
-    assert len(evidence["ENGINE_UNSAFE"]) == 3 and len(evidence["START_CONFLICT"]) == 2
+    evidence = {item["cause_name"]: item["evidence"] for item in result["findings"] if item["node"] == "v2"}
+    assert {f"ENGINE_UNSAFE.{name}" for name in ("old_raft", "swim_over_tcp", "watchdog_kills")} <= evidence.keys()
+    assert len(evidence["START_CONFLICT.several"]) == 2
 
 
 def test_a_watchdog_is_switched_off_whatever_the_operators_drop_in_is_called():
@@ -65,7 +66,7 @@ def test_the_limit_of_descriptors_is_raised_for_the_process_that_runs():
 def test_leaked_descriptors_need_a_restart_because_no_limit_ends_the_finding():
     leaking = observation("gpu1", resources={"descriptors": 6000, "descriptors_limit": 65536}, running={"pid": 10})
     (finding,) = [item for item in diagnose({"gpu1": leaking})["findings"] if item["code"] == "DESCRIPTORS_LOW"]
-    assert finding["first"].endswith("-l NODE -e p2p_force_restart=true")
+    assert _findings.first_command([finding]).endswith("-l gpu1 -e p2p_force_restart=true")
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _misjudged_cluster
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.work import _misjudged_cluster
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _resolution
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import WorkingCluster
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, WORKER

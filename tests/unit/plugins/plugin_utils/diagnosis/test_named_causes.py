@@ -14,7 +14,6 @@ import time
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import host, killed_jobs, probe_runner
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _machine
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _screen
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
@@ -158,6 +157,6 @@ def test_a_node_that_tailscale_has_removed_is_not_restarted():
 @pytest.mark.parametrize("is_broken", [False, True])
 def test_no_start_is_promised_for_broken_code(is_broken):
     result = clusters.diagnose(clusters.unheard("gpu1", gpu1=clusters.down("gpu1")))
-    result["findings"] += [_machine.broken_code("gpu1", "NameError: x")] * is_broken
+    result["findings"] += [_findings.make("IMPORTS_BROKEN.bug", "gpu1", ["NameError: x"])] * is_broken
     screen = "\n".join(_screen.report_lines(_report.build(result, None, {}, {"diagnose_only": True})))
     assert ("The repair starts 1 node" in screen) is not is_broken

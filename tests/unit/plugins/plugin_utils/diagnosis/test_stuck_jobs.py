@@ -16,7 +16,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import job_times
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity, _stuck_jobs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.work import _stuck_jobs
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _resolution
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import (
     HOUR,

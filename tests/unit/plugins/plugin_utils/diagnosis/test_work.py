@@ -17,7 +17,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema i
     JobTime,
     LoggedError,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity, _leader_condition, _queue, _work
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _activity
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.work import _queue, _work
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _headline,
     _history,
@@ -856,7 +857,7 @@ def close_leaders_port(cluster):
 def out_of_reach(cluster):
     cluster.check(60, has_queue=False)
     findings = cluster.report["after"]["findings"]
-    return [item["node"] for item in findings if item["summary"] == _leader_condition.OUT_OF_REACH]
+    return [item["node"] for item in findings if item["cause_name"] == "PROBE_FAILED.leader_port"]
 
 
 def test_a_leader_with_a_closed_port_is_not_healthy_until_it_responds(cluster):

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 import yaml
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _wrong_work
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.work import _wrong_work
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import (
     WorkingCluster,
     idle_checks,

@@ -71,7 +71,7 @@ def test_a_contradiction_in_an_entry_is_reported_with_its_line(body, key, summar
         "lambda-1",
         f"hosts.lambda-1.{key}",
     )
-    assert summary in finding["summary"]
+    assert summary in finding["evidence"][0]
     assert finding["line"] == 7 + [line.partition(":")[0] for line in ("ssh_host: x\n" + body).splitlines()].index(key)
     assert finding["evidence"][0].startswith(f"hosts.yaml, line {finding['line']}: ")
     assert finding["remedy"]
@@ -86,7 +86,7 @@ def test_a_contradiction_in_an_entry_is_reported_with_its_line(body, key, summar
 )
 def test_a_host_that_is_excluded_for_a_missing_address_is_reported(body, path, summary):
     (finding,) = about(body)
-    assert (finding["node"], finding["path"]) == ("lambda-1", path) and summary in finding["summary"]
+    assert (finding["node"], finding["path"]) == ("lambda-1", path) and summary in finding["evidence"][0]
     # A run shows those of low severity only by their number.
     assert finding["severity"] == "medium"
     assert about(f"{body}\nstatus: pending_setup") == []
@@ -102,7 +102,7 @@ def test_a_host_that_is_excluded_for_a_missing_address_is_reported(body, path, s
 )
 def test_contradicting_providers_are_reported(name, body, summary):
     (finding,) = about(f"ssh_host: 203.0.113.9\n{body}", name)
-    assert finding["summary"].endswith(summary) and finding["line"] == 6
+    assert finding["evidence"][0].endswith(summary) and finding["line"] == 6
 
 
 @pytest.mark.parametrize(
@@ -122,7 +122,7 @@ def test_contradicting_providers_are_reported(name, body, summary):
 )
 def test_a_relay_that_can_not_be_used_is_reported(body, summary):
     (finding,) = findings(SOUND + body)
-    assert finding["node"] == "lambda-1" and summary in finding["summary"]
+    assert finding["node"] == "lambda-1" and summary in finding["evidence"][0]
 
 
 @pytest.mark.parametrize(
@@ -162,13 +162,13 @@ def test_an_unfit_voter_is_reported_with_the_reason(entry, reason):
     )
     (finding,) = findings(text)
     assert (finding["code"], finding["node"], finding["line"]) == ("VOTER_UNFIT", "box-1", 1)
-    assert reason in finding["summary"]
+    assert reason in finding["evidence"][0]
 
 
 def test_all_reasons_against_a_voter_are_reported():
     (finding,) = findings(SOUND.replace(", vultr-1]", "]") + "  vast-1: {ssh_host: ssh5.vast.ai, p2p_voter: true}\n")
     assert finding["code"] == "VOTER_UNFIT" and finding["path"] == "hosts.vast-1.p2p_voter"
-    assert len(finding["evidence"]) == 3
+    assert len(finding["evidence"]) == 2
 
 
 def test_a_voter_without_an_entry_is_reported():
@@ -181,7 +181,7 @@ def test_a_voter_without_an_entry_is_reported():
 )
 def test_a_bad_number_of_voters_is_reported(voters, summary):
     (finding,) = findings(SOUND.replace("[hetzner-1, nebius-1, vultr-1]", voters))
-    assert summary in finding["summary"] and finding["node"] is None and finding["line"] == 1
+    assert summary in finding["evidence"][0] and finding["node"] is None and finding["line"] == 1
 
 
 def test_a_voter_with_p2p_voter_false_is_reported():
@@ -192,7 +192,7 @@ def test_a_voter_with_p2p_voter_false_is_reported():
 def test_a_coordinator_without_an_entry_is_reported():
     (finding,) = findings(SOUND + "elo_sync:\n  coordinator: ghost\n")
     assert (finding["code"], finding["path"], finding["line"]) == ("FILE_CONTRADICTION", "elo_sync", 6)
-    assert "'ghost'" in finding["summary"]
+    assert "'ghost'" in finding["evidence"][0]
 
 
 def test_a_file_without_a_member_of_the_cluster_is_reported():
@@ -214,6 +214,6 @@ def test_findings_are_in_the_order_of_the_file():
 def test_a_voter_that_is_listed_twice_is_reported():
     hosts = "".join(f"  {name}:\n    ssh_host: 192.0.2.{number}\n" for number, name in enumerate("abc", 1))
     cluster = _parser.parse(f"p2p_voters:\n- a\n- a\n- b\nhosts:\n{hosts}", "hosts.yaml")
-    (finding,) = [item for item in cluster["findings"] if "twice" in item["summary"]]
+    (finding,) = [item for item in cluster["findings"] if "twice" in item["evidence"][0]]
     assert cluster["voters"] == ["a", "b"] and (finding["line"], finding["severity"]) == (3, "medium")
-    assert finding["summary"].startswith("a is listed twice in p2p_voters")
+    assert finding["evidence"][0].endswith("a is listed twice in p2p_voters, but counts only once")

@@ -202,7 +202,7 @@ def test_options_that_are_not_applied_are_reported_and_stay_in_the_file(options,
     host = cluster["hosts"]["beta-1"]
     assert (host["ssh_user"], host["ssh_host"], host["ssh_port"]) == ("root", "198.51.100.21", port)
     (finding,) = [item for item in cluster["findings"] if item["node"] == "beta-1"]
-    assert finding["summary"].endswith(f"are not applied: {ignored}")
+    assert finding["evidence"][0].endswith(f"are not applied: {ignored}")
     assert _spelling.correct_file(text.encode()) == (text.encode(), [])
 
 
@@ -217,7 +217,7 @@ def test_a_status_that_means_gone_excludes_the_host_with_a_warning_and_no_edit(s
     cluster = parse(text)
     assert not cluster["hosts"]["beta-1"]["belongs"]
     (finding,) = [item for item in cluster["findings"] if item["node"] == "beta-1" or item["code"] == "FILE_MISSPELT"]
-    assert f"excluded for its status {status!r}" in finding["summary"]
+    assert f"excluded for its status {status!r}" in finding["evidence"][0]
     assert _spelling.correct_file(text.encode()) == (text.encode(), [])
 
 
@@ -266,7 +266,7 @@ def reported(text):
     cluster = parse(text)
     findings = [item for item in cluster["findings"] if item["code"] == "FILE_MISSPELT"]
     assert not _spelling.correct_file(text.encode())[1] and not any(item["repairable"] for item in findings)
-    return cluster, {item["path"]: item["summary"] for item in findings}
+    return cluster, {item["path"]: item["evidence"][0] for item in findings}
 
 
 @pytest.mark.parametrize(

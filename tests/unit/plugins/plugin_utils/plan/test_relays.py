@@ -4,8 +4,10 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _relays as _relay_findings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.cluster import _relays as _relay_findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _plan, _reachability, _relays
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import plan_clusters
 from hypothesis import given, settings
@@ -121,7 +123,11 @@ def test_a_nodes_own_firewall_is_not_reported_as_nat():
     observations["lambda-gh200-9"]["closed_by"] = ["ip filter INPUT"]
     planned = _plan.plan(cluster, observations, {})
     assert "lambda-gh200-9" not in planned["edits"]
-    (finding,) = [item for item in _relay_findings.check_nat(planned, cluster) if item["code"] == "PORT_CLOSED"]
+    (finding,) = [
+        item
+        for item in _relay_findings.check_nat(SimpleNamespace(plan=planned, cluster=cluster))
+        if item["code"] == "PORT_CLOSED"
+    ]
     assert finding["node"] == "lambda-gh200-9" and "rule ip filter INPUT tcp dport 8770 accept" in finding["first"]
 
 

@@ -8,10 +8,10 @@ from __future__ import annotations
 import json
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _alerts, _report, _resolution
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 
 START, HALF_AN_HOUR = 1769310000.0, 1800.0
 A, B, VOTER = "nebius-node-8", "vast-node-10", "hetzner-node-0"
@@ -23,7 +23,7 @@ STORED = """{
 
 
 def finding(code, node, **more):
-    return _findings.make(code, node, ["x"], **more)
+    return any_finding(code, node, ["x"], **more)
 
 
 def down(*names):

@@ -16,6 +16,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _screen,
 )
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 
 RESTART = _console.STAGES["Restart"]
 OBSERVE = _console.STAGES["Observe and judge"]
@@ -157,10 +158,10 @@ def test_lines_fit_the_terminal(width):
 
 
 @pytest.mark.parametrize("width", [60, 80, 100, 200])
-@pytest.mark.parametrize("code", sorted(_findings.CATALOGUE))
+@pytest.mark.parametrize("code", sorted(_findings.CAUSES))
 def test_every_finding_is_wrapped_and_loses_no_word(code, width):
     evidence = " ".join(f"word{number}" for number in range(60))
-    findings = [_findings.make(code, name, [evidence]) for name in cases.names(22)[5:8]]
+    findings = [any_finding(code, name, [evidence]) for name in cases.names(22)[5:8]]
     report = _report.build(cases.diagnosis(22, findings=findings), None, {}, {**cases.RUN, "diagnose_only": True})
     lines = _screen.report_lines(report, "/r/1", width=width)
     command = _layout.command(_next_step.next_step(report).command)
@@ -168,7 +169,7 @@ def test_every_finding_is_wrapped_and_loses_no_word(code, width):
     # Only a quoted command that is longer than a line may overflow.
     assert all(len(_layout.wrap(line, 1)) == 1 for line in too_long), too_long
     text = " ".join(" ".join(lines).replace(f"  {code}", "", 1).split())
-    entry = _findings.CATALOGUE[code]
+    entry = _findings.CAUSES[code]
     if entry.severity != "info":
         # The evidence of a routine repair is left to the report.
         assert entry.summary in text and (evidence in text or entry.repair) and "…" not in text
@@ -282,8 +283,8 @@ def test_a_healthy_cluster_needs_six_lines():
 
 
 def test_a_healthy_run_prints_at_most_twelve_lines():
-    codes = [code for code, entry in _findings.CATALOGUE.items() if entry.severity in ("medium", "low")]
-    report = _report.build(cases.diagnosis(22, findings=[_findings.make(code) for code in codes]), None, {}, cases.RUN)
+    codes = [code for code, entry in _findings.CAUSES.items() if entry.severity in ("medium", "low")]
+    report = _report.build(cases.diagnosis(22, findings=[any_finding(code) for code in codes]), None, {}, cases.RUN)
     lines = _screen.report_lines(report, "/r/1")
     # The stage that observed has a line of its own.
     assert report["reached"] and len(codes) > 12 and len(lines) <= 11, lines

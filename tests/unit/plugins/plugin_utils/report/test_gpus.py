@@ -15,6 +15,7 @@ import jsonschema
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _page, _report, _screen
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 
 SCHEMA = json.loads((Path(__file__).parents[5] / "docs/report.schema.json").read_text(encoding="utf-8"))
 WORKING = "5 of 9 GPUs working, 1 unusable, idle: hetzner-node-0."
@@ -45,8 +46,8 @@ def test_gpus_are_counted_after_a_repair() -> None:
 
 
 def test_a_healthy_run_with_gpus_stays_short() -> None:
-    codes = [code for code, entry in _findings.CATALOGUE.items() if entry.severity in ("medium", "low")]
-    found = cases.diagnosis(22, findings=[_findings.make(code) for code in codes])
+    codes = [code for code, entry in _findings.CAUSES.items() if entry.severity in ("medium", "low")]
+    found = cases.diagnosis(22, findings=[any_finding(code) for code in codes])
     without, with_some = (_report.build(one, None, {}, cases.RUN) for one in (found, with_gpus(copy.deepcopy(found))))
     assert len(_screen.report_lines(with_some, "/r/1")) == len(_screen.report_lines(without, "/r/1")) + 1 == 11
 

@@ -8,10 +8,10 @@ from __future__ import annotations
 import datetime
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _history, _mutes, _report
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 
 MUTE = {"code": "CLOCK_SKEW", "node": "hetzner-node-0", "until": "2026-02-01", "reason": "the rack moves on Friday"}
 
@@ -19,7 +19,7 @@ MUTE = {"code": "CLOCK_SKEW", "node": "hetzner-node-0", "until": "2026-02-01", "
 def look(day, findings, earlier=None, mutes=(), **run):
     """Return the report of a run on that day in January. `findings` has each node's severity of CLOCK_SKEW."""
     found = cases.diagnosis(
-        22, findings=[_findings.make("CLOCK_SKEW", node, ["off"], severity=how) for node, how in findings.items()]
+        22, findings=[any_finding("CLOCK_SKEW", node, ["off"], severity=how) for node, how in findings.items()]
     )
     at = {"id": f"202601{day:02}", "started": f"2026-01-{day:02}T03:00:00Z"}
     seen = run.pop("seen", None)

@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _tags
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 
 PLAYBOOK = "ansible-playbook ringrift.p2p."
 NO_RESTART = ["--skip-tags", "restart"]
@@ -64,7 +64,7 @@ def test_the_other_workers_get_the_same_repairs():
 def test_an_unmanaged_node_that_is_down_comes_before_its_dead_seed(is_down, advice):
     name, cluster = cases.names(22)[-1], cases.cluster(22)
     cluster["hosts"][name]["provider"] = "mac"
-    diagnosis = cases.diagnosis(22, [name] * is_down, [_findings.make("SEED_DEAD")])
+    diagnosis = cases.diagnosis(22, [name] * is_down, [any_finding("SEED_DEAD")])
     report = {**_report.build(diagnosis, None, {}, cases.RUN, cluster=cluster), "reached": True}
     assert _next_step.next_step(report).why.startswith(advice)
 

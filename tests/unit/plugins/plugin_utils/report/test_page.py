@@ -20,6 +20,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _fin
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _page, _report
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 
 EVIL = "<script>document.title='owned'</script><img src=x onerror=\"document.title='owned'\">'\"&\x1b[2J\u202e"
 POLICY = "default-src 'none'; style-src 'unsafe-inline'"
@@ -42,7 +43,7 @@ class Page(html.parser.HTMLParser):
 
 def evil():
     """Return a report in which all text from nodes and operators is an attack."""
-    findings = [_findings.make("CLOCK_SKEW", EVIL, [EVIL], summary=EVIL, remedy=EVIL)]
+    findings = [any_finding("CLOCK_SKEW", EVIL, [EVIL], summary=EVIL, remedy=EVIL)]
     found = cases.diagnosis(22, findings=findings, leader=EVIL)
     found["nodes"][EVIL] = {"connected": False, "findings": ["CLOCK_SKEW", EVIL], "status": "failed"}
     host = partial.host({"belongs": True, "provider": EVIL, "port": 8770})
@@ -183,7 +184,7 @@ def rendered(markdown):
 
 def test_commands_in_the_markdown_page_render_as_they_must_be_typed():
     command = "ansible a -m shell -a 'pip install \"x>=1\" && ls [a]* | wc < f'"
-    finding = _findings.make("ENGINE_UNSAFE", cases.names(22)[0], [f"run `{command}`"], first=command)
+    finding = any_finding("ENGINE_UNSAFE", cases.names(22)[0], [f"run `{command}`"], first=command)
     page = _page.as_markdown(_report.build(cases.diagnosis(22, findings=[finding]), None, {}, cases.RUN))
     codes = [html.unescape(code).strip() for code in re.findall(r"<code>(.*?)</code>", rendered(page), re.DOTALL)]
     assert codes.count(command) == 2 and f"\n    {command}\n" in page

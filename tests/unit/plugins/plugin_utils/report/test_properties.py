@@ -11,7 +11,7 @@ import json
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation, RunningOrchestrator
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue, _findings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _alerts,
     _headline,
@@ -23,6 +23,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _run_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -171,7 +172,7 @@ def test_a_report_without_an_evaluation_resolves_nothing_and_claims_nothing():
     st.lists(st.sampled_from(sorted(_catalogue.CATALOGUE.keys() - {"CONTROLLER_OFFLINE"})), max_size=5), st.booleans()
 )
 def test_the_headline_is_about_a_finding_of_the_highest_severity(codes, verified):
-    findings = [_findings.make(code, cases.names(6)[number]) for number, code in enumerate(codes)]
+    findings = [any_finding(code, cases.names(6)[number], headline=None) for number, code in enumerate(codes)]
     diagnosis = cases.diagnosis(6, findings=findings)
     (headline,) = _headline.findings_lines(_report.build(diagnosis, diagnosis if verified else None, {}, cases.RUN))
     severity = next(

@@ -23,6 +23,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _run_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 
 ROOT = pathlib.Path(__file__).parents[5]
 # That it is up to date is tested with the other generated pages.
@@ -116,8 +117,8 @@ def test_equal_findings_are_grouped_and_causes_come_before_consequences():
         *(_findings.make("NOT_CONNECTED", name, ["no record moved"]) for name in cases.names(22)[5:9]),
         *(_findings.make("STALE_LOCK", name, ["/tmp/x: dead"]) for name in cases.names(22)[5:8]),
         _findings.make("CLOCK_SKEW", cases.names(22)[0], ["3 s"]),
-        _findings.make("FILE_CONTRADICTION", cases.names(22)[5], ["line 3"]),
-        _findings.make("VOTER_UNFIT", "x", ["hosts.yaml, line 1"], summary="The voter x is no host of this file"),
+        any_finding("FILE_CONTRADICTION", cases.names(22)[5], ["line 3"]),
+        any_finding("VOTER_UNFIT", "x", ["hosts.yaml, line 1"], summary="The voter x is no host of this file"),
     ]
     report = _report.build(cases.diagnosis(22, cases.names(22)[5:9], findings), None, {}, cases.RUN)
     groups = _report.grouped(report["after"])
@@ -167,7 +168,7 @@ def test_equal_findings_are_grouped_and_causes_come_before_consequences():
             ),
         ),
         (
-            _report.build(cases.diagnosis(22, findings=[_findings.make("VOTER_UNFIT", "x")]), None, {}, cases.RUN),
+            _report.build(cases.diagnosis(22, findings=[any_finding("VOTER_UNFIT", "x")]), None, {}, cases.RUN),
             "x: A node in the voter list cannot be a voter.",
             (
                 "VOTER_UNFIT on x: Choose another voter in `p2p_voters`, or correct the entry.",
@@ -176,7 +177,7 @@ def test_equal_findings_are_grouped_and_causes_come_before_consequences():
         ),
         # An informational finding needs no next step.
         (
-            _report.build(cases.diagnosis(22, findings=[_findings.make("MAINTENANCE", "x")]), None, {}, cases.RUN),
+            _report.build(cases.diagnosis(22, findings=[any_finding("MAINTENANCE", "x")]), None, {}, cases.RUN),
             "The cluster is healthy.",
             ("nothing", ""),
         ),
@@ -185,7 +186,7 @@ def test_equal_findings_are_grouped_and_causes_come_before_consequences():
                 cases.diagnosis(22, cases.names(22)[:1], [_findings.make("PAUSED")]), None, {}, cases.RUN, ["paused"]
             ),
             "1 of 22 nodes is disconnected.",
-            (f"PAUSED: {_findings.CATALOGUE['PAUSED'].remedy}", "ansible-playbook ringrift.p2p.resume"),
+            (f"PAUSED: {_findings.CAUSES['PAUSED'].remedy}", "ansible-playbook ringrift.p2p.resume"),
         ),
     ],
 )
@@ -194,19 +195,19 @@ def test_each_state_has_its_headline_and_next_step(report, verdict, step):
 
 
 def test_the_next_step_after_an_unfinished_repair_is_not_a_minor_finding():
-    findings = [*cases.sick()["findings"], _findings.make("LOOP_BLOCKED", cases.names(22)[1], ["1066 ms"])]
+    findings = [*cases.sick()["findings"], any_finding("LOOP_BLOCKED", cases.names(22)[1], ["1066 ms"])]
     lost = cases.sick()["work"]["down"]
     report = _report.build(cases.sick(), cases.diagnosis(22, lost, findings), {}, cases.RUN)
     assert _next_step.next_step(report).why.startswith("Fix the problems above")
-    alone = [_findings.make("UNREACHABLE", lost[0], ["timed out"])]
+    alone = [any_finding("UNREACHABLE", lost[0], ["timed out"])]
     report = _report.build(cases.sick(), cases.diagnosis(22, lost[:1], alone), {}, cases.RUN)
     assert _next_step.next_step(report).why.startswith(f"UNREACHABLE on {lost[0]}: Check that the machine")
 
 
 def test_a_check_of_unreachable_nodes_does_not_recommend_a_useless_run():
     lost = cases.names(22)[:3]
-    findings = [_findings.make("UNREACHABLE", name, ["timed out"]) for name in lost]
-    found = cases.diagnosis(22, lost, [*findings, _findings.make("QUORUM_AT_RISK", None, ["2 of 5 alive"])], alive=2)
+    findings = [any_finding("UNREACHABLE", name, ["timed out"]) for name in lost]
+    found = cases.diagnosis(22, lost, [*findings, any_finding("QUORUM_AT_RISK", None, ["2 of 5 alive"])], alive=2)
     found["work"] = {"configure": [], "restart": [], "down": []}
     report = _report.build(found, None, {}, {**cases.RUN, "diagnose_only": True})
     assert _next_step.next_step(report).command == f"ansible {','.join(lost)} -m ping -vvv"
@@ -228,7 +229,7 @@ def test_a_check_of_nodes_that_no_run_may_repair_says_what_is_missing():
 def test_a_critical_manual_finding_comes_before_a_difference_in_configuration():
     nodes = cases.names(22)
     findings = [_findings.make("CONFIG_DRIFT", name, ["/etc/ringrift/start differs"]) for name in nodes[2:20]]
-    findings.append(_findings.make("UNREACHABLE", nodes[1], ["timed out"]))
+    findings.append(any_finding("UNREACHABLE", nodes[1], ["timed out"]))
     look = {**cases.RUN, "diagnose_only": True}
     report = _report.build(cases.diagnosis(22, nodes[1:2], findings), None, {}, look)
     assert [group["code"] for group in _report.grouped(report["after"])] == ["UNREACHABLE", "CONFIG_DRIFT"]
@@ -241,7 +242,7 @@ def test_a_critical_manual_finding_comes_before_a_difference_in_configuration():
 
 def test_a_terminated_machine_is_accepted_and_not_searched_for_again():
     lost = cases.names(22)[6:8]
-    findings = [_findings.make(code, name, ["x"]) for name in lost for code in ("UNREACHABLE", "MACHINE_GONE")]
+    findings = [any_finding(code, name, ["x"]) for name in lost for code in ("UNREACHABLE", "MACHINE_GONE")]
     found = cases.diagnosis(22, lost, findings)
     found["work"] = {"configure": [], "restart": [], "down": []}
     report = _report.build(found, None, {}, {**cases.RUN, "diagnose_only": True})
@@ -269,7 +270,7 @@ def test_every_command_keeps_the_options_that_locate_the_cluster():
 def test_a_known_cause_comes_before_the_log_of_a_node_that_could_not_be_started():
     down = cases.names(22)[6]
     for cause in ("DISK_LOW", "IMPORTS_BROKEN"):
-        findings = [_findings.make(code, down, ["x"], severity="high") for code in ("NOT_STARTED", cause)]
+        findings = [any_finding(code, down, ["x"], severity="high") for code in ("NOT_STARTED", cause)]
         after = {**cases.diagnosis(22, [down], findings), "problems": []}
         step = _next_step.next_step(_report.build(cases.sick(), after, {}, cases.RUN))
         assert step.why.startswith(f"{cause} on {down}: "), step

@@ -11,11 +11,12 @@ import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._findings import CATALOGUE, make
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import CATALOGUE, CAUSES
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _alerts, _last_day, _report, _screen
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _quick_status
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -48,8 +49,10 @@ def test_names_sort_by_number():
 
 
 def test_a_cause_has_one_block_with_its_nodes_and_without_its_symptoms():
-    findings = [make(code, name, ["x"]) for name in (A, B) for code in ("SERVICE_DOWN", "STALE_LOCK", "CONFIG_DRIFT")]
-    lines = screen(report([*findings, make("SERVICE_DOWN", C, ["last logged: KeyError"])], [A, B, C]))
+    findings = [
+        any_finding(code, name, ["x"]) for name in (A, B) for code in ("SERVICE_DOWN", "STALE_LOCK", "CONFIG_DRIFT")
+    ]
+    lines = screen(report([*findings, any_finding("SERVICE_DOWN", C, ["last logged: KeyError"])], [A, B, C]))
     assert [" ".join(line.split()) for line in lines[:5]] == [
         f"DOWN {C} SERVICE_DOWN",
         "The orchestrator is not running. stabilize fixes it.",
@@ -62,17 +65,22 @@ def test_a_cause_has_one_block_with_its_nodes_and_without_its_symptoms():
 
 
 def test_different_causes_with_one_code_are_not_merged():
-    findings = [make("UNREACHABLE", A, ["refused"], remedy="Lift the ban."), make("UNREACHABLE", B, ["new key"])]
+    findings = [
+        any_finding("UNREACHABLE", A, ["refused"], remedy="Lift the ban."),
+        any_finding("UNREACHABLE", B, ["new key"]),
+    ]
     assert codes_of_blocks(report(findings)) == ["UNREACHABLE"] * 2
 
 
 def test_every_severe_cause_gets_a_block():
-    codes = [code for code, entry in CATALOGUE.items() if entry.severity == "high" and not entry.repair]
-    assert set(codes_of_blocks(report([make(code) for code in codes]))) == set(codes)
+    codes = [
+        code for code, entry in CAUSES.items() if "." not in code and entry.severity == "high" and not entry.repair
+    ]
+    assert set(codes_of_blocks(report([any_finding(code) for code in codes]))) == set(codes)
 
 
 def test_a_minor_finding_gets_a_block_once_and_one_that_needs_no_action_is_not_counted():
-    findings = [make("ZOMBIES", A, ["30 zombies"]), make("SEEDS_NOT_LASTING", B)]
+    findings = [any_finding("ZOMBIES", A, ["30 zombies"]), any_finding("SEEDS_NOT_LASTING", B)]
     first = report(findings)
     second = _report.with_history(report(findings), first)
     assert (codes_of_blocks(first), codes_of_blocks(second)) == (["ZOMBIES"], [])
@@ -82,7 +90,7 @@ def test_a_minor_finding_gets_a_block_once_and_one_that_needs_no_action_is_not_c
 
 def test_a_muted_finding_says_so():
     mutes = [{"code": "CLOCK_SKEW", "until": "2026-03-01", "reason": "known"}]
-    muted = _report.with_history(report([make("CLOCK_SKEW", A)]), None, mutes)
+    muted = _report.with_history(report([any_finding("CLOCK_SKEW", A)]), None, mutes)
     assert f"minor    CLOCK_SKEW ({A}; muted until 2026-03-01: known)" in screen(muted)
 
 
@@ -130,7 +138,7 @@ def checks(outages, monkeypatch):
     made = None
     for number, out in enumerate(outages):
         started = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(healthy.NOW // 86400 * 86400 + number * 1800))
-        current = report([make("SERVICE_DOWN", name) for name in out], out, started=started)
+        current = report([any_finding("SERVICE_DOWN", name) for name in out], out, started=started)
         made = _report.with_history(current, json.loads(json.dumps(made)))
         yield made
 
@@ -145,7 +153,7 @@ def test_the_last_day_has_each_outage_and_a_week_is_kept(monkeypatch):
 
 def test_an_outage_has_its_cause_and_restarts_have_a_time(monkeypatch):
     (first,) = checks([()], monkeypatch)
-    later = report([make("SERVICE_DOWN", A), make("STALE_LOCK", A)], [A], started=first["run"]["started"])
+    later = report([any_finding("SERVICE_DOWN", A), any_finding("STALE_LOCK", A)], [A], started=first["run"]["started"])
     vitals = {"restarts": 2, "last_restart": 3600.0, "stopped": True}
     later["before"]["nodes"][A]["vitals"] = later["after"]["nodes"][A]["vitals"] = vitals
     assert _last_day.of_report(_report.with_history(later, json.loads(json.dumps(first))))[1:] == [
@@ -178,7 +186,11 @@ def test_a_problem_in_every_third_check_opens_one_alert_and_the_daily_message_ha
 
 @pytest.mark.parametrize(
     ("finding", "alerts"),
-    [(make("LEADER_DOWN"), True), (make("SERVICE_HUNG", NODES[0]), True), (make("SERVICE_HUNG", A), False)],
+    [
+        (any_finding("LEADER_DOWN"), True),
+        (any_finding("SERVICE_HUNG", NODES[0]), True),
+        (any_finding("SERVICE_HUNG", A), False),
+    ],
 )
 def test_a_dead_leader_alerts_at_the_first_check(finding, alerts):
     state = _alerts.decide(_alerts.check_result(report(), []), _alerts.parse_state(None), healthy.NOW).if_delivered
@@ -186,7 +198,7 @@ def test_a_dead_leader_alerts_at_the_first_check(finding, alerts):
 
 
 def test_a_dead_leader_that_the_voters_no_longer_name_alerts_at_the_first_check():
-    made = report([make("SERVICE_DOWN", NODES[0])], [NODES[0]])
+    made = report([any_finding("SERVICE_DOWN", NODES[0])], [NODES[0]])
     made["after"].update(leader=None, leader_agreed=False)
     assert _alerts.check_result(made, []).urgent == [f"SERVICE_DOWN {NODES[0]}"]
 
@@ -222,15 +234,15 @@ def test_the_quick_status_allows_for_followers_that_name_no_leader_for_a_moment(
 
 @pytest.mark.parametrize("is_leader_down", [False, True])
 def test_a_dead_seed_gets_no_block_while_the_leader_is_down(is_leader_down):
-    findings = [make("SEED_DEAD", None, ["x"]), *[make("LEADER_DOWN", None, ["x"])] * is_leader_down]
+    findings = [any_finding("SEED_DEAD", None, ["x"]), *[any_finding("LEADER_DOWN", None, ["x"])] * is_leader_down]
     assert ("SEED_DEAD" in "".join(screen(report(findings, [])))) is not is_leader_down
 
 
 @pytest.mark.parametrize("cause", ["SERVICE_DOWN", "IMPORTS_BROKEN", "CLOCK_SKEW"])
 @pytest.mark.parametrize("repair", ["start", None])
 def test_a_risk_to_quorum_gets_no_block_if_the_repair_of_a_voter_ends_it(cause, repair):
-    risk = {**make("QUORUM_AT_RISK", None, ["x"]), "repair": repair, "repairable": bool(repair)}
-    made = report([risk, make(cause, NODES[1], ["x"])], [NODES[1]])
+    risk = {**any_finding("QUORUM_AT_RISK", None, ["x"]), "repair": repair, "repairable": bool(repair)}
+    made = report([risk, any_finding(cause, NODES[1], ["x"])], [NODES[1]])
     assert "QUORUM_AT_RISK" in codes_of_blocks(made)
     made["after"]["nodes"][NODES[1]]["voter"] = True
     assert ("QUORUM_AT_RISK" in codes_of_blocks(made)) is (cause == "CLOCK_SKEW" or not repair)
@@ -238,18 +250,20 @@ def test_a_risk_to_quorum_gets_no_block_if_the_repair_of_a_voter_ends_it(cause, 
 
 def test_checks_that_reached_no_node_count_neither_as_good_nor_as_an_outage(monkeypatch):
     _first, second = checks([(), ()], monkeypatch)
-    blind = report([make("CONTROLLER_OFFLINE")], NODES, started=second["run"]["started"])
+    blind = report([any_finding("CONTROLLER_OFFLINE")], NODES, started=second["run"]["started"])
     assert _last_day.of_report(_report.with_history(blind, json.loads(json.dumps(second)))) == [
         "all nodes were connected in 2 of 2 checks; 1 check reached no node, the last at 00:30"
     ]
 
 
-@pytest.mark.parametrize("findings", [[], [make(code, A) for code in ("SERVICE_DOWN", "STALE_LOCK", "RESTART_LOOP")]])
+@pytest.mark.parametrize(
+    "findings", [[], [any_finding(code, A) for code in ("SERVICE_DOWN", "STALE_LOCK", "RESTART_LOOP")]]
+)
 def test_a_crowded_daily_message_has_the_checks_that_reached_no_node(findings, monkeypatch):
     *_earlier, last = checks([out for name in NODES[:5] for out in ([name], ())], monkeypatch)
     started = last["run"]["started"]
-    blind = _report.with_history(report([make("CONTROLLER_OFFLINE")], NODES, started=started), last)
-    current = report([*findings, make("SERVICE_HUNG", B)], started=started)
+    blind = _report.with_history(report([any_finding("CONTROLLER_OFFLINE")], NODES, started=started), last)
+    current = report([*findings, any_finding("SERVICE_HUNG", B)], started=started)
     current["after"]["nodes"][C]["gpus"] = {"total": 1, "ready": 1, "without_job": 0}
     check = _alerts.check_result(_report.with_history(current, blind), [])
     assert "1 check reached no node" in _alerts.decide(check, _alerts.parse_state(None), healthy.NOW).text
@@ -257,7 +271,7 @@ def test_a_crowded_daily_message_has_the_checks_that_reached_no_node(findings, m
 
 @pytest.mark.parametrize(("other", "is_healthy"), [({}, False), ({"ready": 1}, True), ({"unknown": 1}, True)])
 def test_a_cluster_without_any_of_its_gpus_is_not_called_healthy(other, is_healthy):
-    result = report([make("GPU_UNUSABLE", A, ["the node has no NVIDIA GPU"], severity="medium")])
+    result = report([any_finding("GPU_UNUSABLE", A, ["the node has no NVIDIA GPU"], severity="medium")])
     missing = {"total": 1, "ready": 0, "without_job": 0}
     result["after"]["nodes"][A]["gpus"], result["after"]["nodes"][B]["gpus"] = missing, {**missing, **other}
     text = "".join(screen(result))
@@ -266,7 +280,7 @@ def test_a_cluster_without_any_of_its_gpus_is_not_called_healthy(other, is_healt
 
 @pytest.mark.parametrize(("is_preview", "command"), [(True, "stabilize --check --diff"), (False, "diagnose")])
 def test_a_check_of_starting_nodes_is_repeated_without_the_saved_plan(is_preview, command):
-    made = report([make("STARTING", A)], [A], diagnose_only=False, check_mode=is_preview, plan="/r/1/plan.json")
+    made = report([any_finding("STARTING", A)], [A], diagnose_only=False, check_mode=is_preview, plan="/r/1/plan.json")
     made["work"] = dict.fromkeys(made["work"], [])
     assert f"ansible-playbook ringrift.p2p.{command}" in [line.strip() for line in screen(made)]
 
@@ -277,6 +291,6 @@ def test_a_block_shows_each_different_error_of_its_nodes_but_not_each_figure():
         B: ["31 times in 50 s: hex8_2p.npz is not a zip file"],
         C: ["5 times in 2 h 5 min: loop registration failed"],
     }
-    lines = screen(report([make("RECURRING_ERROR", name, lines) for name, lines in evidence.items()]))
+    lines = screen(report([any_finding("RECURRING_ERROR", name, lines) for name, lines in evidence.items()]))
     shown = [line.strip() for line in lines if "times in" in line or "stopped loops" in line]
     assert shown == [f"{A}: {evidence[A][0]}", evidence[A][1], f"{B}: {evidence[B][0]}"]

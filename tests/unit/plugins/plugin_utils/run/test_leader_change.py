@@ -67,7 +67,7 @@ def test_an_edit_is_refused_like_the_option_while_the_mac_leads(on_nodes):
     assert (
         edit["refusals"][0] == option["refusals"][0] and "preferred_leader in hosts.yaml differs" in edit["refusals"][1]
     )
-    assert _headline.lines(report_of(edit))[0] == f"{MAC} leads instead of {NEW}, and runs cannot change it."
+    assert _headline.lines(report_of(edit))[0] == f"{MAC} leads although {NEW} should, and runs cannot change it."
     for judgement in (edit, option):
         assert "launchctl unload" in _next_step.next_step(report_of(judgement)).command
 

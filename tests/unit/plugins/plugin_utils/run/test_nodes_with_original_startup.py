@@ -10,6 +10,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation import or
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import operation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _desired_state, _paths, _rendering
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
@@ -334,7 +335,7 @@ def test_the_copy_on_new_workers_is_never_offered_as_the_clusters_hosts_file(obs
     given = healthy.given_with(orchestrator_cluster_token="", orchestrator_election_password="")
     scope, saved = {name: observed[name] for name in workers}, ("mine", healthy.NOW - 3600)
     findings = healthy.judge(TEXT, workers, scope, given=given, outside=outside, saved=saved)["before"]["findings"]
-    commands = [item["first"] for item in findings if item["code"] == "HOSTS_FILE_OLDER"]
+    commands = [_findings.first_command([item]) for item in findings if item["code"] == "HOSTS_FILE_OLDER"]
     assert commands == ["ansible-playbook ringrift.p2p.diagnose"] * have_joined
 
 

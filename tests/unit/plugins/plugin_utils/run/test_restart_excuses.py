@@ -8,8 +8,8 @@ from __future__ import annotations
 import types
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _waves
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding
 
 
 @pytest.mark.parametrize(
@@ -21,7 +21,7 @@ def test_only_its_own_earlier_crashes_let_the_change_spread(monkeypatch, node, s
     monkeypatch.setattr(_waves, "_had_turn", lambda _state: ["worker"])
     monkeypatch.setattr(_waves, "_is_voter", lambda _plan, _name: False)
     before = {
-        "findings": [_findings.make("RESTART_LOOP", node, ["restarted 3 times"], severity=severity)],
+        "findings": [any_finding("RESTART_LOOP", node, ["restarted 3 times"], severity=severity)],
         "nodes": {"worker": {"findings": ["RESTART_LOOP"] * (node == "worker")}},
     }
     outcome = types.SimpleNamespace(failure={"failed_at": "exit"})

@@ -13,7 +13,6 @@ import pstats
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _hosts_edit
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import (
@@ -919,14 +918,6 @@ def test_a_rollback_restarts_only_a_process_that_has_used_the_files(observed, ru
     preview = {"previous": "g", "generation": "g", "runs": runs, "first_written_at": started_at + written}
     work = judge(observed, previews={**dict.fromkeys(observed, {}), "nebius-6": preview})["nodes"]["nebius-6"]
     assert (work["back"]["state"], work["back"]["run"]) == (state, "r1")
-
-
-def test_docs_findings_md_is_up_to_date():
-    assert (ROOT / "docs" / "findings.md").read_text(encoding="utf-8") == _findings.as_markdown(), "run `make docs`"
-
-
-def test_every_finding_has_a_first_command_and_its_consequence():
-    assert [code for code, entry in _findings.CATALOGUE.items() if not (entry.first and entry.if_unresolved)] == []
 
 
 @pytest.mark.parametrize("register", ["p2p_withdrawn", "p2p_rivals_put_back"])

@@ -91,7 +91,7 @@ def test_an_entry_that_may_lead_to_an_unchecked_voter_is_not_renamed(observed, v
     observed = {name: item for name, item in {**observed, VOTER: voter_result}.items() if item}
     run_plan = judge(observed)
     assert OWN not in run_plan["touched"] and not mismatch(run_plan, OWN)["repairable"]
-    assert mismatch(run_plan, OWN)["first"].endswith(f"diagnose -l {OWN},{VOTER}")
+    assert mismatch(run_plan, OWN)["cause_name"] == "NODE_ID_MISMATCH.other_member"
 
 
 def test_entries_with_swapped_addresses_are_not_renamed(observed):

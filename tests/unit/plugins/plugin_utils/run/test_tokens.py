@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.process import fingerprint
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _tokens
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.cluster import _tokens
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_nodes_with_original_startup
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import (

@@ -1,0 +1,68 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check that nodes can join the cluster with their current or planned seeds.
+
+All functions are pure.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ....module_utils._node import address as addresses
+from ..._base._node_plan import NodeClass
+from ..._findings import _findings
+from ..._findings._catalogue import Cause
+from ..._findings._findings import Finding
+from ..._plan import _reachability
+from ..._plan._seeds import MAX_SEEDS
+from .. import _repairs
+from .._view import ClusterView, NodeView, for_each_node
+
+_CLASS_LABELS: dict[NodeClass, str] = {"overlay": "nodes on Tailscale", "outside": "nodes without Tailscale"}
+
+
+@for_each_node
+def find(node: NodeView) -> t.Iterator[Finding]:
+    """Report a node that can't join with its current seeds."""
+    effective, probes = node.observation["seeds"]["effective"], node.observation["candidates"]
+    dialled = effective[:MAX_SEEDS]
+    if effective and node.plan["class"] == "outside" and all(addresses.is_tailscale(seed) for seed in effective):
+        finding = _findings.make("SEEDS_OVERLAY_ONLY", node.name, [f"current seeds: {', '.join(dialled)}"])
+        yield _repairs.deferred_if_connected(finding, node)
+    elif effective and all(seed in probes and not probes[seed]["health"] for seed in dialled):
+        evidence = [probes[seed]["error"] or f"{seed}: no response" for seed in dialled]
+        if set(node.plan["peers"]) - set(dialled):
+            finding = _findings.make("SEEDS_UNREACHABLE.better_seeds", node.name, evidence)
+            yield _repairs.deferred_if_connected(finding, node)
+        else:
+            # On a busy machine, all probes can time out although the node is connected through these seeds.
+            may_be_slow = node.connected and all("timed out" in line for line in evidence)
+            cause: Cause = "SEEDS_UNREACHABLE.timed_out" if may_be_slow else "SEEDS_UNREACHABLE.no_other_seeds"
+            command = _findings.command_on_node(["curl", "-m", "3", f"http://{dialled[0]}/health"])
+            yield _findings.make(cause, node.name, evidence, first=command)
+    updating = node.observation["orchestrator"]["self_updating"]
+    if updating:
+        evidence = [f"{update['location']}:{update['line']}: {update['command']}" for update in updating]
+        yield _findings.make("SEEDS_NOT_LASTING", node.name, evidence)
+
+
+def check_plan(view: ClusterView) -> list[Finding]:
+    """Report classes of nodes with too few seeds, and seeds that can't be used."""
+    findings, plan, hosts = [], view.plan, view.cluster["hosts"]
+    # A member that is not connected explains its dead seed better than a wrong address does.
+    missing = [hosts[name] for name in view.state["missing"] if name in hosts]
+    explained = {address for host in missing for address in _reachability.addresses(host)}
+    for node_class, seeds in sorted(plan["seeds"].items()):
+        if seeds["refused"]:
+            findings.append(_findings.make("SEEDS_REFUSED", None, [f"{_CLASS_LABELS[node_class]}: {seeds['refused']}"]))
+        for seed in seeds["left_out"]:
+            tried = f"; tried by {', '.join(seed['tried_by'])}" if seed["tried_by"] else ""
+            # Pinned seeds that are unfit for another reason, such as NAT, are not reported.
+            if seed["cause"] in ("unreached", "not_member"):
+                evidence = [f"{_CLASS_LABELS[node_class]}: {seed['address']}: {seed['reason']}{tried}"]
+                first = _findings.health_command(seed["address"])
+                cause: Cause = "SEED_DEAD.node_is_down" if seed["address"] in explained else "SEED_DEAD.wrong_address"
+                findings.append(_findings.make(cause, None, evidence, first=first))
+    return findings

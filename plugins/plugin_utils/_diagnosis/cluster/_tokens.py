@@ -1,0 +1,58 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check that all orchestrators use the same cluster token, including those that runs don't manage. Pure."""
+
+from __future__ import annotations
+
+import shlex
+import typing as t
+
+from ..._base import _text
+from ..._findings import _findings
+from ..._findings._findings import Finding
+from ..._observation._facts import DOTENV_FILES, Observations, is_upstream
+from ..._observation._tokens import NO_TOKEN, tokens_in_use, with_likely_values
+from .._view import ClusterView
+
+STARTUP_FOLDERS = ("/etc", "/var/spool/cron")
+
+
+def find(view: ClusterView) -> list[Finding]:
+    """Report that the nodes have different tokens, or that only some have one. A run needs the token to repair that."""
+    tokens = tokens_in_use(view.active, view.not_expected)
+    if len(set(with_likely_values(tokens).values())) < 2:
+        return []
+    evidence, leader = _evidence(tokens), view.cluster["preferred_leader"]
+    with_token = sorted(name for name, token in tokens.items() if token != NO_TOKEN)
+    lacking = [name for name in sorted(tokens) if name not in with_token and not view.is_managed(name)]
+    finding = _findings.make("TOKEN_MISMATCH.differs", None, evidence)
+    if leader in with_token and not view.is_managed(leader) and len(with_token) < len(tokens):
+        finding = _findings.make("TOKEN_MISMATCH.leader_requires", None, evidence, {"leader": str(leader)})
+    elif 2 * len(with_token) < len(tokens) and all(map(is_upstream, view.active.values())):
+        # Giving the token to one voter after another would partition them.
+        if lacking or not view.context.token_given:
+            search = _search_command(list(filter(view.is_managed, with_token)), view.active)
+            return [_findings.make("TOKEN_MISMATCH.on_few_nodes", None, evidence, first=search)]
+    elif lacking:
+        names = {"nodes": _text.join_names(lacking, 3)}
+        return [_findings.make("TOKEN_MISMATCH.unmanaged_lacks", None, evidence, names)]
+    return [finding if view.context.token_given else {**_findings.without_repair(finding), "missed": True}]
+
+
+def _search_command(nodes: t.Sequence[str], observations: Observations) -> str | None:
+    """Return the command that lists the startup files with a token on these nodes."""
+    folders = {observations[name]["orchestrator"]["path"] for name in nodes if name in observations}
+    paths = [*STARTUP_FOLDERS, *sorted(f"{folder}/{name}" for folder in folders if folder for name in DOTENV_FILES)]
+    # Most of these paths don't exist, which must not fail the command.
+    script = f"grep -rls -e RINGRIFT_CLUSTER_AUTH_TOKEN -e --auth-token {shlex.join(paths)} | sort"
+    return _findings.with_node_names(_findings.script_on_node(script), nodes) if nodes else None
+
+
+def _evidence(tokens: t.Mapping[str, str]) -> list[str]:
+    """List the nodes of each token, the most frequent token first."""
+    nodes_by_token: dict[str, list[str]] = {}
+    for name, token in sorted(tokens.items()):
+        nodes_by_token.setdefault(token, []).append(name)
+    ranked = sorted(nodes_by_token.items(), key=lambda pair: (-len(pair[1]), pair[0]))
+    return [f"token {token}: {_text.join_names(nodes, 12)}" for token, nodes in ranked]

@@ -1,0 +1,117 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Report leaders that a run cannot repair, with the commands that an operator needs instead. Pure."""
+
+from __future__ import annotations
+
+import shlex
+
+from ..._findings import _catalogue, _findings
+from ..._findings._catalogue import Cause
+from ..._findings._findings import Finding
+from ..._observation import _facts, _presence
+from ..._observation._presence import Presence
+from ..._plan import _leader_succession
+from .. import _mac_commands
+from .._leader_log import LeaderLog
+from .._view import ClusterView
+from ..work import _recurring_errors
+
+
+def failover_command(node: str | None) -> str:
+    """Return the command that makes a node the leader."""
+    return f"{_catalogue.STABILIZE} -e p2p_leader={shlex.quote(node) if node else '<node>'}"
+
+
+def find(view: ClusterView) -> list[Finding]:
+    """Report a preferred leader that does not lead and that the run cannot start, or an unmanaged second leader."""
+    if not _facts.runs_upstream(view.observed, {}):
+        return []
+    return _second_leaders(view.plan["leader"], view) if view.plan["leader"] else _missing_leader(view)
+
+
+def _missing_leader(view: ClusterView) -> list[Finding]:
+    name, views = view.cluster["preferred_leader"], _presence.responding_views(view.observed)
+    # Nodes that receive no heartbeats at all prove nothing about the leader's.
+    witnesses = {observer for observer, own in views if any(peer["moved"] for peer in own["peers"].values())}
+    # A leader whose heartbeats arrive is not down, whatever keeps the run from checking it.
+    if not name or not witnesses or _presence.presence_of(name, views) in _presence.MAY_LEAD:
+        return []
+    reported = _presence.reported_leaders(views)
+    if name not in view.cluster["hosts"] and reported and name not in reported:
+        # The name is probably misspelt, which LEADER_UNKNOWN reports.
+        return []
+    # The best node within a limit may be a GPU worker, which would take no more work as leader.
+    outside_limit = set(view.members).difference(view.context.scope or view.members, view.context.maintenance)
+    lacks_candidates = any(_leader_succession.is_likely_standby(node, view.cluster) for node in outside_limit)
+    standby = None if lacks_candidates else view.plan["standby"]
+    if _presence.presence_of(name, views) is Presence.FOLLOWS:
+        evidence = [f"{name} responds as a follower; it leads only if its own hosts file names it when it starts"]
+        if _mac_commands.is_mac(name, view.cluster):
+            evidence.append(f"to make it lead, run `{failover_command(name)}`, which prints the command for {name}")
+        command = _catalogue.DIAGNOSE if lacks_candidates else failover_command(standby)
+        finding = _findings.make("LEADER_DOWN.follows", None, evidence, {"leader": name}, first=command)
+    else:
+        finding = _silent_leader(name, standby, len(witnesses), view)
+    if view.is_managed(name):
+        finding = _findings.with_hint(finding, "run_starts_leader", leader=name)
+    if standby and not _leader_succession.is_likely_standby(standby, view.cluster):
+        finding = _findings.with_hint(finding, "worker_as_leader", standby=standby)
+    return [_findings.with_hint(finding, "standby_unknown") if lacks_candidates else finding]
+
+
+def _silent_leader(name: str, standby: str | None, witness_count: int, view: ClusterView) -> Finding:
+    """Return the finding for a leader that neither responds nor sends heartbeats."""
+    log, is_mac = (
+        view.leader_log if view.checked_leader == name else LeaderLog(),
+        _mac_commands.is_mac(name, view.cluster),
+    )
+    evidence = [f"near the end of its log: {log.exit_reason}"] if log.exit_reason else []
+    evidence += _recurring_errors.known_cause(log.last_errors)
+    names = {"leader": name, "failover": failover_command(standby)}
+    cause: Cause
+    if _presence.stalled_for(name, view.observed) is not None:
+        # A series of short stalls stops the heartbeats too, so their age is not the length of one stall.
+        quiet_for = _presence.quiet_for(name, view.observed)
+        heartbeat = "no node has a recent heartbeat from it"
+        if quiet_for is not None:
+            heartbeat = f"its last heartbeat arrived {quiet_for:.0f} s ago"
+        cause, evidence = (
+            "LEADER_DOWN.stalled",
+            [*evidence, f"{name} accepts connections, but requests time out", heartbeat],
+        )
+    else:
+        cause = "LEADER_DOWN.not_reached" if log.is_active else "LEADER_DOWN.exited"
+        evidence.append(f"{name} does not respond, and none of {witness_count} nodes received a heartbeat from it")
+        if name in _presence.reported_leaders(_presence.responding_views(view.observed)):
+            evidence.append("the nodes still report it as leader, and none takes over automatically")
+    finding = _findings.make(cause, None, evidence, names)
+    finding["dead_leader"] = name
+    if cause == "LEADER_DOWN.not_reached":
+        finding["first"] = log.search_command()
+    if cause != "LEADER_DOWN.exited":
+        return _findings.with_hint(finding, "mac_restart", restart=_mac_commands.RESTART) if is_mac else finding
+    return {**finding, "first": names["failover"] if standby or not view.context.scope else _catalogue.DIAGNOSE}
+
+
+def _second_leaders(leader: str, view: ClusterView) -> list[Finding]:
+    """Return a finding for each unmanaged node that leads although `leader` should."""
+    cluster, observations = view.cluster, view.observed
+    views, findings = _presence.responding_views(observations), []
+    for name in sorted({*_presence.reported_leaders(views), *_presence.self_declared_leaders(views)} - {leader}):
+        if view.is_managed(name) or _presence.presence_of(name, views) not in _presence.MAY_LEAD:
+            continue
+        cause: Cause
+        if _mac_commands.is_mac(name, cluster):
+            cause, command = "LEADER_UNMANAGED.mac", _mac_commands.set_leader(name, leader, cluster, observations)
+        else:
+            cause, command = (
+                "LEADER_UNMANAGED.other",
+                _mac_commands.reset_command(name, cluster, observations, "<token>"),
+            )
+        names = {"machine": name, "leader": leader, "failover": failover_command(name)}
+        findings.append(
+            _findings.make(cause, name, [f"{name} acts as leader, but {leader} should lead"], names, first=command)
+        )
+    return findings

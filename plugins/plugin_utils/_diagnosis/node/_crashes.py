@@ -1,0 +1,300 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Report crashes and restart loops, and the run that has caused them. Pure."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import signal
+import statistics
+import typing as t
+
+from ....module_utils._observation.schema import Exit, LastChange, Observation
+from ....module_utils._service.manager import exit_reasons
+from ....module_utils._service.service_status import Service
+from ..._base import _text
+from ..._findings import _catalogue, _findings
+from ..._findings._catalogue import Cause
+from ..._findings._findings import Finding
+from ..._observation import _failure_detector
+from ..._observation._facts import RESTART_SECONDS, process_age, responds
+from .. import _commands
+from .._view import NodeView, for_each_node
+
+#: A restart loop is this many crashes within an hour.
+LOOP_CRASHES = 3
+LOOP_WINDOW = 3600.0
+#: Without the keeper's journal, a restart loop is this many restarts by systemd.
+LOOP_RESTARTS = 5
+#: Slower crashes are severe from this many in a day.
+FREQUENT_CRASHES = 5
+#: A loop is over once a process has run this many seconds, and twice as long as the last one that crashed.
+LOOP_SECONDS = 600.0
+# A crash is reported for this many seconds. A change explains the crashes that begin within the same time.
+DAY = 86400.0
+# A watcher notices an exit within this many seconds.
+WATCHER_DELAY = 10.0
+# A watcher can't tell a crash from a stop, which may take this many seconds after it was requested.
+STOP_SECONDS = 100.0 + WATCHER_DELAY
+# systemd logs this at the start limit. The unit's `Result` has the reason for the last failure instead.
+START_REFUSED = "Start request repeated too quickly"
+# A crash within this many seconds belongs to the start.
+START_SECONDS = 60.0
+# A missing attribute of a built-in type is left out, because a malformed settings file causes that too.
+_BUG = re.compile(
+    r"(Name|UnboundLocal|Syntax|Indentation)Error: |AttributeError: (?!'(NoneType|str|list|dict|int|float|bool)')"
+)
+
+
+@for_each_node
+def find(node: NodeView) -> t.Iterator[Finding]:
+    """Report an orchestrator that keeps crashing or being restarted, or has crashed within a day."""
+    observation = node.observation
+    service, crashes = observation["service"], recent_crashes(observation)
+    if _hit_start_limit(service):
+        evidence = [f"the unit {service['name']} is in the state failed", *last_logged(observation)]
+        yield _findings.make("START_LIMIT_HIT", node.name, evidence)
+    elif loop := _loop(observation, crashes):
+        yield from _loop_findings(node, crashes, [loop, *_evidence(observation, crashes)])
+    else:
+        if crashes:
+            yield _crash_finding(node, crashes)
+        yield from _restarted_from_outside(node.name, observation)
+
+
+def _evidence(observation: Observation, crashes: t.Sequence[Exit]) -> list[str]:
+    evidence, journal = _describe(crashes, observation["time"]), observation["journal"]
+    if crashes and journal["shortage_before_exit"]:
+        # The terminal only shows the first lines.
+        evidence.insert(1, f"logged shortly before: {journal['shortage_before_exit']}")
+    if not (crashes and crashes[-1]["error"]):
+        evidence += last_logged(observation)
+    lost = [job["script"] for job in journal["lost_jobs"] if crashes and job["time"] >= crashes[0]["time"]]
+    return [*evidence, f"killed since: {_text.join_names(lost, 3)}"] if lost else evidence
+
+
+def _loop_findings(node: NodeView, crashes: t.Sequence[Exit], evidence: list[str]) -> t.Iterator[Finding]:
+    change, comparison = _blame(node)
+    if change:
+        names, rollback = _names_of(change), _rollback_command(change)
+        yield _findings.make("RESTART_LOOP.after_change", node.name, evidence + comparison, names, first=rollback)
+        return
+    show_log = _commands.log_command(node.observation)
+    yield _findings.make("RESTART_LOOP.crashing", node.name, evidence + comparison, first=show_log)
+    if not responds(node.observation) and (bug := _bug_at_start(crashes)):
+        yield _findings.make("IMPORTS_BROKEN.bug", node.name, [bug])
+
+
+def _crash_finding(node: NodeView, crashes: t.Sequence[Exit]) -> Finding:
+    observation, (change, comparison) = node.observation, _blame(node)
+    cause: Cause = "CRASH_RECOVERED.once"
+    if _crashes_frequently(observation, crashes):
+        cause = "CRASH_RECOVERED.frequent"
+    elif observation["journal"]["shortage_before_exit"]:
+        cause = "CRASH_RECOVERED.shortage"
+    elif change:
+        cause = "CRASH_RECOVERED.after_change"
+    elif _has_same_crash_again(observation, crashes):
+        cause = "CRASH_RECOVERED.again"
+    evidence, names = _evidence(observation, crashes), _names_of(change) if change else None
+    # The terminal only shows the first three lines.
+    evidence[2:2] = comparison
+    return _findings.make(cause, node.name, evidence, names, first=_commands.log_command(observation))
+
+
+def _rollback_command(change: LastChange) -> str:
+    return f"{_catalogue.ROLLBACK} -e p2p_run={shlex.quote(change['run'])}"
+
+
+def _names_of(change: LastChange) -> dict[str, str]:
+    return {"run": change["run"], "change": " and ".join(change["kinds"]), "rollback": _rollback_command(change)}
+
+
+def _blame(node: NodeView) -> tuple[LastChange | None, list[str]]:
+    """Return the change that has caused a node's crashes, if any, and the comparison with the other nodes that have it.
+
+    A change is to blame if another node has crashed with it in the same way, or if no other node has proved it. Nodes
+    that the check has not seen may have proved it, unless the crashes began right after the change.
+    """
+    change, observation = _preceding_change(node.observation), node.observation
+    if change is None:
+        return None, []
+    exits = observation["journal"]["exits"]
+    others = {
+        name: other
+        for name, other in node.view.observed.items()
+        if name != node.name and _has_same_change(observation, other)
+    }
+    crashing = [name for name, other in others.items() if _preceding_change(other) and _fails_alike(exits, other)]
+    lifetime = (exits[-1]["seconds"] or 0.0) if exits else 0.0
+    stable = [name for name, other in others.items() if responds(other) and _is_over(other, lifetime)]
+    kinds = " and ".join(change["kinds"])
+    if stable and not crashing:
+        return None, [
+            f"the run {change['run']} changed its {kinds}, which {_text.join_names(stable, 3)} run without this"
+        ]
+    began_late = bool(exits) and exits[-1]["since"] - change["time"] > LOOP_WINDOW
+    unseen = set(filter(node.view.is_managed, node.view.members)) - node.view.observed.keys()
+    if began_late and unseen and not crashing:
+        return None, [
+            f"the run {change['run']} changed its {kinds}; a check of all nodes shows whether that is the cause"
+        ]
+    return change, [f"it did not crash like this before the run {change['run']} changed its {kinds}"]
+
+
+def _has_same_change(observation: Observation, other: Observation) -> bool:
+    """Return whether another node got the same change, also from another run, as the others do after a trial."""
+    own, theirs = observation["written"]["last_change"], other["written"]["last_change"]
+    if not (own and theirs):
+        return False
+    code = [(item["orchestrator"]["revision"], item["orchestrator"]["release"]) for item in (observation, other)]
+    return own["run"] == theirs["run"] or (own["kinds"] == theirs["kinds"] == ["code"] and code[0] == code[1])
+
+
+def _fails_alike(exits: t.Sequence[Exit], other: Observation) -> bool:
+    """Return whether another node has crashed since its change, unless it is known to have done so differently."""
+    change, crashes = other["written"]["last_change"], recent_crashes(other)
+    crashes = [crash for crash in crashes if change and crash["time"] >= change["time"]]
+    signatures = {_signature(series[-1]) for series in (exits, crashes) if series} - {""}
+    return bool(crashes or _loop(other, crashes)) and len(signatures) < 2
+
+
+def last_logged(observation: Observation) -> list[str]:
+    """Return the last exit reason that the orchestrator logged, as evidence. The list is empty if there is none."""
+    exits, starts = observation["journal"]["exits"], observation["journal"]["starts"]
+    # After an exception, the orchestrator still logs its shutdown.
+    if exits and exits[-1]["error"] and exits[-1]["time"] >= max([observation["time"] - RESTART_SECONDS, *starts]):
+        return [f"last error: {exits[-1]['error']}"]
+    log = exit_reasons(observation["service"]["log"])
+    return [f"last logged: {line}" for line in log[-1:]]
+
+
+def cannot_start(observation: Observation) -> bool:
+    """Return whether a bug ends every start, so that a process which is starting now won't join."""
+    crashes = recent_crashes(observation)
+    return not responds(observation) and bool(_loop(observation, crashes) and _bug_at_start(crashes))
+
+
+def recent_crashes(observation: Observation) -> list[Exit]:
+    """Return the exits of the last day since a run or the operator last restarted the orchestrator."""
+    requested_at = observation["journal"]["requested_at"] or 0.0
+    return [
+        crash
+        for crash in observation["journal"]["exits"]
+        if crash["time"] > max(observation["time"] - DAY, requested_at + STOP_SECONDS * (crash["status"] is None))
+    ]
+
+
+def _hit_start_limit(service: Service) -> bool:
+    """Return whether systemd has given up on the unit."""
+    refused = any(START_REFUSED in line for line in service["log"])
+    return refused and str(service["state"]).startswith("failed")
+
+
+def _loop(observation: Observation, crashes: t.Sequence[Exit]) -> str | None:
+    """Return what shows that the orchestrator is in a restart loop now, or None."""
+    service = observation["service"]
+    in_window = _before(observation["time"], crashes)
+    if _is_over(observation, (in_window[-1]["seconds"] or 0.0) if in_window else 0.0):
+        return None
+    if len(in_window) >= LOOP_CRASHES:
+        return f"crashed {len(in_window)} times in {_text.format_duration(observation['time'] - in_window[0]['time'])}"
+    if service["state"] in ("BACKOFF", "FATAL"):
+        return f"its state in supervisord is {service['state']}"
+    restarts = service["restarts"] or 0
+    # The journal shows when the crashes were, whereas systemd counts them for months.
+    is_loop = restarts >= LOOP_RESTARTS and not _failure_detector.has_current_journal(observation)
+    return f"restarted {restarts} times" if is_loop else None
+
+
+def _crashes_frequently(observation: Observation, crashes: t.Sequence[Exit]) -> bool:
+    """Return whether there were many crashes, and the next one is not long overdue."""
+    times = [crash["time"] for crash in crashes[-FREQUENT_CRASHES:]]
+    if len(times) < FREQUENT_CRASHES:
+        return False
+    interval = statistics.median(later - earlier for earlier, later in zip(times, times[1:]))
+    return observation["time"] - times[-1] < max(LOOP_SECONDS, 2 * interval)
+
+
+def _has_same_crash_again(observation: Observation, crashes: t.Sequence[Exit]) -> bool:
+    """Return whether two recent crashes look the same, and the process has not outlived them yet."""
+    last = _before(observation["time"], crashes)[-2:]
+    is_same = len(last) == 2 and _signature(last[0]) == _signature(last[1]) != ""
+    return is_same and not _is_over(observation, last[1]["seconds"] or 0.0)
+
+
+def _signature(crash: Exit) -> str:
+    """Return the signal or the error of a crash without times and IDs, or an empty string if neither is known."""
+    return "killed" if crash["status"] == 128 + signal.SIGKILL else re.sub(r"\d", "", crash["error"] or "")
+
+
+def _bug_at_start(crashes: t.Sequence[Exit]) -> str | None:
+    """Return the error if the last starts have all failed with the same bug, against which a restart is useless."""
+    last = crashes[-LOOP_CRASHES:]
+    errors = {crash["error"] or "" if (crash["seconds"] or 0.0) <= START_SECONDS else "" for crash in last}
+    is_bug = len(last) == LOOP_CRASHES and len(errors) == 1 and all(map(_BUG.match, errors))
+    return errors.pop() if is_bug else None
+
+
+def _is_over(observation: Observation, last_lifetime: float) -> bool:
+    return (process_age(observation) or 0.0) >= max(LOOP_SECONDS, 2 * last_lifetime)
+
+
+def _restarted_from_outside(node: str, observation: Observation) -> list[Finding]:
+    """Return a finding if the keeper keeps starting the orchestrator without a crash, a hang or a run as the reason."""
+    journal, now = observation["journal"], observation["time"]
+    oldest = max(now - LOOP_WINDOW, journal["run_restart_at"] or 0.0)
+    failures = [*(crash["time"] for crash in journal["exits"]), *journal["hangs"]]
+    lifetimes = [
+        (began, ended)
+        for began, ended in zip(journal["starts"], journal["starts"][1:])
+        if ended > oldest and not any(began <= moment <= ended for moment in failures)
+    ]
+    if len(lifetimes) < LOOP_CRASHES or _is_over(observation, lifetimes[-1][1] - lifetimes[-1][0]):
+        return []
+    duration = _text.format_duration(max(0.0, now - lifetimes[0][1]))
+    evidence = f"restarted {len(lifetimes)} times in {duration} by `systemctl`, a signal to the keeper or a reboot"
+    show_log = _commands.log_command(observation)
+    if observation["init"] == "systemd":
+        # systemd logs these lines itself, wherever the orchestrator's output goes.
+        show_log = _findings.command_on_node(["sh", "-c", "journalctl --since=-1h | grep -E -B5 'Stopping|Reloading'"])
+    return [_findings.make("RESTART_LOOP.from_outside", node, [evidence], first=show_log)]
+
+
+def _before(moment: float, exits: t.Iterable[Exit]) -> list[Exit]:
+    # An exit during the check is later than the time of the observation.
+    return [crash for crash in exits if -WATCHER_DELAY <= moment - crash["time"] <= LOOP_WINDOW]
+
+
+def _preceding_change(observation: Observation) -> LastChange | None:
+    """Return the change after which the crashes began, unless the node crashed before it too, or has another cause."""
+    change, exits = observation["written"]["last_change"], observation["journal"]["exits"]
+    if change is None or _failure_detector.has_full_disk(observation) or observation["port_owner"]:
+        return None
+    began = exits[-1]["since"] if exits else observation["time"]
+    earlier = [crash for crash in exits if began <= crash["time"] < change["time"]]
+    # The journal only has the latest exits, so the beginning of a long series is missing.
+    is_older = bool(exits) and began < change["time"] and (len(earlier) >= LOOP_CRASHES or began < exits[0]["time"])
+    # SIGKILL comes from outside the process: from a person, a watchdog, or the kernel when memory runs out.
+    is_killed = bool(exits) and all(crash["status"] == 128 + signal.SIGKILL for crash in exits[-LOOP_CRASHES:])
+    is_explained = is_older or (is_killed and not observation["resources"]["memory_kills"])
+    return None if is_explained or began - change["time"] > DAY else change
+
+
+def _describe(crashes: t.Sequence[Exit], now: float) -> list[str]:
+    if not crashes:
+        return []
+    last = crashes[-1]
+    how = "it exited; only its own service knows why"
+    if last["status"] is not None:
+        ending = (
+            f"was killed by signal {last['status'] - 128}" if last["status"] > 128 else f"exited with {last['status']}"
+        )
+        how = f"it {ending} after {_text.format_duration(last['seconds'] or 0.0)}"
+    count = f" ({len(crashes)} exits in 24 hours)" if len(crashes) > 1 else ""
+    error = [f"last error: {last['error']}"] if last["error"] else []
+    if last["status"] == 128 + signal.SIGKILL:
+        error.insert(0, "signal 9 comes from the kernel when memory or a memory limit runs out, or from a watchdog")
+    return [f"{_text.format_duration(max(0.0, now - last['time']))} ago, {how}{count}", *error]

@@ -1,0 +1,96 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the machine that an orchestrator runs on: its clock, disk, memory, processes and firewall. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ..._findings import _catalogue, _findings
+from ..._findings._catalogue import Cause
+from ..._findings._findings import Finding
+from .._view import NodeView, for_each_node
+
+#: From this percentage of its disk, RingRift's orchestrator stops working.
+DISK_FULL_PERCENT = 90.0
+#: File descriptors are running out from this share of their limit.
+DESCRIPTOR_USAGE_LIMIT = 0.8
+#: With fewer free file descriptors, connections and job starts already fail.
+MIN_FREE_DESCRIPTORS = 10
+#: This many open file descriptors have leaked, however high the limit is.
+DESCRIPTOR_LEAK = 5000
+#: Zombie processes are reported from this number.
+ZOMBIE_LIMIT = 20
+#: This many zombies or jobs are a runaway, as RingRift itself calls it.
+RUNAWAY_LIMIT = 128
+#: This many trainings on one node were left behind or started by mistake.
+RUNAWAY_TRAININGS = 16
+
+
+@for_each_node
+def check_clock(node: NodeView) -> t.Iterator[Finding]:
+    """Report a clock that differs from those of the node's peers."""
+    offset, limit = node.observation["clock_offset"], node.view.settings["p2p_clock_limit"]
+    if offset is not None and abs(offset) > limit:
+        evidence = f"its clock differs from its peers by {offset:+.1f} s (limit {limit:.0f} s)"
+        yield _findings.make("CLOCK_SKEW", node.name, [evidence])
+
+
+def disk_cause(used_percent: float) -> Cause:
+    """Return the cause for a disk that is fuller than the operator's limit."""
+    return "DISK_LOW.full" if used_percent >= DISK_FULL_PERCENT else "DISK_LOW.almost_full"
+
+
+@for_each_node
+def check_disk(node: NodeView) -> t.Iterator[Finding]:
+    """Report a disk that is full or read-only."""
+    disk, limit = node.observation["disk"], node.view.settings["p2p_disk_limit_percent"]
+    path, used, inodes = str(disk["path"]), disk["used_percent"], disk["used_inodes_percent"]
+    if used is not None and used >= limit:
+        list_largest = _findings.command_on_node(["du", "-xh", "-t", "100M", path])
+        yield _findings.make(disk_cause(used), node.name, [f"{path}: {used:.1f} % used"], first=list_largest)
+    if inodes is not None and inodes >= limit:
+        yield _findings.make("DISK_LOW.inodes", node.name, [f"{path}: {inodes:.1f} % of its inodes used"])
+    if disk["read_only"]:
+        evidence = f"{', '.join(disk['read_only'])}: read-only file system"
+        yield _findings.make("DISK_LOW.read_only", node.name, [evidence])
+
+
+@for_each_node
+def check_processes(node: NodeView) -> t.Iterator[Finding]:
+    """Report processes that run out of memory, file descriptors or process IDs."""
+    usage = node.observation["resources"]
+    if usage["memory_kills"]:
+        yield _findings.make("MEMORY_KILLS.killed", node.name, usage["memory_kills"][-3:])
+    descriptors, limit = usage["descriptors"], usage["descriptors_limit"]
+    if descriptors and limit and descriptors >= min(DESCRIPTOR_USAGE_LIMIT * limit, DESCRIPTOR_LEAK):
+        yield _descriptors(node, descriptors, limit)
+    zombies = usage["zombies"] or 0
+    if zombies >= ZOMBIE_LIMIT:
+        cause: Cause = "ZOMBIES.many" if zombies >= RUNAWAY_LIMIT else "ZOMBIES.some"
+        yield _findings.make(cause, node.name, [f"{zombies} zombies"])
+    jobs = {kind: count for kind, count in node.observation["jobs"].items() if count}
+    if sum(jobs.values()) >= RUNAWAY_LIMIT or jobs.get("training", 0) >= RUNAWAY_TRAININGS:
+        evidence = f"running jobs: {', '.join(f'{count} {kind}' for kind, count in sorted(jobs.items()))}"
+        yield _findings.make("ZOMBIES.jobs_pile_up", node.name, [evidence])
+
+
+def _descriptors(node: NodeView, descriptors: int, limit: int) -> Finding:
+    evidence = [f"{descriptors} of {limit} file descriptors in use"]
+    is_exhausted = limit - descriptors < MIN_FREE_DESCRIPTORS
+    if descriptors >= DESCRIPTOR_LEAK and not is_exhausted:
+        return _findings.make("DESCRIPTORS_LOW.leaked", node.name, evidence)
+    cause: Cause = "DESCRIPTORS_LOW.exhausted" if is_exhausted else "DESCRIPTORS_LOW.near_limit"
+    pid = str(node.observation["running"]["pid"])
+    raise_limit = _findings.command_on_node(["prlimit", f"--nofile={4 * limit}", "--pid", pid])
+    return _findings.make(cause, node.name, evidence, first=raise_limit)
+
+
+@for_each_node
+def check_firewall(node: NodeView) -> t.Iterator[Finding]:
+    """Report a firewall that the operator has requested, but that is not active."""
+    missing = node.view.context.unfiltered.get(node.name)
+    if missing:
+        command = _catalogue.node_command(missing.command) if missing.command else None
+        yield _findings.make("FIREWALL_MISSING", node.name, [missing.reason], first=command)

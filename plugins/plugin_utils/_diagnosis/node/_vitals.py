@@ -1,0 +1,37 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reduce an observation to what the table of nodes shows. Pure."""
+
+from __future__ import annotations
+
+from ....module_utils._observation.schema import Observation
+from ..._observation import _facts
+from .._types import NodeVitals
+from . import _crashes
+
+DAY = 86400.0
+REVISION_LENGTH = 7
+
+
+def of(observation: Observation) -> NodeVitals:
+    """Return the vitals of a node."""
+    software, view, journal = observation["orchestrator"], observation["view"], observation["journal"]
+    # RingRift's orchestrator reports a version such as `main@2aa9f89`.
+    reported = ((view["version"] if view else None) or "").partition("@")[2]
+    revision = software["running_revision"] or software["revision"] or reported or software["release"]
+    # A watcher also records the exits that somebody has asked for. It does not know their status.
+    crashes = _crashes.recent_crashes(observation)
+    exits = [crash["time"] for crash in journal["exits"] if crash["status"] is not None or crash in crashes]
+    events = [*exits, *journal["hangs"]]
+    age = _facts.process_age(observation)
+    return {
+        "running": bool(_facts.orchestrator_processes(observation)) or _facts.responds(observation),
+        "uptime": None if age is None else round(age),
+        "jobs": {kind: count for kind, count in observation["jobs"].items() if count},
+        "disk_percent": observation["disk"]["used_percent"],
+        "revision": revision[:REVISION_LENGTH] if revision else None,
+        "restarts": sum(observation["time"] - moment <= DAY for moment in events),
+        "last_restart": max(events, default=None),
+        "stopped": _facts.was_stopped(observation),
+    }

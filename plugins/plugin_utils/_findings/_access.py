@@ -1,0 +1,161 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The causes about nodes that a run cannot check, or has to skip."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ._entry import DEPLOY, DIAGNOSE, PING, SHOW_LOG, STABILIZE, STABILIZE_NODE, Entry, node_command
+
+Cause = t.Literal[
+    "CONTROLLER_OFFLINE", "UNREACHABLE.silent", "UNREACHABLE.connected", "MACHINE_GONE",
+    "OBSERVATION_INVALID.malformed", "OBSERVATION_INVALID.too_slow", "PROBE_FAILED.no_result",
+    "PROBE_FAILED.storage_hangs", "PROBE_FAILED.leader_log", "PROBE_FAILED.leader_port", "NO_ORCHESTRATOR.worker",
+    "NO_ORCHESTRATOR.voter", "SAME_MACHINE", "STARTED_ELSEWHERE", "NOT_STARTED", "BUSY", "PAUSED",
+    "MAINTENANCE.by_setting", "MAINTENANCE.by_file", "MAINTENANCE.forgotten_file",
+]  # fmt: skip
+
+_NOT_INSTALLED = Entry(
+    "medium",
+    "No orchestrator is installed, so runs skip the node",
+    "Install yours from its repository (`orchestrator_source: git`) or from a directory on the controller "
+    "(`orchestrator_source: local`).",
+    "Check the node's `ringrift_path` in the hosts file. If it is set, runs search no other folder.",
+    first=DEPLOY,
+)
+REMOVE_MAINTENANCE_FILE = node_command("rm /etc/ringrift/maintenance")
+
+CAUSES: dict[Cause, Entry] = {
+    "CONTROLLER_OFFLINE": Entry(
+        "critical",
+        "This machine cannot check any node",
+        "Check this machine's network and VPN, and any firewall on the way. The state of the cluster is unknown.",
+        "Try from another machine. If that cannot reach the nodes either, check their addresses or contact the "
+        "providers.",
+        first="ansible p2p -m ping",
+    ),
+    "UNREACHABLE.silent": Entry(
+        "critical",
+        "Cannot log in to the node or run anything on it",
+        "Check that the machine is running, and that its address, user and key in the hosts file are correct. If it is "
+        "switched off on purpose, set `status: offline`.",
+        first=PING,
+    ),
+    "UNREACHABLE.connected": Entry(
+        "critical",
+        "The node is up, but cannot be checked",
+        "The node is up and only SSH fails. Check its address, port, user and key in the hosts file, and firewalls.",
+        first=PING,
+        fails_run=True,
+    ),
+    "MACHINE_GONE": Entry(
+        "medium",
+        "The machine has been unreachable for a long time and is probably terminated",
+        "If it is terminated, confirm that with `p2p_gone`, which sets `status: terminated` in the hosts file.",
+        'A run can refuse to retire a voter; see "Retire a machine" in machines.md. If the machine is still rented, '
+        "see UNREACHABLE.",
+        first=f"{STABILIZE} -e p2p_gone=NODE",
+    ),
+    "OBSERVATION_INVALID.malformed": Entry(
+        "high",
+        "The node returned an invalid response, so its state is unknown",
+        "Inspect the node, because the module's output was altered or too large. Compare its `python3` with the "
+        "distribution's, or replace the node.",
+        first="ansible NODE -b -m ringrift.p2p.node_info -a node_id=NODE -vvv",
+    ),
+    "OBSERVATION_INVALID.too_slow": Entry(
+        "high",
+        "The check of the node did not finish in time",
+        "Find the processes that use its CPU or wait for a mount, and stop those that are not needed.",
+        # This needs no Python on the node.
+        first="ansible NODE -m raw -a 'uptime; ps -eo pcpu,stat,args --sort=-pcpu | head -n 20'",
+    ),
+    "PROBE_FAILED.no_result": Entry(
+        "high",
+        "A part of the check failed, so other problems may be hidden",
+        "Check again. If it fails again, fix the cause in the evidence.",
+        "Open alerts that depend on the probe stay open.",
+        first=DIAGNOSE,
+        waits=True,
+    ),
+    "PROBE_FAILED.storage_hangs": Entry(
+        "high",
+        "The orchestrator's storage does not respond",
+        "Mount the folder in the evidence again, or repair its server. Until then, the orchestrator may hang.",
+        first=node_command("cat /proc/mounts"),
+    ),
+    "PROBE_FAILED.leader_log": Entry(
+        "high",
+        "The leader's log on this machine cannot be read",
+        "Fix the cause in the evidence. If its launchd agent is no longer used, remove that.",
+        first=DIAGNOSE,
+    ),
+    "PROBE_FAILED.leader_port": Entry(
+        "high",
+        "The voters cannot connect to the leader, so workers probably cannot ask it for work",
+        "Unless it has just restarted, check the firewall and Tailscale on <leader>, and its addresses in the hosts "
+        "file. Then check again.",
+        first=DIAGNOSE,
+        waits=True,
+    ),
+    "NO_ORCHESTRATOR.worker": _NOT_INSTALLED,
+    "NO_ORCHESTRATOR.voter": _NOT_INSTALLED._replace(
+        severity="high", summary="No orchestrator is installed on this voter, so it cannot vote"
+    ),
+    "SAME_MACHINE": Entry(
+        "high",
+        "Two entries in the hosts file point to the same machine",
+        "Remove the entry or correct its address. Until then, runs skip it.",
+        "The provider may have reassigned the address of a terminated machine.",
+        first=node_command("hostname"),
+    ),
+    "STARTED_ELSEWHERE": Entry(
+        "low",
+        "The orchestrator runs outside the node's process tree, for example in a container",
+        "Manage it where it was started. Runs skip the node.",
+        "To let runs manage it, stop it there and set `orchestrator_source` for the node.",
+        first=node_command("ss -ltnp"),
+    ),
+    "NOT_STARTED": Entry(
+        "high",
+        "The run could not bring the node back into the cluster",
+        "Fix the cause shown in the evidence on the node, then run `stabilize` again.",
+        "Later runs usually try again, and roll back their changes if the start fails. Other nodes are still repaired.",
+        first=SHOW_LOG,
+    ),
+    "BUSY": Entry(
+        "medium",
+        "The run skipped the node because a restart would kill its jobs",
+        f"Run again when the jobs have finished. To restart now and lose them, run `{STABILIZE_NODE} -e "
+        "p2p_busy=restart` with the same settings.",
+        "By default, each run waits up to `p2p_busy_wait` seconds. Most new settings only take effect when a run "
+        "restarts the node.",
+    ),
+    "PAUSED": Entry(
+        "info",
+        "Runs are paused and change nothing",
+        "When the pause is no longer needed, resume the runs or remove `p2p_paused`.",
+        "`p2p_paused` is set, or `resume` did not reach a voter. The evidence shows which.",
+        first="ansible-playbook ringrift.p2p.resume",
+    ),
+    "MAINTENANCE.by_setting": Entry(
+        "info",
+        "The node is in maintenance, so runs check it but do not change it",
+        "When maintenance is finished, remove the node's `p2p_maintenance` and run `stabilize`.",
+        "The node gets no repairs and no alerts of its own. Findings about the cluster still send alerts.",
+    ),
+    "MAINTENANCE.by_file": Entry(
+        "info",
+        "A file on the node puts it in maintenance, so runs check it but do not change it",
+        "When maintenance is finished, remove that file, and the node's `p2p_maintenance` if it has one.",
+        first=REMOVE_MAINTENANCE_FILE,
+    ),
+    "MAINTENANCE.forgotten_file": Entry(
+        "high",
+        "The node is down, and an empty maintenance file keeps it from being started",
+        "Remove the file, and run `stabilize`. If the node is down on purpose, write the reason into the file.",
+        first=REMOVE_MAINTENANCE_FILE,
+    ),
+}

@@ -1,0 +1,147 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Advice that depends on the circumstances of a finding, and not on its cause."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ._entry import DEPLOY, DIAGNOSE, PING, SHOW_LOG, STABILIZE, Severity, node_command
+
+ObstacleName = t.Literal[
+    "can_wait", "restart_is_futile", "change_failed", "cause_unknown", "no_torch_build", "unmanaged_stalls",
+    "awaits_leader", "leader_stalled", "raft_needs_voters", "election_fails",
+    "voter_replaced", "voters_not_installed", "voters_unreachable", "restart_needs_ssh", "voters_hung", "voters_stuck",
+    "voters_unverified", "voters_slow", "voters_removed", "voters_lost", "voters_abstain",
+    "voters_beyond_limit", "voters_in_maintenance",
+]  # fmt: skip
+Hint = t.Literal[
+    "only_if_gone", "new_machine", "without_new_machine", "other_voter", "kills_jobs", "run_starts_leader",
+    "worker_as_leader", "standby_unknown", "mac_restart", "mac_returns", "mac_sleeps",
+]  # fmt: skip
+
+
+class Obstacle(t.NamedTuple):
+    """Why a run does not repair a finding. Its remedy and command replace those of the cause."""
+
+    remedy: str
+    # None keeps the command of the cause.
+    first: str | None = None
+    fails_run: bool = True
+    waits: bool = False
+    # None keeps the severity of the cause.
+    severity: Severity | None = None
+
+
+_RESTART_BY_HAND = "restart <voters> manually, one at a time (see docs/nodes.md)."
+NEW_MACHINE = (
+    f"give its entry in the hosts file the address of a new one, then run `{STABILIZE}`: no other voter restarts."
+)
+
+OBSTACLES: dict[ObstacleName, Obstacle] = {
+    "can_wait": Obstacle(
+        "No action is needed. The node is connected, and uses the planned configuration at its next start, once a run "
+        "has written it.",
+        fails_run=False,
+        severity="info",
+    ),
+    "restart_is_futile": Obstacle(
+        "Resolve the node's other findings first. Until then, a restart would not help, so runs skip the node.",
+        DIAGNOSE,
+        fails_run=False,
+    ),
+    "change_failed": Obstacle(
+        "The requested change has failed in this run. Fix the new code or settings before you run `stabilize` with "
+        "them again.",
+        fails_run=False,
+    ),
+    "cause_unknown": Obstacle(
+        "Check again first. The software of a voter could not be inspected, so the cause may be missing.",
+        DIAGNOSE,
+        waits=True,
+    ),
+    "no_torch_build": Obstacle(
+        "No published PyTorch build suits this driver and GPU. Upgrade NVIDIA's driver, or replace the machine.",
+        node_command("nvidia-smi"),
+        fails_run=False,
+    ),
+    "unmanaged_stalls": Obstacle(
+        "On NODE, check the load, and search the orchestrator's log for `Event loop blocked`. To see the code that "
+        "blocks, install py-spy there, and run the command during a stall.",
+        'sudo py-spy dump --pid "$(pgrep -of p2p_orchestrator.py)"',
+        fails_run=False,
+    ),
+    "awaits_leader": Obstacle(
+        "The others wait for the preferred leader <leader>. Start it, or make another node the leader with "
+        "`-e p2p_leader=<node>`.",
+        STABILIZE,
+    ),
+    "leader_stalled": Obstacle(
+        "<leader> sends heartbeats, but does not respond. It may be stalled, so check again. If that lasts, restart "
+        "its orchestrator, with its own hosts file naming it as `preferred_leader`.",
+        DIAGNOSE,
+        waits=True,
+    ),
+    "raft_needs_voters": Obstacle(
+        "Make sure that SSH reaches the voters. A run without --limit then switches Raft off on most of them.",
+        STABILIZE,
+    ),
+    "election_fails": Obstacle(
+        "A restart does not help. Reduce the load on voters whose event loops are blocked. Check that all voters have "
+        "the same election password, and reach each other at the port after the HTTP port. Then check again.",
+        DIAGNOSE,
+        waits=True,
+    ),
+    "voter_replaced": Obstacle(
+        "A different machine responds at the address of <voters>. If you replaced it, remove its old key:"
+    ),
+    "voters_not_installed": Obstacle(
+        "Install your orchestrator on <voters>. Replace <url> with its repository.", DEPLOY
+    ),
+    "voters_unreachable": Obstacle("Restore SSH access to <voters>.", PING),
+    "restart_needs_ssh": Obstacle("Restore SSH access to <voters>, so that a run can safely restart <stuck>.", PING),
+    "voters_hung": Obstacle(
+        f"The keeper usually ends a hang, so check again in a few minutes. Only if it lasts, {_RESTART_BY_HAND}",
+        DIAGNOSE,
+        waits=True,
+    ),
+    "voters_stuck": Obstacle(
+        "The command shows their logs. Check that the voters reach each other at their HTTP ports. If they do, "
+        f"{_RESTART_BY_HAND}",
+        SHOW_LOG,
+    ),
+    "voters_unverified": Obstacle(
+        "Fix what keeps the voters from being checked, then check again. Do not restart them: they may be healthy.",
+        DIAGNOSE,
+        waits=True,
+    ),
+    "voters_slow": Obstacle("Reduce the load on <voters>, then check again.", DIAGNOSE, waits=True),
+    "voters_removed": Obstacle("Bring <voters> back, and restore their entries in the hosts file.", DIAGNOSE),
+    "voters_lost": Obstacle("Bring <voters> back.", PING),
+    "voters_abstain": Obstacle(
+        "They vote again as soon as the others agree on a leader. Check again later.", DIAGNOSE, waits=True
+    ),
+    "voters_beyond_limit": Obstacle(
+        "Run without --limit: <voters> may merely be stopped, and a run can start them.", STABILIZE
+    ),
+    "voters_in_maintenance": Obstacle("Take a voter out of maintenance: <voters>. Then run again.", STABILIZE),
+}
+
+# A hint is appended to a remedy.
+HINTS: dict[Hint, str] = {
+    "only_if_gone": "Only if they are permanently gone:",
+    "new_machine": f"If a machine is permanently gone, {NEW_MACHINE}",
+    "without_new_machine": "Without a new machine:",
+    "other_voter": "To replace the voter, put <member> in its place in `p2p_voters`, then run `stabilize`.",
+    "kills_jobs": "That may kill jobs on <busy>.",
+    "run_starts_leader": "`stabilize` starts <leader> if SSH reaches it, --limit includes it and it is not in "
+    "maintenance.",
+    "worker_as_leader": "No voter can take over now. As leader, <standby> takes no training or self-play work.",
+    "standby_unknown": "A check of all nodes proposes a node for that.",
+    "mac_restart": "This restarts it there: `<restart>`",
+    "mac_returns": "After a failover, <leader> returns as a second leader, until you run the command that a "
+    "check then prints.",
+    "mac_sleeps": "Sleep has the same effect: `pmset -g log` lists it, and `sudo pmset -a sleep 0` turns idle sleep "
+    "off.",
+}

@@ -1,0 +1,65 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The entry of a cause in the catalogue, and the commands that several entries suggest."""
+
+from __future__ import annotations
+
+import typing as t
+
+# An `info` finding needs no repair, and never fails a run or a script.
+Severity = t.Literal["critical", "high", "medium", "low", "info"]
+SEVERITIES: tuple[Severity, ...] = t.get_args(Severity)
+SEVERE: tuple[Severity, ...] = ("critical", "high")
+# The stages of a run that can repair a finding. `overlay` starts Tailscale.
+Stage = t.Literal["hosts file", "configure", "restart", "overlay", "leader"]
+
+STABILIZE = "ansible-playbook ringrift.p2p.stabilize"
+STABILIZE_NODE = f"{STABILIZE} -l NODE"
+RESTART_NODE = f"{STABILIZE_NODE} -e p2p_force_restart=true"
+DIAGNOSE = "ansible-playbook ringrift.p2p.diagnose"
+PROTECT = "ansible-playbook ringrift.p2p.protect"
+FETCH_HOSTS_FILE = "ansible-playbook ringrift.p2p.fetch_hosts_file"
+RECOVER = "ansible-playbook ringrift.p2p.recover"
+ROLLBACK = "ansible-playbook ringrift.p2p.rollback"
+DEPLOY = f"{STABILIZE_NODE} -e orchestrator_source=git -e orchestrator_repository=<url>"
+PING = "ansible NODE -m ping -vvv"
+PREVIEW = f"{STABILIZE} --check --diff"
+PROTECT_BY_RESTART = f"{STABILIZE_NODE} -e p2p_protect_by_restart=true"
+UPDATE = f"{STABILIZE_NODE} -e orchestrator_update=true -e p2p_busy=keep_trainings"
+UPDATE_ALL = f"{STABILIZE} -e orchestrator_update=true -e p2p_busy=keep_trainings"
+
+
+class Entry(t.NamedTuple):
+    """What the operator reads about one cause.
+
+    In its texts, NODE stands for the affected nodes. A rule or the operator fills in placeholders such as <leader>.
+    """
+
+    severity: Severity
+    summary: str
+    remedy: str
+    # What it means, or what to do next, if the finding remains.
+    if_unresolved: str = ""
+    # The stage that repairs it, or None if an operator has to.
+    repair: Stage | None = None
+    # The first command to run.
+    first: str = STABILIZE_NODE
+    # The first line of a run, if this is its most severe finding.
+    headline: str = ""
+    # It makes a repair fail, although no run can repair it.
+    fails_run: bool = False
+    # Time may resolve it, so another check is a useful next step.
+    waits: bool = False
+    # It is a past event, from which the node has recovered.
+    is_over: bool = False
+    # A disconnected node stays so, however often it is restarted.
+    prevents_joining: bool = False
+
+
+def node_command(command_line: str) -> str:
+    """Return the Ansible command that runs a command line on the node."""
+    return f"ansible NODE -b -m command -a '{command_line}'"
+
+
+SHOW_LOG = node_command("journalctl -u ringrift-p2p -n 50")

@@ -1,0 +1,184 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The causes about joining the cluster: seeds, relays, names and tokens."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ._entry import DIAGNOSE, PREVIEW, STABILIZE, STABILIZE_NODE, Entry, node_command
+
+Cause = t.Literal[
+    "NOT_CONNECTED", "NOT_HEARD", "NOT_LISTED", "NODE_ID_MISMATCH.wrong_id", "NODE_ID_MISMATCH.other_member",
+    "SEEDS_OVERLAY_ONLY", "SEEDS_UNREACHABLE.better_seeds", "SEEDS_UNREACHABLE.no_other_seeds",
+    "SEEDS_UNREACHABLE.timed_out", "SEED_DEAD.wrong_address", "SEED_DEAD.node_is_down", "SEEDS_REFUSED",
+    "SEEDS_NOT_LASTING", "NAT_WITHOUT_RELAY", "RELAY_SHORTAGE", "PORT_CLOSED.firewall", "PORT_CLOSED.voter",
+    "FIREWALL_MISSING", "TOKEN_MISMATCH.differs", "TOKEN_MISMATCH.leader_requires", "TOKEN_MISMATCH.on_few_nodes",
+    "TOKEN_MISMATCH.unmanaged_lacks",
+]  # fmt: skip
+
+_NO_SEED = Entry(
+    "high",
+    "The node cannot reach any seed",
+    "There are no better seeds. Check the node's firewall and routes, and those of its provider.",
+    first=node_command("curl -m 3 http://<seed>/health"),
+)
+_DEAD_SEED = Entry(
+    "medium",
+    "A seed was left out because it is unreachable or not a member",
+    "Check its address in the hosts file or in `p2p_pinned_seeds`. Public addresses can change.",
+    "This is harmless while enough other seeds respond.",
+    first="curl -m 3 http://<address>/health",
+)
+_TOKEN_DIFFERS = Entry(
+    "critical",
+    "The cluster token differs between nodes, or is missing on some",
+    "Set `orchestrator_cluster_token` in a vault file to the token that most nodes have. Run without --limit so that "
+    "every managed node gets it. Later runs need the same setting.",
+    repair="configure",
+    first=f"{STABILIZE} -e @<vault-file>",
+)
+
+CAUSES: dict[Cause, Entry] = {
+    "NOT_CONNECTED": Entry(
+        "high",
+        "The orchestrator is running, but no other node receives its heartbeats",
+        "`stabilize` corrects the node's seeds, relays and node ID, and restarts it. It may skip a node whose disk is "
+        "full or that is off Tailscale.",
+        "Run `curl -m 3 http://<voter>/health` on the node. Then see TOKEN_MISMATCH, CLOCK_SKEW and NODE_ID_MISMATCH.",
+        repair="restart",
+    ),
+    "NOT_HEARD": Entry(
+        "low",
+        "Cannot determine whether the node is connected",
+        "Check again. Too few other nodes responded in time, which is common on a busy cluster.",
+        "Check the other nodes for SERVICE_SLOW and LOOP_BLOCKED.",
+        first=DIAGNOSE,
+        waits=True,
+    ),
+    "NOT_LISTED": Entry(
+        "medium",
+        "A node has joined the cluster but is not a member in the hosts file",
+        "Add or enable the node in the hosts file, or stop its orchestrator. Runs do not repair it or report when it "
+        "is down.",
+        "Someone may run it on purpose. RingRift's leader can also launch machines.",
+        first="curl -m 3 http://<address>/health",
+    ),
+    "NODE_ID_MISMATCH.wrong_id": Entry(
+        "high",
+        "The node ID differs from the name in the hosts file",
+        "`stabilize` writes the correct ID to /etc/ringrift/node-id.",
+        "Check that `orchestrator_extra_args` has no `--node-id`.",
+        repair="configure",
+        first=STABILIZE,
+    ),
+    "NODE_ID_MISMATCH.other_member": Entry(
+        "high",
+        "The node has the ID of another member",
+        "Check the addresses of NODE and <member> in the hosts file. Runs only rename the node if they find <member> "
+        "on another machine, so they skip it until then.",
+        first=DIAGNOSE,
+        fails_run=True,
+    ),
+    "SEEDS_OVERLAY_ONLY": Entry(
+        "high",
+        "The node is not on Tailscale, but all its seeds are Tailscale addresses",
+        "`stabilize` gives the node public seeds.",
+        "A connected node only uses them at its next start, once a run such as `protect` has written them. Otherwise, "
+        "see NOT_STARTED, SEED_DEAD and SEEDS_REFUSED. If no public seed responds, add others to `p2p_pinned_seeds`. "
+        "A node with Tailscale in userspace mode counts as not on Tailscale.",
+        repair="configure",
+    ),
+    "SEEDS_UNREACHABLE.better_seeds": Entry(
+        "high",
+        "The node cannot reach any of its first six seeds",
+        "`stabilize` gives the node seeds that similar nodes can reach.",
+        repair="configure",
+    ),
+    "SEEDS_UNREACHABLE.no_other_seeds": _NO_SEED,
+    "SEEDS_UNREACHABLE.timed_out": _NO_SEED._replace(
+        severity="low", summary="The node is connected, but its probes of all seeds timed out"
+    ),
+    "SEED_DEAD.wrong_address": _DEAD_SEED,
+    "SEED_DEAD.node_is_down": _DEAD_SEED._replace(
+        severity="low", summary="A seed was left out because its node is not connected"
+    ),
+    "SEEDS_REFUSED": Entry(
+        "high",
+        "Too few seeds are usable for a class of nodes",
+        "Give more nodes an address that these nodes can reach (`p2p_public_host` in the hosts file), or add such "
+        "seeds to `p2p_pinned_seeds`. The evidence shows what is missing.",
+        "Runs neither repair, protect nor start the orchestrators of these nodes. A node that is ephemeral, at "
+        "Vast.ai or RunPod, or reached through a relay is never a seed, even if it is pinned.",
+        first=PREVIEW,
+    ),
+    "SEEDS_NOT_LASTING": Entry(
+        "info",
+        "The node updates its own checkout, which reverts the seeds in its source code",
+        "No action is needed. The seeds on the command line and in the environment are kept.",
+        "This is harmless.",
+        first=DIAGNOSE,
+    ),
+    "NAT_WITHOUT_RELAY": Entry(
+        "high",
+        "The node accepts no connections and has no relay",
+        "`stabilize` assigns up to two relays.",
+        "A connected node is not restarted for this, but may be if you edit its entry, as by adding `nat_blocked`. It "
+        "gets the relays when a run next restarts it. If `protect` installs its keeper first, any later start uses "
+        "them.",
+        repair="configure",
+    ),
+    "RELAY_SHORTAGE": Entry(
+        "medium",
+        "There are too few relays for the nodes behind NAT",
+        "Set `p2p_add_relays` to mark enough of the listed candidates `relay_capable: true`.",
+        "It is also reported if all relays are at one provider. Rent a node with a public address, at another provider "
+        "in that case, and mark it `relay_capable: true`. If the evidence lists relays with too many clients, give "
+        "some clients another `relay_primary` in the hosts file.",
+        first=f"{STABILIZE} -e p2p_add_relays=true",
+    ),
+    "PORT_CLOSED.firewall": Entry(
+        "high",
+        "The node's firewall seems to block other nodes",
+        "Open the orchestrator's port in the node's firewall. The rule in the evidence lasts until the next boot or "
+        "firewall reload, so add it to the firewall's configuration too.",
+        "Look in the provider's console for another firewall. If the node is behind NAT, set `nat_blocked: true`.",
+        first=node_command("nft list ruleset"),
+    ),
+    "PORT_CLOSED.voter": Entry(
+        "high",
+        "No node can connect to this voter",
+        "Open the port in its firewall or at its provider, or choose another voter.",
+        first=node_command("nft list ruleset"),
+    ),
+    "FIREWALL_MISSING": Entry(
+        "medium",
+        "`orchestrator_firewall` is set, but the firewall is not active",
+        "Follow the instruction in the evidence.",
+        "The orchestrator's port may be open to everyone. A container without systemd keeps this finding while the "
+        "setting is on.",
+        first=f"{STABILIZE_NODE} -e orchestrator_firewall=true",
+    ),
+    "TOKEN_MISMATCH.differs": _TOKEN_DIFFERS,
+    "TOKEN_MISMATCH.leader_requires": _TOKEN_DIFFERS._replace(
+        summary="The leader requires a cluster token that some nodes lack",
+        remedy="Set `orchestrator_cluster_token` in a vault file to the token of <leader>, and run without --limit. Or "
+        "remove the token from <leader> and restart its orchestrator.",
+        headline="The leader <leader> requires a token, and rejects the nodes that have none.",
+    ),
+    "TOKEN_MISMATCH.on_few_nodes": Entry(
+        "critical",
+        "A few nodes require a cluster token, and reject the others",
+        "Most nodes have no token. Remove it from the startup files of the others, then restart them.",
+        first=DIAGNOSE,
+        fails_run=True,
+    ),
+    "TOKEN_MISMATCH.unmanaged_lacks": Entry(
+        "critical",
+        "An unmanaged node lacks the cluster token",
+        "Runs can't configure <nodes>. Set the other nodes' token there, restart it, then check.",
+        first=DIAGNOSE,
+        fails_run=True,
+    ),
+}

@@ -1,0 +1,118 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The causes about what starts, protects and kills orchestrators."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ._entry import DIAGNOSE, PROTECT, PROTECT_BY_RESTART, STABILIZE_NODE, Entry, node_command
+
+Cause = t.Literal[
+    "DUPLICATE_PROCESS", "START_CONFLICT.several", "START_CONFLICT.ignored_edit", "NOT_ENABLED",
+    "RIVAL_MANAGER.watchdog", "RIVAL_MANAGER.user_unit", "PIPELINE_MANAGER", "REMOTE_HEALER.switched_on",
+    "REMOTE_HEALER.no_switch", "UNPROTECTED.no_keeper", "UNPROTECTED.needs_restart", "UNPROTECTED.still_in_maintenance",
+    "KEEPER_OUTDATED",
+]  # fmt: skip
+
+
+CAUSES: dict[Cause, Entry] = {
+    "DUPLICATE_PROCESS": Entry(
+        "high",
+        "More than one orchestrator is running on the node",
+        "`stabilize` stops the extra orchestrators, and usually restarts the service.",
+        "The guard refused the stop, or something starts them again. See RIVAL_MANAGER, START_CONFLICT and "
+        "REMOTE_HEALER. An orchestrator in a container on the machine counts too, and runs don't stop it.",
+        repair="restart",
+    ),
+    "START_CONFLICT.several": Entry(
+        "high",
+        "Several services or scripts start an orchestrator on the node",
+        "Keep only the service. Disable the other units in the evidence, and remove the start command from other "
+        "scripts. Stopping a unit that runs an orchestrator can kill its jobs.",
+        "They can compete for the port, as at the next boot, and one may kill the other's orchestrator.",
+        first=node_command("systemctl disable --now <unit>"),
+    ),
+    "START_CONFLICT.ignored_edit": Entry(
+        "medium",
+        "An edited ExecStart has no effect",
+        "Make the same change in <file>, then run `stabilize` for the node with `-e p2p_force_restart=true`. If that "
+        "file is already correct, `touch` it.",
+        first=node_command("ls -l <file>"),
+    ),
+    "NOT_ENABLED": Entry(
+        "medium",
+        "The orchestrator is running but will not start after a reboot",
+        "Enable its unit.",
+        "After its next reboot, the node stays disconnected until a run, a person or one of the leader's healers "
+        "starts it.",
+        first=node_command("systemctl enable ringrift-p2p"),
+    ),
+    "RIVAL_MANAGER.watchdog": Entry(
+        "high",
+        "Another watchdog restarts or kills the orchestrator",
+        "If `stabilize` restarts the node, it pauses the watchdog, or replaces it if it runs the orchestrator. To "
+        "disable it permanently, remove it or set `orchestrator_disable_rivals`, which can cause a restart.",
+        "Runs leave a watchdog on which jobs depend.",
+        repair="configure",
+        first=f"{STABILIZE_NODE} -e orchestrator_disable_rivals=true",
+    ),
+    "RIVAL_MANAGER.user_unit": Entry(
+        "high",
+        "A user's systemd unit restarts or kills the orchestrator",
+        "Runs cannot control it, and do not restart the node until it is disabled. As that user, run this on the node:",
+        first="systemctl --user disable --now <unit>",
+    ),
+    "PIPELINE_MANAGER": Entry(
+        "low",
+        "The training pipeline's manager can restart orchestrators",
+        "Leave it running; runs don't stop it. In its environment, RINGRIFT_P2P_MAX_FAILURES=1000000 and "
+        "RINGRIFT_P2P_ISOLATION_ENABLED=0 stop most restarts of this node's orchestrator, and "
+        "RINGRIFT_CLUSTER_P2P_RECOVERY_INTERVAL=1000000 most restarts of other nodes.",
+        "It can still restart orchestrators, for example when it starts, if fewer than 80 % of the voters are up, "
+        "after failed partition healing, and on a node behind NAT.",
+        first=DIAGNOSE,
+    ),
+    "REMOTE_HEALER.switched_on": Entry(
+        "low",
+        "The leader can restart other orchestrators over SSH, even during a run",
+        "Set `orchestrator_remote_healers: false` in group_vars, and run `protect`. Nothing restarts; it takes effect "
+        "when the leader next starts.",
+        first=f"{PROTECT} -e orchestrator_remote_healers=false",
+    ),
+    "REMOTE_HEALER.no_switch": Entry(
+        "info",
+        "The leader can restart other orchestrators over SSH, and no run can switch that off",
+        "No action is needed. For an unmanaged leader, the evidence shows how to switch two of its healers off.",
+        "If a healer starts an orchestrator during a restart, that restart can fail.",
+        first=DIAGNOSE,
+    ),
+    "UNPROTECTED.no_keeper": Entry(
+        "info",
+        "The node would not recover from every failure by itself",
+        "`protect` gives it the keeper without restarting anything.",
+        "If the node needs a repair, run `stabilize` first. Otherwise, `protect` reports why it skipped the node.",
+        first=PROTECT,
+    ),
+    "UNPROTECTED.needs_restart": Entry(
+        "info",
+        "The node is unprotected, and can only be protected by a restart",
+        "Let `stabilize` restart it. Voters restart one at a time, and `p2p_busy` decides about running jobs.",
+        first=PROTECT_BY_RESTART,
+    ),
+    "UNPROTECTED.still_in_maintenance": Entry(
+        "medium",
+        "The keeper is still in maintenance, so it would not restart the orchestrator",
+        "`stabilize` ends the maintenance without restarting anything.",
+    ),
+    "KEEPER_OUTDATED": Entry(
+        "info",
+        "The node is protected by the keeper or watcher of an earlier release",
+        "`protect` usually replaces a watcher without restarting anything. A keeper is replaced at the next restart "
+        "by a run, which `stabilize` with `-e p2p_protect_by_restart=true` requests. `p2p_busy` applies to jobs that "
+        "would not survive it.",
+        "The keeper of release 1.3.0 normally stays while the node runs jobs.",
+        first=PROTECT,
+    ),
+}
