@@ -38,6 +38,7 @@ class MuteSetting(t.TypedDict, total=False):
     """An entry of `p2p_muted_findings`, as the operator wrote it. `_mutes` validates it."""
 
     code: object
+    cause: object
     node: object
     until: object
     reason: object

@@ -175,6 +175,8 @@ argument_specs:
         description:
           - Findings that you accept for some time, each with C(code), C(until) (a date), C(reason) and C(node). A mute
             without C(node) applies to all nodes.
+          - A code mutes all its causes. To mute only one, give its full name as C(code) or as C(cause), for example
+            V(DISK_LOW.full).
         type: list
         elements: dict
         default: []
