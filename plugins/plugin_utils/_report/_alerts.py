@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide whether a check sends a notification (`p2p_notify`), and what it says. Pure.
 
-A problem is identified by its key: its code, followed by its node if it has one.
+A problem is identified by its key: its cause, followed by its node if it has one.
 """
 
 from __future__ import annotations
@@ -12,18 +12,30 @@ import typing as t
 
 from .._base import _text
 from .._findings import _catalogue
-from .._findings._catalogue import Code, Trait
+from .._findings._catalogue import Severity, Trait
 from .._observation import _validation
-from . import _command_effect, _console, _gpus, _headline, _history, _last_day, _next_step, _resolution, _snapshot
+from . import (
+    _causes,
+    _command_effect,
+    _console,
+    _gpus,
+    _headline,
+    _history,
+    _last_day,
+    _next_step,
+    _resolution,
+    _snapshot,
+)
 from ._resolution import CHECK_FAILED, NO_NODE_REACHED, QUORUM_LOST
 from ._types import Report
 
-FORMAT = 1
+# Format 1 has codes instead of causes in its keys, and no severities.
+FORMAT = 2
 # Seconds between messages when nothing changes, so that silence means a broken check. Timers are not quite punctual.
 DAILY_MESSAGE_SECONDS = 86400 - 300
 # These limits keep a message below the 2000 characters that Discord accepts.
 HEADLINE_LENGTH, LINE_LENGTH, SHORT_LINE_LENGTH, COMMAND_LENGTH = 240, 150, 100, 260
-NEW_LINES, RESOLVED_LINES, DAY_LINES, NAMES = 4, 3, 6, 3
+NEW_LINES, WORSE_LINES, RESOLVED_LINES, DAY_LINES, NAMES = 4, 1, 3, 6, 3
 PREVIEW_NOTE = "The command below only previews the repair. To repair, run it without --check."
 # A problem keeps returning if it has appeared this often within a day. That ends after CALM_SECONDS without it.
 RETURNS, DAY, CALM_SECONDS = 3, 86400.0, 6 * 3600.0
@@ -41,8 +53,8 @@ class AlertState(t.TypedDict):
     told: list[str]
     # The problems that the last two checks found, the newest first.
     looks: list[list[str]]
-    # Checks whose reports led to no message.
-    quiet: list[str]
+    # The highest severity that was sent for each open alert.
+    severities: t.NotRequired[dict[str, Severity]]
     # For each problem of the whole cluster, the nodes that were checked while it was open.
     witnesses: t.NotRequired[dict[str, list[str]]]
     # New problems in messages that could not be delivered.
@@ -74,6 +86,9 @@ class CheckResult(t.NamedTuple):
     last_day: t.Sequence[str] = ()
     # What the check has not covered.
     coverage: str = ""
+    # The severity of each finding that is not muted, and the causes of each problem that is only a symptom.
+    severities: t.Mapping[str, Severity] = {}
+    causes: t.Mapping[str, t.Sequence[str]] = {}
 
 
 class NotificationDecision(t.NamedTuple):
@@ -87,12 +102,14 @@ class NotificationDecision(t.NamedTuple):
 
 def parse_state(data: object) -> AlertState:
     """Return the stored state, or an empty one if it is damaged."""
-    empty: AlertState = {"format": FORMAT, "at": 0.0, "channel": "", "told": [], "looks": [], "quiet": []}
-    if not isinstance(data, dict) or data.get("format") != FORMAT:
+    empty: AlertState = {"format": FORMAT, "at": 0.0, "channel": "", "told": [], "looks": []}
+    if not isinstance(data, dict) or data.get("format") not in (1, FORMAT):
         return empty
-    optional = {"witnesses": {}, "undelivered": [], "summarized": 0.0, "appeared": {}}
+    optional = {"witnesses": {}, "undelivered": [], "summarized": 0.0, "appeared": {}, "severities": {}}
     valid = _validation.checked({**optional, **data}, AlertState)
-    return t.cast(AlertState, {key: data[key] for key in valid if key in data}) if valid else empty
+    return (
+        t.cast(AlertState, {**{key: data[key] for key in valid if key in data}, "format": FORMAT}) if valid else empty
+    )
 
 
 def known_problems(state: AlertState) -> list[str]:
@@ -122,7 +139,8 @@ def check_result(
     if not after.get("evaluated", True):
         return failed_check("An error stopped the evaluation. The report has the details.")
     problems = _problems(report)
-    muted = {_history.key(finding) for finding in after["findings"] if finding.get("muted")}
+    without_alert = {_history.key(finding) for finding in after["findings"] if not _history.is_severe(finding)}
+    without_alert.update([_history.without_cause(key) for key in without_alert])
     absent, dropped = [], []
     for key in known_keys:
         code, node = _resolution.parse_key(key)
@@ -130,7 +148,7 @@ def check_result(
             continue
         if _resolution.is_resolved(key, report, (witnesses or {}).get(key)):
             absent.append(key)
-        elif key in muted or (node and not _is_monitored(node, report) and code not in Trait.LEADERSHIP.codes):
+        elif key in without_alert or (node and not _is_monitored(node, report) and code not in Trait.LEADERSHIP.codes):
             dropped.append(key)
     command = _next_step.next_step(report).command
     if "ringrift.p2p.stabilize" in command and "--check" not in command:
@@ -143,6 +161,8 @@ def check_result(
         state="" if _snapshot.checked_none(after) else _console.counts(after),
         absent=absent,
         dropped=dropped,
+        severities={_history.key(item): item["severity"] for item in after["findings"] if not item.get("muted")},
+        causes=_causes.severe_causes_of_symptoms(after),
         certain=report["verified"],
         checked_nodes=_resolution.checked_nodes(report),
         urgent=[key for key in problems if _is_urgent(key, report)],
@@ -170,20 +190,16 @@ def _is_monitored(name: str, report: Report) -> bool:
 
 def _problems(report: Report) -> dict[str, str]:
     after = report["after"]
-    severe = [
-        finding
-        for finding in after["findings"]
-        if finding["severity"] in _catalogue.SEVERE and not finding.get("muted")
-    ]
+    severe = list(filter(_history.is_severe, after["findings"]))
     if _snapshot.checked_none(after):
         # It is far more likely that this machine has a problem than that all nodes have.
         cause = next((finding["cause"] for finding in severe if "cause" in finding), None)
         return {NO_NODE_REACHED: cause["remedy"] if cause else "Check this machine's network and SSH key."}
     problems = {_history.key(finding): finding["summary"] for finding in severe}
-    at_risk: Code = "QUORUM_AT_RISK"
-    if at_risk in problems and _snapshot.quorum_status(after) == "failed":
-        del problems[at_risk]
-        problems = {QUORUM_LOST: "Too few voters are up to elect a leader", **problems}
+    at_risk = [_history.key(finding) for finding in severe if finding["code"] == "QUORUM_AT_RISK"]
+    if at_risk and _snapshot.quorum_status(after) == "failed":
+        others = {key: summary for key, summary in problems.items() if key not in at_risk}
+        return {QUORUM_LOST: "Too few voters are up to elect a leader", **others}
     return problems
 
 
@@ -198,6 +214,7 @@ def decide(check: CheckResult, state: AlertState, now: float, storage_error: str
     keeps returning, and its alert stays open until it has stayed away for hours. With a `storage_error`, the next check
     will not know of this one, so every problem is reported at once.
     """
+    state = _with_causes(state, check)
     first = not state["at"]
     unverified = [key for key in known_problems(state) if key not in (*check.problems, *check.absent, *check.dropped)]
     recent_checks = [[*check.problems, *unverified], *state["looks"]]
@@ -205,18 +222,13 @@ def decide(check: CheckResult, state: AlertState, now: float, storage_error: str
     appeared = _with_appearances(state, check, now)
     state = {**state, "appeared": appeared}
     returning = [key for key, times in appeared.items() if len(times) >= RETURNS and now - times[-1] < CALM_SECONDS]
+    confirmed = _confirmed(check, state, [*undelivered, *returning], at_once=first or bool(storage_error))
     new = {
         key: f"{description} ({len(appeared[key])} times in 24 h)" if key in returning else description
         for key, description in check.problems.items()
-        if key not in state["told"]
-        and (
-            first
-            or storage_error
-            or check.certain
-            or key in (*check.urgent, *undelivered, *returning)
-            or sum(key in keys for keys in recent_checks) > 1
-        )
+        if key in confirmed
     }
+    worse = [key for key in check.problems if key in state["told"] and _is_worse(key, check, state)]
     missed = [key for key in undelivered if key not in new]
     gone = [key for key in check.absent if key in state["told"]]
     resolved = [
@@ -225,20 +237,19 @@ def decide(check: CheckResult, state: AlertState, now: float, storage_error: str
     still_open = [key for key in state["told"] if key not in check.dropped]
     summarized = state.get("summarized", state["at"])
     is_daily = not 0 <= now - summarized < DAILY_MESSAGE_SECONDS
-    if not (new or resolved or missed or is_daily):
+    if not (new or worse or resolved or missed or is_daily):
         unchanged = _updated_state(state, check, recent_checks, still_open, [])
         return NotificationDecision(None, unchanged, unchanged)
 
     lines = [
         _console.truncate(_text.one_line(text), HEADLINE_LENGTH) for text in (check.headline, check.coverage) if text
     ]
-    lines += _problem_lines("new", new, NEW_LINES, LINE_LENGTH)
-    lines += _problem_lines("resolved", dict.fromkeys(resolved, ""), RESOLVED_LINES, SHORT_LINE_LENGTH)
+    lines += _news_lines(check, new, worse) + _resolved_lines(check, resolved)
     if missed:
         lines.append(
             _console.truncate(_text.one_line(f"not delivered earlier: {_text.join_names(missed, NAMES)}"), LINE_LENGTH)
         )
-    if not (new or resolved or missed):
+    if not (new or worse or resolved or missed):
         lines += _daily_lines(check, still_open, first)
     if is_daily:
         lines += [_console.truncate(line, LINE_LENGTH) for line in check.last_day[: DAY_LINES if len(lines) < 5 else 2]]
@@ -262,9 +273,48 @@ def decide(check: CheckResult, state: AlertState, now: float, storage_error: str
         "at": now,
         "summarized": summarized,
     }
+    if_delivered["severities"].update({key: check.severities[key] for key in worse})
     return NotificationDecision(
         "\n".join(lines), if_delivered, _updated_state(state, check, recent_checks, still_open, [*missed, *new])
     )
+
+
+def _with_causes(state: AlertState, check: CheckResult) -> AlertState:
+    """Pass each stored key that has only a code on to the problems under that code, so that they don't alert again."""
+    heirs: dict[str, list[str]] = {}
+    for key in check.problems:
+        heirs.setdefault(_history.without_cause(key), []).append(key)
+
+    def renamed(keys: t.Iterable[str]) -> list[str]:
+        return list(dict.fromkeys(heir for key in keys for heir in heirs.get(key, [key])))
+
+    # An alert that was only waiting to be resolved must not hide an urgent cause, which may be another one.
+    ended = [key for key in state["told"] if key not in _last_problems(state) and key not in check.problems]
+    told = [key for key in state["told"] if key not in ended or set(heirs.get(key, ())).isdisjoint(check.urgent)]
+    return {
+        **state,
+        "told": renamed(told),
+        "looks": [renamed(keys) for keys in state["looks"]],
+        "undelivered": renamed(state.get("undelivered", ())),
+        "appeared": {heir: times for key, times in state.get("appeared", {}).items() for heir in renamed([key])},
+    }
+
+
+def _confirmed(check: CheckResult, state: AlertState, overdue: t.Sequence[str], *, at_once: bool) -> set[str]:
+    """Return the problems whose alerts open now. A symptom brings its causes along."""
+    pending = [key for key in check.problems if key not in state["told"]]
+    # The cause may change from check to check while the problem lasts.
+    seen = {_history.without_cause(key) for keys in state["looks"] for key in keys if key not in state["told"]}
+    confirmed = set()
+    for key in pending:
+        if at_once or check.certain or key in (*check.urgent, *overdue) or _history.without_cause(key) in seen:
+            confirmed.update([key, *check.causes.get(key, ())])
+    return confirmed.intersection(pending)
+
+
+def _is_worse(key: str, check: CheckResult, state: AlertState) -> bool:
+    sent = state.get("severities", {}).get(key)
+    return sent is not None and _history.is_worse(check.severities.get(key, sent), sent)
 
 
 def _with_appearances(state: AlertState, check: CheckResult, now: float) -> dict[str, list[float]]:
@@ -282,7 +332,7 @@ def _updated_state(
     open_alerts: list[str],
     undelivered: list[str],
 ) -> AlertState:
-    witnesses = {}
+    witnesses, severities = {}, {**check.severities, **state.get("severities", {})}
     for key in (*open_alerts, *undelivered):
         nodes = state.get("witnesses", {}).get(key)
         if " " not in key and key in check.problems:
@@ -293,13 +343,42 @@ def _updated_state(
         **state,
         "looks": recent_checks[:2],
         "told": open_alerts,
+        "severities": {key: severity for key, severity in severities.items() if key in open_alerts},
         "witnesses": witnesses,
         "undelivered": undelivered,
     }
 
 
+def _news_lines(check: CheckResult, new: t.Mapping[str, str], worse: t.Sequence[str]) -> list[str]:
+    """Describe the new and the worsened problems by their causes. A new symptom makes an open cause worse."""
+    worsened = {key: f"now {check.severities[key]}: {check.problems[key]}" for key in worse}
+    for key in new:
+        if not any(cause in new for cause in check.causes.get(key, ())):
+            for cause in check.causes.get(key, ()):
+                worsened[cause] = f"now with {key.partition(' ')[0]}: {check.problems[cause]}"
+    causes = {key: description for key, description in new.items() if key not in check.causes}
+    return _problem_lines("new", causes, NEW_LINES, LINE_LENGTH) + _problem_lines(
+        "worse", worsened, WORSE_LINES, LINE_LENGTH
+    )
+
+
+def _resolved_lines(check: CheckResult, resolved: t.Sequence[str]) -> list[str]:
+    """Describe the alerts that close. While another cause remains under its code, a problem has only changed."""
+    remaining = {_history.without_cause(key): key.partition(" ")[0] for key in reversed([*check.severities])}
+    changed = {
+        key: f"{remaining[code]} remains" for key in resolved if (code := _history.without_cause(key)) in remaining
+    }
+    ended = dict.fromkeys((key for key in resolved if key not in changed), "")
+    lines = _problem_lines("resolved", ended, RESOLVED_LINES, SHORT_LINE_LENGTH)
+    return lines + _problem_lines("changed", changed, 1, LINE_LENGTH)
+
+
 def _daily_lines(check: CheckResult, open_alerts: t.Sequence[str], first: bool) -> list[str]:
-    descriptions = {key: check.problems.get(key, "not confirmed as resolved") for key in open_alerts}
+    descriptions = {
+        key: check.problems.get(key, "not confirmed as resolved")
+        for key in open_alerts
+        if not set(check.causes.get(key, ())).intersection(open_alerts)
+    }
     if descriptions:
         return _problem_lines("still open", descriptions, NEW_LINES, LINE_LENGTH)
     return ["You will get a message when something changes, and one every day." if first else "No alert is open."]
@@ -315,4 +394,7 @@ def _problem_lines(label: str, problems: t.Mapping[str, str], max_lines: int, le
     for (code, description), nodes in groups.items():
         subject = f"{label}: {code} {_text.join_names(sorted(nodes, key=_text.natural_key), NAMES)}".rstrip()
         lines.append(_console.truncate(_text.one_line(f"{subject}: {description}" if description else subject), length))
-    return _console.shortened(lines, "problems", max_lines)
+    if len(lines) <= max_lines + 1:
+        return lines
+    others = dict.fromkeys(cause for cause, _description in [*groups][max_lines:])
+    return [*lines[:max_lines], _console.truncate(f"{label}: {', '.join(others)}", 2 * length)]

@@ -10,7 +10,7 @@ import typing as t
 
 from .._base import _text
 from .._findings._catalogue import CATALOGUE, CAUSES, OUTAGE_SYMPTOMS, SEVERE, Code, Trait, prevents_joining
-from . import _layout, _node_table, _report, _snapshot
+from . import _history, _layout, _node_table, _report, _snapshot
 from ._report import FindingGroup
 from ._types import ClusterSnapshot, ReportedFinding
 
@@ -23,23 +23,48 @@ MAX_NAMES, MAX_REPAIR_NAMES, MAX_MINOR_NAMES = 600, 80, 36
 # A word with a digit, such as a count, an ID or a node's name, together with a unit that follows it.
 _FIGURE = re.compile(r"\S*\d\S*( (s|min|h|times?|stalls?|[kMG]i?B)\b)? ?")
 
+FindingsByNode = dict[str | None, list[ReportedFinding]]
 
-def _is_symptom(finding: ReportedFinding, of_node: t.Sequence[ReportedFinding], codes: t.AbstractSet[Code]) -> bool:
-    """Return whether a finding follows from another one of its node, or from one of the cluster's `codes`."""
-    code, others = finding["code"], [other for other in of_node if other["code"] != finding["code"]]
+
+def _explanations(finding: ReportedFinding, by_node: FindingsByNode) -> list[ReportedFinding]:
+    """Return the findings of its node, or of the cluster, from which a finding follows."""
+    code = finding["code"]
+    others = [other for other in by_node.get(finding["node"], ()) if other["code"] != code]
     if code in OUTAGE_SYMPTOMS:
         explains = (Trait.JOINING | Trait.DELAYS_JOINING).codes | {"START_LIMIT_HIT"}
         severe = (other for other in others if other["severity"] in SEVERE)
-        return any(other["code"] in explains or prevents_joining(other["cause_name"]) for other in severe)
-    if code == "SEED_DEAD":
-        return "LEADER_DOWN" in codes
+        return [other for other in severe if other["code"] in explains or prevents_joining(other["cause_name"])]
+    if code == "START_LIMIT_HIT":
+        return [other for other in others if other["code"] == "STALE_LOCK" and not _explanations(other, by_node)]
     if code == "STALE_LOCK":
-        return any(other["code"] in ("RESTART_LOOP", "IMPORTS_BROKEN") for other in others)
+        return [other for other in others if other["code"] in ("RESTART_LOOP", "IMPORTS_BROKEN")]
     if code in Trait.DRIFT.codes:
-        return any(other["repair"] or other["code"] == "BUSY" for other in others)
-    if code in Trait.LEADERSHIP.codes & Trait.CONSEQUENCE.codes:
-        return not codes.isdisjoint((Trait.SECOND_LEADER | Trait.NO_SINGLE_LEADER).codes & Trait.CAUSE.codes)
-    return False
+        return [other for other in others if other["repair"] or other["code"] == "BUSY"]
+    if code == "SEED_DEAD":
+        codes: t.AbstractSet[Code] = {"LEADER_DOWN"}
+    elif code in Trait.LEADERSHIP.codes & Trait.CONSEQUENCE.codes:
+        codes = (Trait.SECOND_LEADER | Trait.NO_SINGLE_LEADER).codes & Trait.CAUSE.codes
+    else:
+        return []
+    return [other for findings in by_node.values() for other in findings if other["code"] in codes]
+
+
+def _unmuted_by_node(snapshot: ClusterSnapshot) -> FindingsByNode:
+    by_node: FindingsByNode = {}
+    for finding in snapshot["findings"]:
+        if not finding.get("muted"):
+            by_node.setdefault(finding["node"], []).append(finding)
+    return by_node
+
+
+def severe_causes_of_symptoms(snapshot: ClusterSnapshot) -> dict[str, list[str]]:
+    """Return the keys of the findings that follow from severe causes, each with the keys of those causes."""
+    by_node, causes = _unmuted_by_node(snapshot), {}
+    for finding in snapshot["findings"]:
+        roots = [other for other in _explanations(finding, by_node) if not _explanations(other, by_node)]
+        if severe := [_history.key(root) for root in roots if _history.is_severe(root)]:
+            causes[_history.key(finding)] = severe
+    return causes
 
 
 def _explains_missing_voter(finding: ReportedFinding) -> bool:
@@ -47,24 +72,23 @@ def _explains_missing_voter(finding: ReportedFinding) -> bool:
     return finding["code"] in ("SERVICE_DOWN", "IMPORTS_BROKEN") or CAUSES[finding["cause_name"]].prevents_joining
 
 
-def groups_of(snapshot: ClusterSnapshot) -> list[FindingGroup]:
-    """Return the groups of findings without those that only follow from others. The report has all."""
-    by_node: dict[str | None, list[ReportedFinding]] = {}
-    for finding in snapshot["findings"]:
-        if not finding.get("muted"):
-            by_node.setdefault(finding["node"], []).append(finding)
-    codes = {finding["code"] for findings in by_node.values() for finding in findings}
-    causes = [item for item in snapshot["findings"] if not _is_symptom(item, by_node.get(item["node"], ()), codes)]
+def causes_and_symptoms(snapshot: ClusterSnapshot) -> tuple[list[FindingGroup], list[FindingGroup]]:
+    """Return the groups of causes, and those of the findings that only follow from them."""
+    by_node = _unmuted_by_node(snapshot)
+    causes = [finding for finding in snapshot["findings"] if not _explanations(finding, by_node)]
     voters = (name for name, node in snapshot["nodes"].items() if node.get("voter"))
     if any(_explains_missing_voter(finding) for name in voters for finding in by_node.get(name, ())):
         causes = [item for item in causes if not (item["code"] == "QUORUM_AT_RISK" and item["repairable"])]
-    return _report.group_findings(causes, snapshot["nodes"])
+    shown = set(map(id, causes))
+    symptoms = [finding for finding in snapshot["findings"] if id(finding) not in shown]
+    return _report.group_findings(causes, snapshot["nodes"]), _report.group_findings(symptoms, snapshot["nodes"])
 
 
 def split(snapshot: ClusterSnapshot, max_blocks: int = MAX_BLOCKS) -> tuple[list[FindingGroup], list[FindingGroup]]:
     """Return the groups that get a block, and the others. A minor one gets a block once, if nothing is worse."""
-    groups = groups_of(snapshot)
-    active = [group for group in groups if not group["muted"]]
+    groups = causes_and_symptoms(snapshot)[0]
+    # The line about the last 24 hours has the events that are over.
+    active = [group for group in groups if not (group["muted"] or CAUSES[group["cause_name"]].is_over)]
     blocks = [group for group in active if group["severity"] not in ("low", "info")]
     blocks = blocks or [group for group in active if group["severity"] == "low" and group["new"]]
     blocks = blocks[: max(max_blocks, sum(group["severity"] in SEVERE for group in blocks))]
@@ -73,11 +97,11 @@ def split(snapshot: ClusterSnapshot, max_blocks: int = MAX_BLOCKS) -> tuple[list
 
 def block_lines(group: FindingGroup, snapshot: ClusterSnapshot, width: int | None) -> list[str]:
     """Return a cause with its nodes and who fixes it. The operator only needs the evidence for their own tasks."""
-    columns, code = _layout.columns(width), group["code"]
+    columns, code = _layout.columns(width), group["cause_name"]
     names = _names(group, MAX_NAMES) or _report.CLUSTER
     first = names if width is None else _layout.wrap(names, columns - _layout.INDENT - len(code) - 2)[0]
     title = f"{_label(group, snapshot):<{_layout.INDENT}}{first}"
-    is_routine = group["repair"] and CATALOGUE[code].tag not in ("other", "restart")
+    is_routine = group["repair"] and CATALOGUE[group["code"]].tag not in ("other", "restart")
     details = [
         names[len(first) :].strip(),
         f"{_text.one_line(group['summary'])}. {_who_fixes(group)}".strip(),
@@ -90,7 +114,7 @@ def block_lines(group: FindingGroup, snapshot: ClusterSnapshot, width: int | Non
 def repair_lines(snapshot: ClusterSnapshot, width: int | None) -> list[str]:
     """Return the causes that a repair is about to fix, each as one sentence."""
     lines = []
-    for group in groups_of(snapshot):
+    for group in causes_and_symptoms(snapshot)[0]:
         nodes = [name for name in group["nodes"] if name not in group["skipped"]]
         if group["repair"] and nodes and group["severity"] != "info":
             names = _names({**group, "nodes": nodes}, MAX_REPAIR_NAMES) or _report.CLUSTER
@@ -110,10 +134,10 @@ def _who_fixes(group: FindingGroup) -> str:
 
 def minor_text(groups: t.Iterable[FindingGroup]) -> list[str]:
     """Return one text that lists these findings. Of those that need no action, it only has what holds runs back."""
-    merged: dict[tuple[Code, str], FindingGroup] = {}
+    merged: dict[tuple[str, str], FindingGroup] = {}
     for group in groups:
         if group["severity"] != "info" or group["code"] in ("MAINTENANCE", "PAUSED"):
-            key = group["code"], str(group["muted"])
+            key = group["cause_name"], str(group["muted"])
             earlier = merged[key]["nodes"] if key in merged else []
             merged[key] = {**group, "nodes": list(dict.fromkeys([*earlier, *group["nodes"]]))}
     parts = []
@@ -123,7 +147,7 @@ def minor_text(groups: t.Iterable[FindingGroup]) -> list[str]:
         # Whoever wants to repair must know whom to ask.
         notes += _evidence(group)[:1] if group["code"] == "PAUSED" else []
         note = "; ".join(filter(None, notes))
-        parts.append(f"{group['code']} ({note})" if note else group["code"])
+        parts.append(f"{group['cause_name']} ({note})" if note else group["cause_name"])
     return [", ".join(dict.fromkeys(parts))] if parts else []
 
 

@@ -28,8 +28,14 @@ UNMUTED: MutedAt = {"until": "", "severity": "info"}
 
 
 def key(finding: _findings.BasicFinding) -> str:
-    """Return the key that identifies a finding across runs."""
-    return f"{finding['code']} {finding['node'] or ''}".rstrip()
+    """Return the key that identifies a finding across runs: its cause, and its node if it has one."""
+    return f"{finding['cause_name']} {finding['node'] or ''}".rstrip()
+
+
+def without_cause(name: str) -> str:
+    """Return a key with only the code and the node. Releases before 1.6.0 stored all keys in this form."""
+    cause, space, node = name.partition(" ")
+    return f"{cause.partition('.')[0]}{space}{node}"
 
 
 def is_severe(finding: ReportedFinding) -> bool:
@@ -37,24 +43,35 @@ def is_severe(finding: ReportedFinding) -> bool:
     return finding["severity"] in SEVERE and not finding.get("muted")
 
 
-def _is_worse(severity: Severity, than: Severity) -> bool:
+def is_worse(severity: Severity, than: Severity) -> bool:
+    """Return whether a severity is higher than another one."""
     return than in SEVERITIES[SEVERITIES.index(severity) + 1 :]
 
 
-def _apply_mutes(finding: ReportedFinding, mutes: t.Sequence[MuteSetting], record: FindingRecord, today: str) -> None:
+def _apply_mutes(
+    finding: ReportedFinding,
+    mutes: t.Sequence[MuteSetting],
+    record: FindingRecord,
+    same_code: t.Iterable[FindingRecord],
+    today: str,
+) -> None:
     """Mark the finding if it is muted. A mute expires on its date, or when the finding gets worse.
 
-    Of several mutes, the one that ends last counts.
+    Of several mutes, the one that ends last counts. `same_code` are the node's earlier records with this code: the mute
+    of a code also expires when a worse cause appears under it.
     """
     by_end = {until: mute for mute in mutes if covers(mute, finding) and (until := end_date(mute.get("until")))}
     if not by_end:
         return
     until = max(by_end)
-    if not record.get("muted") or record["muted"]["until"] != until:
-        record["muted"] = {"until": until, "severity": finding["severity"]}
+    related = [record, *(same_code if by_end[until].get("code") == finding["code"] else ())]
+    accepted = {other["muted"]["severity"] for other in related if other.get("muted", UNMUTED)["until"] == until}
+    if record.get("muted", UNMUTED)["until"] != until:
+        worst = next((severity for severity in SEVERITIES if severity in accepted), finding["severity"])
+        record["muted"] = {"until": until, "severity": worst}
     if until < today:
         finding["mute_ended"] = f"the mute ended on {until}"
-    elif _is_worse(finding["severity"], record["muted"]["severity"]):
+    elif is_worse(finding["severity"], record["muted"]["severity"]):
         finding["mute_ended"] = f"muted as {record['muted']['severity']}, but it got worse"
     else:
         finding["muted"] = {"until": until, "reason": str(by_end[until].get("reason") or "")}
@@ -76,7 +93,12 @@ def update_records(
     - `now` is when the run started, such as `2026-01-25T03:00:00Z`.
     - `is_resolved` returns whether this run has seen that a finding is gone. If not, its record is unchanged.
     """
-    old = earlier["findings"]
+    old = _with_causes(
+        earlier["findings"], [key(finding) for snapshot in snapshots for finding in snapshot["findings"]]
+    )
+    by_code: dict[str, list[FindingRecord]] = {}
+    for name, record in old.items():
+        by_code.setdefault(without_cause(name), []).append(record)
     remaining = {key(finding) for finding in snapshots[-1]["findings"]}
     records = {name: record.copy() for name, record in old.items()}
     for name, record in records.items():
@@ -95,10 +117,18 @@ def update_records(
             }
             finding["first_seen"], finding["count"] = record["first_seen"], record["count"]
             finding["new"] = not previous["present"]
-            _apply_mutes(finding, mutes, record, now[:10])
+            _apply_mutes(finding, mutes, record, by_code.get(without_cause(name), ()), now[:10])
             record["severe"] = is_severe(finding)
     kept = sorted(records, key=lambda name: (records[name]["present"], records[name]["last_seen"]))[-MAX_RECORDS:]
     return {name: records[name] for name in sorted(kept)}
+
+
+def _with_causes(records: t.Mapping[str, FindingRecord], keys: t.Sequence[str]) -> dict[str, FindingRecord]:
+    """Return the records, with each one that has only a code passed on to the current causes under that code."""
+    heirs = {name: without_cause(name) for name in keys if name != without_cause(name) and name not in records}
+    inherited = {name: records[code_key] for name, code_key in heirs.items() if code_key in records}
+    replaced = {heirs[name] for name in inherited}
+    return {**{name: record for name, record in records.items() if name not in replaced}, **inherited}
 
 
 def parse(report: object) -> FindingHistory:
@@ -133,5 +163,5 @@ def failing(findings: t.Iterable[ReportedFinding], level: Severity | t.Literal["
     return [
         f"{finding['severity']} {finding['code']} on {finding['node'] or 'the cluster'}"
         for finding in findings
-        if not finding.get("muted") and not _is_worse(level, finding["severity"])
+        if not finding.get("muted") and not is_worse(level, finding["severity"])
     ]

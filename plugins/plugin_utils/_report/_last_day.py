@@ -58,7 +58,7 @@ def with_checks_of(report: Report, earlier: t.Sequence[PastCheck]) -> list[PastC
 def _causes(snapshot: ClusterSnapshot, down: t.Collection[str]) -> list[str]:
     """Return why these nodes are not connected, without the findings that only say that they are."""
     severe = [item for item in snapshot["findings"] if item["node"] in down and item["severity"] in SEVERE]
-    codes = [item["code"] for item in severe if item["code"] not in OUTAGE_SYMPTOMS]
+    codes = [item["cause_name"] for item in severe if item["code"] not in OUTAGE_SYMPTOMS]
     vitals = [node["vitals"] for name, node in snapshot["nodes"].items() if name in down and "vitals" in node]
     causes = [*dict.fromkeys(codes), *[STOPPED] * any(node["stopped"] for node in vitals)][:MAX_CAUSES]
     return causes + [UNKNOWN] * bool(snapshot.get("unknown"))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Validate the setting `p2p_muted_findings`, and expand it to one code and one node per entry. Pure."""
+"""Validate the setting `p2p_muted_findings`, and expand it to one code or cause and one node per entry. Pure."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ import typing as t
 from .._base._name_matching import HOST_NAMES, NameMatcher
 from .._base._settings import MuteSetting
 from .._findings import _findings
-from .._findings._catalogue import CATALOGUE
+from .._findings._catalogue import CATALOGUE, CAUSES
 
-KEYS = ("code", "node", "until", "reason")
+KEYS = ("code", "cause", "node", "until", "reason")
 # `strptime` reads month names in the controller's locale, so they are replaced with `m` and their number first.
 _DATES = ("%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d m%m %Y", "m%m %d, %Y")
 _MONTHS = "january february march april may june july august september october november december".split()
 
 
 class ExpandedMutes(t.NamedTuple):
-    """Mutes with one code and at most one node each, and a warning for each name that selects no node."""
+    """Mutes with one code or cause and at most one node each, and a warning for each name that selects no node."""
 
     mutes: list[MuteSetting]
     warnings: list[str]
@@ -47,13 +47,14 @@ def _entry_errors(mute: MuteSetting) -> t.Iterator[str]:
     for key in mute:
         if key not in KEYS:
             yield f": unknown key {key}.{_suggestion(NameMatcher(KEYS), str(key))}"
-    catalog = NameMatcher(CATALOGUE)
-    codes = _split_names(mute.get("code"))
-    if not codes:
-        yield f".code: {mute.get('code')!r} is not a finding code or a list of them. docs/findings.md lists the codes."
-    for code in codes or ():
-        if not catalog.match(code).name:
-            yield f".code: {code} is not a finding code.{_suggestion(catalog, code) or ' docs/findings.md lists them.'}"
+    known, subjects = NameMatcher({*CATALOGUE, *CAUSES}), _subjects(mute)
+    key = "code" if mute.get("cause") is None else "cause"
+    if not subjects:
+        yield f".{key}: {mute.get(key)!r} is not a finding code, a cause or a list of them. See docs/findings.md."
+    for name in subjects:
+        if not known.match(name).name:
+            hint = _suggestion(known, name) or " docs/findings.md lists them."
+            yield f".{key}: {name} is not a finding code or a cause.{hint}"
     # An empty list must not silently mute every node.
     if mute.get("node") not in (None, "") and not _split_names(mute.get("node")):
         yield f".node: {mute.get('node')!r} is not a node, a group or a list of them. Omit the key to mute all nodes."
@@ -61,6 +62,22 @@ def _entry_errors(mute: MuteSetting) -> t.Iterator[str]:
         yield f".until: {mute.get('until')!r} is not a date such as 2026-03-31. Every mute needs an end."
     if not str(mute.get("reason") or "").strip():
         yield ".reason: a reason is required. It is shown next to the muted finding."
+
+
+def _subjects(mute: MuteSetting) -> list[str]:
+    """Return the codes and causes in a mute. `cause` narrows `code`, and may then be only the part after the dot."""
+    codes = _split_names(mute.get("code")) or []
+    if mute.get("cause") is None:
+        return codes
+    causes = _split_names(mute["cause"]) or []
+    if not codes:
+        return causes
+    names = []
+    for code in codes:
+        for cause in causes:
+            is_whole_name = cause.partition(".")[0].upper() == code.upper()
+            names.append(cause if is_whole_name else f"{code}.{cause}")
+    return names
 
 
 def _suggestion(names: NameMatcher, word: str) -> str:
@@ -78,7 +95,7 @@ def _split_names(value: object) -> list[str] | None:
 
 def expand(mutes: t.Sequence[MuteSetting], groups: t.Mapping[str, t.Sequence[str]]) -> ExpandedMutes:
     """Expand valid mutes. A node may be a host, a pattern such as `vast-*`, or one of the inventory's `groups`."""
-    hosts, codes = NameMatcher(groups.get("all", ()), kind=HOST_NAMES), NameMatcher(CATALOGUE)
+    hosts, codes = NameMatcher(groups.get("all", ()), kind=HOST_NAMES), NameMatcher({*CATALOGUE, *CAUSES})
     expanded = ExpandedMutes([], [])
     for number, mute in enumerate(mutes):
         selectors = _split_names(mute.get("node") or []) or []
@@ -91,7 +108,7 @@ def expand(mutes: t.Sequence[MuteSetting], groups: t.Mapping[str, t.Sequence[str
                 expanded.warnings.append(problem + _suggestion(hosts, selector))
             # Findings can be about a name that the hosts file only mentions, such as a missing voter.
             nodes += selected or [selector]
-        for code in _split_names(mute.get("code")) or ():
+        for code in _subjects(mute):
             expanded.mutes.extend({**mute, "code": codes.match(code).name, "node": node} for node in nodes)
     return expanded
 
@@ -106,7 +123,11 @@ def _select(selector: str, hosts: NameMatcher, groups: t.Mapping[str, t.Sequence
 
 def covers(mute: MuteSetting, finding: _findings.BasicFinding) -> bool:
     """Return whether an expanded mute is about this finding, regardless of its end date."""
-    return mute.get("code") == finding["code"] and mute.get("node") in (None, "", finding["node"])
+    return mute.get("code") in (finding["code"], finding["cause_name"]) and mute.get("node") in (
+        None,
+        "",
+        finding["node"],
+    )
 
 
 def end_date(value: object) -> str | None:

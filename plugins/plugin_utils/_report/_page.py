@@ -23,6 +23,7 @@ from ...module_utils._cluster.view import epoch_seconds
 from .._base import _text
 from .._findings import _catalogue
 from . import (
+    _causes,
     _change_text,
     _console,
     _gpus,
@@ -37,7 +38,7 @@ from . import (
     _snapshot,
     _verdict,
 )
-from ._types import ClusterSnapshot, NodeSummary, Report, ReportedRestart, SavedPlan
+from ._types import NodeSummary, Report, ReportedRestart, SavedPlan
 
 # In larger clusters, the reachability matrix shows providers instead of nodes.
 MAX_MATRIX_NODES = 40
@@ -119,9 +120,13 @@ def _rendered(name: str, report: Report) -> str:
     """Render a template. Both pages have the same content, so they get the same variables."""
     before, after = report["before"], report["after"]
     witnesses = [node for node, state in before["nodes"].items() if "failed_probes" in state]
+    # A cause that another one with its code has replaced is not resolved.
     resolved = [
-        finding for finding in before["findings"] if _resolution.is_resolved(_history.key(finding), report, witnesses)
+        finding
+        for finding in before["findings"]
+        if _resolution.is_resolved(_history.without_cause(_history.key(finding)), report, witnesses)
     ]
+    causes, symptoms = _causes.causes_and_symptoms(after)
     snapshots = {"Before": before, "After": after} if report["verified"] else {"Now": after}
     return _template(name).render(
         report=report,
@@ -140,8 +145,9 @@ def _rendered(name: str, report: Report) -> str:
         protection=_protection.lines(after),
         outages=_last_day.of_report(report, complete=True),
         open_findings=_report.counted_findings,
-        groups=_groups(after),
-        ended=_groups({**before, "findings": resolved}),
+        groups=_groups(causes),
+        symptoms=_groups(symptoms),
+        ended=_groups(_report.group_findings(resolved, before["nodes"])),
         changes=_change_text.lines(report),
         nodes=_nodes(report),
         keeping=[node for node, state in after["nodes"].items() if state.get("keeps_jobs")],
@@ -150,7 +156,7 @@ def _rendered(name: str, report: Report) -> str:
     )
 
 
-def _groups(snapshot: ClusterSnapshot) -> list[TemplateValues]:
+def _groups(groups: t.Iterable[_report.FindingGroup]) -> list[TemplateValues]:
     """Return the grouped findings with their evidence. A line lists its nodes unless it applies to all of them."""
     return [
         {
@@ -161,7 +167,7 @@ def _groups(snapshot: ClusterSnapshot) -> list[TemplateValues]:
                 for evidence, nodes in group["evidence"]
             ],
         }
-        for group in _report.grouped(snapshot)
+        for group in groups
     ]
 
 

@@ -130,7 +130,7 @@ def _reasons(findings: t.Sequence[Finding]) -> list[PlannedReason]:
     """Return the findings that a run repairs on a node, or all of its findings if it repairs none."""
     chosen = [finding for finding in findings if finding["repairable"]] or findings
     reasons: dict[str, PlannedReason] = {
-        finding["code"]: {"code": finding["code"], "severity": finding["severity"], "summary": finding["summary"]}
+        finding["cause_name"]: {"code": finding["code"], "severity": finding["severity"], "summary": finding["summary"]}
         for finding in chosen
     }
     return list(reasons.values())

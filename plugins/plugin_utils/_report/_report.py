@@ -290,13 +290,8 @@ def group_findings(findings: t.Iterable[ReportedFinding], nodes: t.Mapping[str, 
     """Return equal findings as one group each. `nodes` is the state of the nodes, as far as it is known."""
     equal: dict[object, list[ReportedFinding]] = {}
     for finding in findings:
-        key = (
-            finding["cause_name"],
-            finding["severity"],
-            finding["summary"],
-            finding["remedy"],
-            str(finding.get("muted")),
-        )
+        # The remedy can have the names and paths of one node.
+        key = (finding["cause_name"], finding["severity"], finding["remedy"], str(finding.get("muted")))
         equal.setdefault(key, []).append(finding)
     return sorted((_group(group, nodes) for group in equal.values()), key=_sort_key)
 

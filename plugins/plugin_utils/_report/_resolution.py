@@ -13,8 +13,8 @@ from __future__ import annotations
 import typing as t
 
 from .._base import _providers
-from .._findings._catalogue import CATALOGUE, PROBLEM_PROBES, Code, Trait
-from . import _snapshot
+from .._findings._catalogue import CATALOGUE, PROBLEM_PROBES, SEVERE, Code, Trait
+from . import _history, _snapshot
 from ._types import ClusterSnapshot, Report
 
 # Alerts that are not findings: quorum is lost, no node could be reached, the check could not run.
@@ -23,7 +23,7 @@ QUORUM_LOST, NO_NODE_REACHED, CHECK_FAILED = "NO_MAJORITY", "NO_NODE", "NO_LOOK"
 
 def parse_key(key: str) -> tuple[Code | None, str]:
     """Return the code and the node in a key. The code is None for an alert that is not a finding of this release."""
-    code, _space, node = key.partition(" ")
+    code, _space, node = _history.without_cause(key).partition(" ")
     return next((known for known in CATALOGUE if known == code), None), node
 
 
@@ -40,8 +40,8 @@ def checked_nodes(report: Report) -> list[str]:
 def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = None) -> bool:
     """Return whether the report shows that a problem is gone.
 
-    `key` is a code, followed by a node if it has one. `witnesses` are the nodes that were checked when a problem of the
-    whole cluster was last found; all of them must have been checked again. Without them, every node must.
+    `key` is a cause or a whole code, followed by a node if it has one. `witnesses` are the nodes that were checked when
+    a problem of the whole cluster was last found; all of them must have been checked again. Without them, all must.
     """
     after = report["after"]
     code, node = parse_key(key)
@@ -49,13 +49,12 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
         return False
     if key == CHECK_FAILED:
         return True
-    if _snapshot.checked_none(after) or any(
-        (finding["code"], finding["node"] or "") == (code, node) for finding in after["findings"]
-    ):
+    found = [_history.key(finding) for finding in after["findings"]]
+    if _snapshot.checked_none(after) or key in found or key in map(_history.without_cause, found):
         return False
     if key == QUORUM_LOST:
         return after["quorum"]["ok"]
-    if code is None or CATALOGUE[code].probes == ():
+    if code is None or (CATALOGUE[code].probes == () and code not in Trait.SKIPPED.codes):
         return True
     if _lacks_leaders_status(code, node, after) or _lacks_leaders_log(code, report):
         return False
@@ -151,4 +150,8 @@ def _is_resolved_on_node(code: Code, name: str, report: Report) -> bool:
         return False
     if problem in ("gpu", "torch") and "gpus" in node and node["gpus"].get("unknown"):
         return False
-    return not problem or all(CATALOGUE[other].symptom_of != problem for other in node["findings"])
+    # A minor finding can last for weeks, and an alert that stayed open for it would hide the next outage.
+    severe = {
+        item["code"] for item in report["after"]["findings"] if item["node"] == name and item["severity"] in SEVERE
+    }
+    return not problem or all(CATALOGUE[other].symptom_of != problem for other in severe - {code})

@@ -163,7 +163,7 @@ def test_an_unreachable_node_keeps_its_other_problems(look):
     look(lost=[A])
     assert [line.partition(":")[0] for line in look(lost=[A])[1:]] == ["new", "next"]
     assert look() is None
-    assert look()[1:] == [f"resolved: SERVICE_DOWN {A}", f"resolved: UNREACHABLE {A}"]
+    assert look()[1:] == [f"resolved: SERVICE_DOWN {A}", f"resolved: UNREACHABLE.silent {A}"]
 
 
 @pytest.mark.parametrize("code", ["DESCRIPTORS_LOW", "NAT_WITHOUT_RELAY", "PORT_CLOSED"])
@@ -261,7 +261,7 @@ def test_the_name_of_a_leader_cannot_mention_anyone_in_the_chat(look):
 
 def test_the_alert_state_of_an_earlier_release_is_read():
     memory = _alerts.parse_state(json.loads(STORED))
-    assert memory == json.loads(STORED)
+    assert {**memory, "format": 1, "quiet": ["20260125T030000.000000Z"]} == json.loads(STORED)
     assert _alerts.decide(_alerts.check_result(report(down(A)), memory["told"]), memory, START + 60).text is None
 
 
@@ -271,13 +271,13 @@ def test_the_alert_state_of_an_earlier_release_is_read():
         None,
         [],
         "x",
-        {"format": 2},
+        {"format": 3},
         {"at": "x"},
         {"told": {}},
         {"told": [1]},
         {"looks": None},
         {"looks": [None]},
-        {"quiet": 0},
+        {"severities": 0},
         {"channel": None},
     ],
 )

@@ -52,3 +52,23 @@ def test_a_name_that_selects_nothing_gets_a_warning_and_does_not_mute_everything
 def test_other_values_are_rejected_with_their_position(change):
     (error,) = _mutes.validate([{**MUTE, **change}])
     assert error.startswith(f"p2p_muted_findings[0].{next(iter(change))}: ")
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"code": "DISK_LOW.full"},
+        {"code": "disk_low.FULL"},
+        {"code": None, "cause": "DISK_LOW.full"},
+        {"code": "DISK_LOW", "cause": "full"},
+        {"code": "DISK_LOW", "cause": "DISK_LOW.full"},
+    ],
+)
+def test_a_mute_can_name_a_cause(change):
+    assert [mute["code"] for mute in expanded(**change).mutes] == ["DISK_LOW.full"]
+
+
+@pytest.mark.parametrize("cause", ["ful", "", [], "STALE_LOCK"])
+def test_a_wrong_cause_is_rejected_and_does_not_mute_the_whole_code(cause):
+    (error,) = _mutes.validate([{**MUTE, "code": "DISK_LOW", "cause": cause}])
+    assert error.startswith("p2p_muted_findings[0].cause: ")

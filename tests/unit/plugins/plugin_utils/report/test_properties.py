@@ -211,12 +211,12 @@ def test_an_orchestrator_that_fails_every_probe_is_in_the_headline_but_is_not_re
 
 PROBLEMS = {
     f"SERVICE_DOWN {NODES[4]}": lambda observed: healthy.down(observed, NODES[4]),
-    f"GPU_UNUSABLE {WORKER}": lambda observed: observed[WORKER]["observation"]["gpus"]["found"][0].update(
+    f"GPU_UNUSABLE.needs_reset {WORKER}": lambda observed: observed[WORKER]["observation"]["gpus"]["found"][0].update(
         needs="Reset"
     ),
-    f"DISK_LOW {VOTERS[0]}": lambda observed: observed[VOTERS[0]]["observation"]["disk"].update(used_percent=99.0),
-    "TOKEN_MISMATCH": lambda observed: observed[WORKER]["observation"]["token"].update(fingerprint="other"),
-    "QUORUM_AT_RISK": lambda observed: healthy.down(observed, VOTERS[1]),
+    f"DISK_LOW.full {VOTERS[0]}": lambda observed: observed[VOTERS[0]]["observation"]["disk"].update(used_percent=99.0),
+    "TOKEN_MISMATCH.differs": lambda observed: observed[WORKER]["observation"]["token"].update(fingerprint="other"),
+    "QUORUM_AT_RISK.no_spare": lambda observed: healthy.down(observed, VOTERS[1]),
     "NO_MAJORITY": lambda observed: healthy.down(observed, *VOTERS[1:]),
 }
 
@@ -242,7 +242,7 @@ def test_no_alert_resolves_while_its_problem_exists(checks):
         before = channel.open
         # A verified run resolves alerts at once, so it is the hardest case.
         channel(check(with_problems(existing, failures), scope, verified=True))
-        still_exist = existing | ({"QUORUM_AT_RISK"} if "NO_MAJORITY" in existing else set())
+        still_exist = existing | ({"QUORUM_AT_RISK.no_spare"} if "NO_MAJORITY" in existing else set())
         assert not (before - channel.open) & still_exist
     # Everything resolves once the cluster is healthy and fully checked. A problem that keeps returning takes longer.
     if any(len(times) >= _alerts.RETURNS for times in channel.memory.get("appeared", {}).values()):
@@ -255,14 +255,14 @@ def test_no_alert_resolves_while_its_problem_exists(checks):
 @pytest.mark.parametrize(
     ("problem", "failures", "scope"),
     [
-        (f"GPU_UNUSABLE {WORKER}", {WORKER: "gpus"}, NODES),
-        (f"GPU_UNUSABLE {WORKER}", {WORKER: "no agent"}, NODES),
-        (f"GPU_UNUSABLE {WORKER}", {}, VOTERS),
-        (f"DISK_LOW {VOTERS[0]}", {VOTERS[0]: "disk"}, NODES),
+        (f"GPU_UNUSABLE.needs_reset {WORKER}", {WORKER: "gpus"}, NODES),
+        (f"GPU_UNUSABLE.needs_reset {WORKER}", {WORKER: "no agent"}, NODES),
+        (f"GPU_UNUSABLE.needs_reset {WORKER}", {}, VOTERS),
+        (f"DISK_LOW.full {VOTERS[0]}", {VOTERS[0]: "disk"}, NODES),
         (f"SERVICE_DOWN {NODES[4]}", {NODES[4]: "overloaded"}, NODES),
-        ("TOKEN_MISMATCH", {}, VOTERS),
-        ("TOKEN_MISMATCH", {WORKER: "invalid"}, NODES),
-        ("QUORUM_AT_RISK", {VOTERS[1]: "ssh timeout"}, NODES),
+        ("TOKEN_MISMATCH.differs", {}, VOTERS),
+        ("TOKEN_MISMATCH.differs", {WORKER: "invalid"}, NODES),
+        ("QUORUM_AT_RISK.no_spare", {VOTERS[1]: "ssh timeout"}, NODES),
         ("NO_MAJORITY", dict.fromkeys(NODES, "no network"), NODES),
     ],
 )
@@ -276,5 +276,5 @@ def test_an_alert_stays_open_if_its_problem_was_not_checked(problem, failures, s
 
 def test_a_node_that_was_never_reachable_does_not_keep_an_alert_of_the_cluster_open():
     channel, failures = Channel(), {NODES[4]: "ssh timeout"}
-    channel(check(with_problems(["TOKEN_MISMATCH"], failures)))
+    channel(check(with_problems(["TOKEN_MISMATCH.differs"], failures)))
     assert "resolved: TOKEN_MISMATCH" in channel(check(with_problems([], failures), verified=True))

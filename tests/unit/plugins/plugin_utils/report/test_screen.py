@@ -33,7 +33,8 @@ def screen(made):
 
 
 def codes_of_blocks(made):
-    return [line.split()[-1] for line in screen(made) if len(line) == 80 and line.split()[-1] in CATALOGUE]
+    codes = [line.split()[-1].partition(".")[0] for line in screen(made) if len(line) == 80]
+    return [code for code in codes if code in CATALOGUE]
 
 
 @given(st.sets(st.from_regex(r"(gpu-|cpu)(0?[0-9]{1,2})?", fullmatch=True), min_size=1, max_size=12))
@@ -84,7 +85,9 @@ def test_a_minor_finding_gets_a_block_once_and_one_that_needs_no_action_is_not_c
     first = report(findings)
     second = _report.with_history(report(findings), first)
     assert (codes_of_blocks(first), codes_of_blocks(second)) == (["ZOMBIES"], [])
-    assert f"minor    ZOMBIES ({A})" in screen(second) and "with 1 minor finding." in "".join(screen(second))
+    assert f"minor    {findings[0]['cause_name']} ({A})" in screen(second) and "with 1 minor finding." in "".join(
+        screen(second)
+    )
     assert "findings=0" in screen(report(findings[1:]))[-1]
 
 
@@ -294,3 +297,18 @@ def test_a_block_shows_each_different_error_of_its_nodes_but_not_each_figure():
     lines = screen(report([any_finding("RECURRING_ERROR", name, lines) for name, lines in evidence.items()]))
     shown = [line.strip() for line in lines if "times in" in line or "stopped loops" in line]
     assert shown == [f"{A}: {evidence[A][0]}", evidence[A][1], f"{B}: {evidence[B][0]}"]
+
+
+def test_a_stale_lock_and_the_start_limit_that_it_caused_are_one_block():
+    findings = [any_finding(code, A, ["x"]) for code in ("SERVICE_DOWN", "START_LIMIT_HIT", "STALE_LOCK")]
+    assert codes_of_blocks(report(findings, [A])) == ["STALE_LOCK"]
+
+
+def test_an_event_that_is_over_gets_no_block():
+    assert codes_of_blocks(report([any_finding("HANG_RECOVERED.earlier", A, ["x"])])) == []
+
+
+def test_idle_gpus_under_the_embedded_orchestrator_have_their_reason():
+    made = report()
+    made["after"]["nodes"][A].update(embedded=True, gpus={"total": 1, "ready": 1, "without_job": 1})
+    assert "0 of 1 GPU working, because the embedded orchestrator starts no jobs." in screen(made)

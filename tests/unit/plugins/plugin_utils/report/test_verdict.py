@@ -190,18 +190,19 @@ def test_healthy_resolved_and_silence_can_be_trusted(sequence):
                 assert not (existing or failures or step["maintenance"])
                 assert set(step["scope"]) == set(NODES)
             for line in outputs["chat"].splitlines():
-                label, name, *words = line.replace(",", "").replace(":", "").split()
-                keys = {name, *(f"{name} {node}" for node in NODES if node in words)}
+                label, *words = line.replace(",", "").replace(":", "").split()
+                keys = {key for key in world.PROBLEMS if key.split()[0] in words}
                 if label == "resolved":
+                    # Other nodes can have the same cause.
+                    keys = {key for key in keys if set(key.split()) <= set(words)}
                     assert not keys & existing
                     announced -= keys
-                elif label in ("new", "worse"):
+                elif label == "new":
                     announced |= keys
-            # The chat leaves out symptoms, and the names of more than three nodes.
-            found = {_history.key(item) for item in report["after"]["findings"] if _history.is_severe(item)}
-            found &= existing - {"QUORUM_AT_RISK"}
-            if len(report["after"]["findings"]) < 5:
-                assert found & previous <= announced
-            previous = found if len(report["after"]["findings"]) < 5 else set()
+            found = {_history.key(item) for item in report["after"]["findings"] if _history.is_severe(item)} & existing
+            if report["after"]["quorum"]["status"] == "failed":
+                found = {"NO_MAJORITY", *found} - {"QUORUM_AT_RISK.no_spare"}
+            assert found & previous <= announced
+            previous = found
             if step["hours"] >= 10 and "terminal" in outputs:
                 assert "no check ran from" in outputs["terminal"]

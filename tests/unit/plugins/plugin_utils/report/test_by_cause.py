@@ -1,0 +1,149 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Alerts, mutes, the history and the pages tell the causes under one code apart, also across an upgrade."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import (
+    CAUSES,
+    SEVERE,
+    causes_of,
+    code_of,
+)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._findings import make
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _alerts, _page, _report
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
+
+NOW, NODE = 1769310000.0, cases.names(2)[1]
+# CONTROLLER_OFFLINE is about no node, and replaces all other findings.
+SEVERE_CAUSES = [cause for cause, entry in CAUSES.items() if entry.severity in SEVERE and cause != "CONTROLLER_OFFLINE"]
+FULL, STALLED, EXITED = "DISK_LOW.full", "LEADER_DOWN.stalled", "LEADER_DOWN.exited"
+FILLING = next(cause for cause in causes_of("DISK_LOW") if CAUSES[cause].severity not in SEVERE)
+MUTE = {"node": NODE, "until": "2027-01-01", "reason": "known"}
+FORMAT_2 = """{
+ "appeared": {}, "at": 1769310000.0, "channel": "3f2a", "format": 2, "looks": [["DISK_LOW.full lambda-node-1"]],
+ "severities": {"DISK_LOW.full lambda-node-1": "medium"}, "summarized": 1769310000.0,
+ "told": ["DISK_LOW.full lambda-node-1"], "undelivered": [], "witnesses": {}
+}"""
+
+
+def report(*causes, muted=(), earlier=None):
+    diagnosis = cases.diagnosis(2, findings=[make(cause, NODE, ["x"]) for cause in causes])
+    made = _report.build(diagnosis, None, {}, {**cases.RUN, "diagnose_only": True})
+    return _report.with_history(made, earlier, [{**MUTE, "code": name} for name in muted]) if muted or earlier else made
+
+
+def two_checks(made, state):
+    """Return the lines that two checks with this report send about problems, and the state afterwards."""
+    check, lines = _alerts.check_result(made, _alerts.known_problems(state)), []
+    for _check in range(2):
+        decision = _alerts.decide(check, state, NOW)
+        state = decision.if_delivered
+        lines += (decision.text or "").splitlines()
+    return [line for line in lines if line.startswith(("new:", "worse:", "resolved:", "changed:"))], state
+
+
+def with_open(*causes):
+    return two_checks(report(*causes), _alerts.parse_state(None))[1]
+
+
+def stored_by_code(key, was_found=True):
+    state = {"format": 1, "at": NOW, "channel": "", "told": [key], "looks": [[key] * was_found, []], "quiet": []}
+    return _alerts.parse_state(state)
+
+
+def assert_second_alerts(first, seconds):
+    is_open, is_quiet = with_open(first), with_open()
+    for second in set(seconds) - {first}:
+        assert second in "".join(two_checks(report(first, second), is_open)[0]), second
+        assert second in "".join(two_checks(report(first, second, muted=[first]), is_quiet)[0]), second
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("first", SEVERE_CAUSES)
+def test_any_second_cause_alerts_while_the_first_is_open_or_muted(first):
+    assert_second_alerts(first, SEVERE_CAUSES)
+
+
+def test_a_second_cause_with_the_same_code_alerts_and_so_does_an_outage():
+    for first in SEVERE_CAUSES:
+        assert_second_alerts(first, ["SERVICE_DOWN", *set(causes_of(code_of(first))).intersection(SEVERE_CAUSES)])
+
+
+def test_a_higher_severity_alerts_once():
+    lines, state = two_checks(report(FULL), _alerts.parse_state(json.loads(FORMAT_2)))
+    assert [line.split(": ")[:2] for line in lines] == [["worse", f"{FULL} {NODE}"]]
+    assert two_checks(report(FULL), _alerts.parse_state(json.loads(json.dumps(state))))[0] == []
+
+
+def test_the_chat_and_the_page_lead_with_the_cause():
+    made = report("SERVICE_DOWN", "STALE_LOCK")
+    (line,) = two_checks(made, with_open())[0]
+    assert line.startswith(f"new: STALE_LOCK {NODE}")
+    page = _page.as_html(made)
+    assert page.index("STALE_LOCK") < page.index("what follows from these causes") < page.index("SERVICE_DOWN")
+
+
+def test_a_cause_that_gives_way_to_a_minor_one_is_not_called_resolved_and_can_alert_again():
+    lines, state = two_checks(report(FILLING), with_open(FULL))
+    assert lines == [f"changed: {FULL} {NODE}: {FILLING} remains"]
+    assert two_checks(report(FULL), state)[0][0].startswith(f"new: {FULL}")
+
+
+def test_a_lasting_minor_finding_does_not_keep_the_alert_of_an_outage_open():
+    assert two_checks(report("SERVICE_SLOW.late"), with_open("SERVICE_DOWN"))[0] == [f"resolved: SERVICE_DOWN {NODE}"]
+
+
+def test_every_new_cause_is_named_in_a_crowded_message():
+    causes = [cause for cause in SEVERE_CAUSES if code_of(cause) in ("GPU_UNUSABLE", "PROBE_FAILED")][:9]
+    text = "".join(two_checks(report(*causes), with_open())[0])
+    assert len(causes) > 5
+    assert [cause for cause in causes if cause not in text] == []
+
+
+def test_no_alert_of_an_earlier_release_repeats_or_resolves_while_its_code_is_found():
+    for cause in CAUSES.keys() - {"CONTROLLER_OFFLINE"}:
+        lines, state = two_checks(report(cause), stored_by_code(f"{code_of(cause)} {NODE}"))
+        assert lines == [], cause
+        assert state["told"] == ([f"{cause} {NODE}"] if cause in SEVERE_CAUSES else [])
+
+
+def test_an_alert_of_an_earlier_release_resolves_when_its_code_is_gone():
+    assert two_checks(report(), stored_by_code(f"DISK_LOW {NODE}"))[0] == [f"resolved: DISK_LOW {NODE}"]
+
+
+@pytest.mark.parametrize("was_found", [False, True])
+def test_an_alert_of_an_earlier_release_does_not_hide_a_later_cause(was_found):
+    state = stored_by_code(f"LEADER_DOWN {NODE}", was_found)
+    state = two_checks(report(STALLED), state)[1] if was_found else state
+    assert two_checks(report(EXITED), state)[0][0].startswith(f"new: {EXITED}")
+
+
+def earlier_release(**record):
+    seen = {"first_seen": "2026-01-01T00:00:00Z", "last_seen": "2026-01-24T00:00:00Z", "count": 7, "present": True}
+    return {"history": {"runs": [], "findings": {f"DISK_LOW {NODE}": {**seen, **record}}}}
+
+
+def test_the_history_of_a_code_continues_with_its_cause():
+    made = report(FULL, earlier=earlier_release())
+    (finding,) = made["after"]["findings"]
+    assert (finding["first_seen"], finding["count"], finding["new"]) == ("2026-01-01T00:00:00Z", 8, False)
+    assert list(made["history"]["findings"]) == [f"{FULL} {NODE}"]
+
+
+@pytest.mark.parametrize("is_upgrade", [False, True])
+def test_the_mute_of_a_code_ends_when_a_worse_cause_appears(is_upgrade):
+    muted_at = {"until": MUTE["until"], "severity": CAUSES[FILLING].severity}
+    made = earlier_release(muted=muted_at) if is_upgrade else report(FILLING, muted=["DISK_LOW"])
+    for _check in range(2):
+        made = report(FULL, muted=["DISK_LOW"], earlier=made)
+        assert "got worse" in made["after"]["findings"][0]["mute_ended"]
+
+
+def test_the_mute_of_a_code_covers_all_its_causes():
+    findings = report(FULL, FILLING, muted=["DISK_LOW"])["after"]["findings"]
+    assert all("muted" in finding for finding in findings)
