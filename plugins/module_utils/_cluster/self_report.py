@@ -16,7 +16,6 @@ MAX_CLOCK_INTERVAL = 10.0
 # These loops create work and ask for it. An orchestrator that can't register one runs without it. Revisions with fewer
 # than MIN_LOOPS loops may run them outside the manager.
 WORK_LOOPS, MIN_LOOPS = ("queue_populator", "worker_pull"), 30
-EVENT_GROUPS = ("daemon_events", "feedback_signals", "manager_events")
 # Larger numbers are not plausible.
 _MAX_NUMBER = 1e12
 
@@ -50,19 +49,11 @@ class SelfReport(t.TypedDict):
     reported_host: str | None
     disk_percent: float | None
     memory_percent: float | None
-    # If it knows no leader, it last saw one at most this many seconds ago. Heartbeats don't reset this counter.
-    leaderless_seconds: float | None
-    # If it counts a training as running, this is the start of the newest one that it has a record of.
-    training_started_at: float | None
-    # It tells the leader that it runs this many self-play and training jobs.
-    jobs: int
+    # The digest of the hosts file that it has now.
+    hosts_digest: str | None
     # It asks for no work while it counts a training, or measures a high GPU utilization.
     training_jobs: int
     gpu_percent: float | None
-    # With as many self-play jobs as slots, it only asks for trainings and gauntlets. Older revisions ask for nothing.
-    has_full_slots: bool
-    # The self-play jobs that it has a record of. `jobs` comes from `pgrep`, which may count another `pgrep`.
-    selfplay_jobs: int
     # It only looks for a GPU when it starts.
     found_no_gpu: bool
     loops: Loops | None
@@ -70,8 +61,6 @@ class SelfReport(t.TypedDict):
     unmet_targets: int
     # Its queue holds this many items in memory, including finished ones.
     queue_size: int
-    # It could not subscribe to these groups of events when it started, so it does not react to them.
-    failed_events: list[str]
     # It counts too few of its peers, or too few voters, as alive.
     is_partitioned: bool
     lacks_quorum: bool
@@ -113,12 +102,6 @@ def loops_of(status: Json) -> Loops | None:
     return {"failing": failing[:MAX_LOOPS], "accounted_seconds": max(accounted, default=0.0) or None}
 
 
-def leaderless_seconds(status: Json) -> float | None:
-    """Return how long ago a node that knows no leader last saw one, or None if it knows one or does not report it."""
-    leader = as_mapping(as_mapping(status.get("fallback_status")).get("leader_status"))
-    return _count(leader.get("leader_unreachable_duration")) if leader.get("is_leaderless") is True else None
-
-
 def summarize(
     health: Json,
     status: Json,
@@ -129,7 +112,10 @@ def summarize(
 ) -> SelfReport:
     """Return the report from the last responses to `/health` and `/status`, and the last known state of the loops."""
     host, second_host = (as_mapping(status.get("self")).get(key) for key in ("host", "reported_host"))
-    events, leadership = as_mapping(status.get("event_subscriptions")), as_mapping(status.get("leadership_consistency"))
+    leadership, digest = (
+        as_mapping(status.get("leadership_consistency")),
+        as_mapping(status.get("config_version")).get("hash"),
+    )
     return {
         "advertised_host": host[:MAX_LENGTH] if isinstance(host, str) else None,
         "reported_host": secrets.mask_text(second_host)[:MAX_LENGTH] if isinstance(second_host, str) else None,
@@ -137,20 +123,13 @@ def summarize(
         "reported_at": _count(epoch_seconds(health.get("timestamp"))) or None,
         "disk_percent": percentage(health.get("disk_percent")),
         "memory_percent": percentage(health.get("memory_percent")),
-        "leaderless_seconds": leaderless_seconds(status),
-        "training_started_at": _training_start(status),
-        "jobs": int(
-            sum(_count(as_mapping(status.get("self")).get(f"{kind}_jobs")) for kind in ("selfplay", "training"))
-        ),
+        "hosts_digest": digest[:64] if isinstance(digest, str) else None,
         "training_jobs": int(_count(as_mapping(status.get("self")).get("training_jobs"))),
         "gpu_percent": percentage(as_mapping(status.get("self")).get("gpu_percent")),
-        "has_full_slots": _has_full_slots(as_mapping(status.get("self"))),
-        "selfplay_jobs": _recorded_selfplay(status),
         "found_no_gpu": as_mapping(status.get("self")).get("has_gpu") is False,
         "loops": loops,
         "unmet_targets": _unmet_targets(status),
         "queue_size": int(_count(status.get("work_queue_size"))),
-        "failed_events": [group for group in EVENT_GROUPS if events.get(group) is False],
         "is_partitioned": as_mapping(status.get("partition")).get("partition_status") in ("minority", "isolated"),
         "lacks_quorum": status.get("voter_quorum_ok") is False,
         "denies_lead": leadership.get("role_is_leader") is True and leadership.get("is_leader_call") is False,
@@ -173,34 +152,11 @@ def _count(value: object) -> float:
     return min(max(as_number(value) or 0.0, 0.0), _MAX_NUMBER)
 
 
-def _has_full_slots(node: t.Mapping[str, object]) -> bool:
-    return 0 < _count(node.get("max_selfplay_slots")) <= _count(node.get("selfplay_jobs"))
-
-
 def _unmet_targets(status: Json) -> int:
     loop = as_mapping(as_mapping(status.get("background_loops")).get("queue_populator"))
     populator = as_mapping(loop.get("populator"))
     is_enabled = loop.get("enabled") is True and populator.get("enabled") is True
     return int(_count(populator.get("configs_unmet"))) if is_enabled else 0
-
-
-def _training_start(status: Json) -> float | None:
-    records = map(as_mapping, as_mapping(status.get("local_jobs")).values())
-    starts = [
-        _count(record.get("started_at"))
-        for record in records
-        if (record.get("job_type"), record.get("status")) == ("training", "running")
-    ]
-    is_counted = _count(as_mapping(status.get("self")).get("training_jobs")) > 0
-    return (max(starts, default=0.0) or None) if is_counted else None
-
-
-def _recorded_selfplay(status: Json) -> int:
-    records = map(as_mapping, as_mapping(status.get("local_jobs")).values())
-    running: int = sum(
-        "selfplay" in str(record.get("job_type")) and record.get("status") == "running" for record in records
-    )
-    return min(running, int(_count(as_mapping(status.get("self")).get("selfplay_jobs"))))
 
 
 def leads_raft(status: t.Mapping[str, t.Any]) -> bool:

@@ -1,14 +1,12 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Probes how much CPU time each job has used, so that the controller can tell one that hangs or runs twice."""
+"""Probes how much CPU time each job has used, and when self-play last wrote games."""
 
 from __future__ import annotations
 
 import collections
-import hashlib
 import os
-import re
 import typing as t
 
 from .._node import procfs
@@ -17,11 +15,9 @@ from .observed_node import ObservedNode
 from .schema import JobTime
 
 MAX_JOBS = 50
-# These variables tell apart the processes of a distributed training, and trainings that run on different GPUs.
-_PLACEMENT = re.compile(r"(\w*RANK|SLURM_PROCID|CUDA_VISIBLE_DEVICES)=")
-# The kernel sets this flag (PF_FORKNOEXEC) on a process that still runs its parent's program.
-_FORKED_FLAG = 0x40
-_SALT = os.urandom(16)
+# The orchestrator passes a file or a folder for the games in these options.
+_OUTPUT_OPTIONS = ("--db", "--output", "--output-db", "--output-dir", "--record-db", "--log-jsonl")
+_GAME_FILES = (".db", ".db-wal", ".jsonl", ".npz")
 
 
 def of_jobs(node: ObservedNode, jobs: t.Iterable[job_processes.Job]) -> list[JobTime]:
@@ -37,36 +33,39 @@ def of_jobs(node: ObservedNode, jobs: t.Iterable[job_processes.Job]) -> list[Job
         tree = [job.pid]
         for pid in tree:
             tree += children.pop(pid, ())
-        ticks = sum(_cpu_ticks(node, pid) for pid in tree)
         times.append(
             {
                 "pid": job.pid,
                 "start_ticks": job.start_ticks,
                 "started_at": procfs.ticks_to_epoch_seconds(job.start_ticks),
                 "kind": job.kind,
-                "cpu_ticks": ticks,
-                "command_digest": _command_digest(node, job.pid),
+                "cpu_ticks": sum(_cpu_ticks(node, pid) for pid in tree),
             }
         )
     return times
 
 
-def _command_digest(node: ObservedNode, pid: int) -> str | None:
-    process, environment = procfs.process(pid, node.procfs), node.files.text(f"/proc/{pid}/environ")
-    if not (process and process.argv and process.cwd) or environment is None:
-        return None
-    # The data workers of a training have its command line, and look like jobs once it has died.
-    if any(int(flags) & _FORKED_FLAG for flags in _stat_fields(node, pid)[6:7]):
-        return None
-    placement = sorted(filter(_PLACEMENT.match, environment.split("\0")))
-    # The salt differs in each check, so the hash says nothing about a secret in the command line.
-    return hashlib.sha256(_SALT + ascii([process.cwd, process.argv, placement]).encode()).hexdigest()[:16]
-
-
 def _cpu_ticks(node: ObservedNode, pid: int) -> int:
     # The 12th to 15th fields after the program's name are the ticks of the process and its finished children.
-    return sum(map(int, _stat_fields(node, pid)[11:15]))
+    return sum(map(int, (node.files.text(f"/proc/{pid}/stat") or "").rpartition(")")[2].split()[11:15]))
 
 
-def _stat_fields(node: ObservedNode, pid: int) -> list[str]:
-    return (node.files.text(f"/proc/{pid}/stat") or "").rpartition(")")[2].split()
+def games_unchanged_since(node: ObservedNode) -> float | None:
+    """Return since when the running self-play has written no games, or None if none runs or names its output."""
+    started, written = [], [0.0]
+    for job in node.observation["job_times"]:
+        paths = _output_paths(node, job["pid"]) if job["kind"] == "selfplay" else []
+        started += [job["started_at"]] if paths else []
+        for path in paths:
+            files = [path, f"{path}-wal", *(f"{path}/{name}" for name in node.files.names(path))]
+            written += [node.files.modified(file) or 0.0 for file in files if file.endswith(_GAME_FILES)]
+    return max(min(started), *written) if started else None
+
+
+def _output_paths(node: ObservedNode, pid: int) -> list[str]:
+    process = procfs.process(pid, node.procfs)
+    if not (process and process.argv):
+        return []
+    words = [part for word in process.argv for part in (word.split("=", 1) if word.startswith("--") else [word])]
+    values = [value for option, value in zip(words, words[1:]) if option in _OUTPUT_OPTIONS]
+    return [os.path.join(process.cwd or "/", value) for value in values]

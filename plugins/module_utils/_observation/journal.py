@@ -27,8 +27,10 @@ FILE, FORMAT, MAX_EVENTS, MAX_BYTES = "logs/ringrift-p2p/journal.json", 1, 50, 2
 MAX_AGE, MAX_STALL_AGE = 2 * 86400.0, 3600.0
 # RingRift's orchestrator logs this, but only watches its event loop for 0.1 s in every 5 s.
 STALL_MESSAGE = "Event loop blocked for"
-# It logs these when a request forces it to lead, and when it learns of a leader after it had none.
-FORCED_MESSAGE, ADOPTED_MESSAGE, MAX_LEADERSHIP_AGE = "FORCED LEADERSHIP:", "leader_id=None->", 300.0
+# It logs this when a request forces it to lead.
+FORCED_MESSAGE, MAX_LEADERSHIP_AGE = "FORCED LEADERSHIP:", 300.0
+# A worker logs this about twice a minute while the leader has not responded to a request for work with status 200.
+UNACCEPTED_MESSAGE, MAX_UNACCEPTED_AGE = "Leader present but no work dispatched in", 120.0
 # It logs this whenever its leader changes, and gives this reason if it has merely got no lease from the leader.
 _CHANGE_MESSAGE, _DROPPED = "LeaderSet", re.compile(r"leader_id=(\S+)->None, reason=stale_remote_lease")
 # After one of these errors, the last exception of a process is usually a mere consequence.
@@ -43,7 +45,6 @@ def journal(node: ObservedNode) -> Journal:
     """Return the keeper's journal, together with the events that the orchestrator has logged."""
     stored = _read(node)
     logged_stalls = parse_stalls(_logged(node, STALL_MESSAGE, MAX_STALL_AGE))
-    adoptions = _logged(node, ADOPTED_MESSAGE, MAX_LEADERSHIP_AGE)
     exits = _events(stored.get("exits"), _exit, MAX_AGE)
     return {
         "starts": _events(stored.get("starts"), lambda event: _number(event["time"]), MAX_AGE),
@@ -54,10 +55,17 @@ def journal(node: ObservedNode) -> Journal:
         "lost_jobs": lost_jobs(node),
         "errors": logged_errors.of_running_process(node),
         "forced": [logged_at for logged_at, _line in _logged(node, FORCED_MESSAGE, MAX_LEADERSHIP_AGE)][-MAX_EVENTS:],
-        "adopted_at": max((logged_at for logged_at, line in adoptions if "None->None" not in line), default=None),
+        "unaccepted_seconds": _unaccepted_seconds(node),
         "requested_at": requested_restart.last(node.files.real(RECORDS_FOLDER)),
         "run_restart_at": requested_restart.last(node.files.real(RECORDS_FOLDER), by_run=True),
     }
+
+
+def _unaccepted_seconds(node: ObservedNode) -> float | None:
+    for logged_at, line in sorted(_logged(node, UNACCEPTED_MESSAGE, MAX_UNACCEPTED_AGE), reverse=True):
+        if seconds := re.search(rf"{UNACCEPTED_MESSAGE} (\d{{1,9}})s", line):
+            return time.time() - logged_at + int(seconds[1])
+    return None
 
 
 def check_sources(node: ObservedNode) -> None:

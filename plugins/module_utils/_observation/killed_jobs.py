@@ -54,6 +54,6 @@ def _is_training(line: str, trainings: t.Container[int]) -> bool:
         return False
     command = kill["command"] or ""
     arguments = command.partition(" ")[2]
-    if int(kill["pid"]) in trainings or (arguments.startswith("-m") and _QUEUED_TRAINING.startswith(arguments)):
+    if int(kill["pid"]) in trainings or (len(arguments) > 1 and _QUEUED_TRAINING.startswith(arguments)):
         return True
     return job_processes.kind_of(_PACKAGE.sub("", command).split()) == "training"

@@ -18,12 +18,12 @@ from .._service.service_status import unknown_service
 from . import (
     gpus,
     host,
+    job_times,
     journal,
     network,
     orchestrator_log,
     process,
     protection,
-    selfplay_crashes,
     software,
     startup_probes,
     storage,
@@ -114,11 +114,11 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
     )
     network.start_candidate_probes(node)
     _run_probes(PROBES, node)
-    _add_selfplay_crashes(node)
     _check_journal_sources(node)
     torch_test.start_probe(node)
     node.run_with_timeout("answers", lambda: network.collect_results(node), None, 3600.0 + PROBE_TIMEOUT)
     _run_probes(LAST_PROBES, node)
+    _add_game_files(node)
     if "imports" in node.requested_probes:
         node.observation["orchestrator"]["imports"] = software.imports(node)
     node.observation["init"] = "systemd" if node.systemd else "supervisord" if node.supervisords else "none"
@@ -134,12 +134,11 @@ def _run_probes(selection: t.Iterable[Probe], node: ObservedNode) -> None:
             parts[name] = node.run_with_timeout(name, functools.partial(probe, node), parts[name], timeout)
 
 
-def _add_selfplay_crashes(node: ObservedNode) -> None:
-    """Extend the journal. The logs are in `data`, which may be a hung mount, and that must not cost the journal."""
-    if {"disk", "service"} <= node.requested_probes and not {"disk", "journal"} & set(node.errors):
-        errors = node.observation["journal"]["errors"]
-        read = functools.partial(selfplay_crashes.extended, node, errors)
-        node.observation["journal"]["errors"] = node.run_with_timeout("disk", read, errors)
+def _add_game_files(node: ObservedNode) -> None:
+    """Probe the output of self-play. It is in `data`, which may be a hung mount, and that must not cost the jobs."""
+    if "disk" in node.requested_probes and "disk" not in node.errors:
+        read = functools.partial(job_times.games_unchanged_since, node)
+        node.observation["games_unchanged_since"] = node.run_with_timeout("disk", read, None)
 
 
 def _check_journal_sources(node: ObservedNode) -> None:

@@ -418,10 +418,9 @@ class LostJob(t.TypedDict):
 
 
 class LoggedError(t.TypedDict):
-    """An error that the running orchestrator has logged, or a warning or failed request that it has logged twice."""
+    """An error that the running orchestrator has logged, or a warning that it has logged twice."""
 
-    # `request` is a request to which it has responded with 400 or a server error.
-    level: t.Literal["warning", "error", "request"]
+    level: t.Literal["warning", "error"]
     logger: str
     message: str
     # These are the last line of its traceback, and the innermost frame in the orchestrator's own code.
@@ -448,8 +447,8 @@ class Journal(t.TypedDict):
     errors: list[LoggedError]
     # These are the times in the last minutes at which a request has forced it to lead.
     forced: list[float]
-    # This is the last time in these minutes at which it has learned of a leader after it had none.
-    adopted_at: float | None
+    # The leader has accepted none of its requests for work for this long. It only logs that after five minutes.
+    unaccepted_seconds: float | None
     # This is when a run or the operator last stopped or restarted it, and when a run last did.
     requested_at: float | None
     run_restart_at: float | None
@@ -463,8 +462,6 @@ class JobTime(t.TypedDict):
     started_at: float
     kind: str
     cpu_ticks: int
-    # Within one check, this is equal for jobs with the same command line, folder, rank and GPUs, or None if unknown.
-    command_digest: str | None
 
 
 class Protection(t.TypedDict):
@@ -533,6 +530,8 @@ class Observation(t.TypedDict):
     # kill.
     jobs: dict[str, int | None]
     job_times: list[JobTime]
+    # The running self-play has written no game file since then. This is None if none runs.
+    games_unchanged_since: float | None
     forced_leader: bool | None
     # This maps each live peer that the run did not expect to its address.
     unexpected: dict[str, str]

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.self_report import FailingLoop
-from ...module_utils._observation.schema import LoggedError
+from ...module_utils._cluster.work_queue import Deliveries
+from ...module_utils._observation.schema import JobTime
 from .._observation import _validation
 
 # If two checks are further apart than this many seconds, the first one says nothing about the time between them.
@@ -43,28 +43,20 @@ class LeadersDelay(t.TypedDict):
     lost_seconds: float
 
 
-class ProcessErrors(t.TypedDict):
-    """The errors that last for as long as an orchestrator's process, or until its loops work again."""
-
-    started_at: float
-    given_up: t.Annotated[list[LoggedError], "the log entries about parts that it no longer runs"]
-    loops: t.Annotated[list[FailingLoop], "the loops that were failing when it last reported them"]
-
-
 class Activity(t.TypedDict):
     """What stands still, and since when."""
 
     idle: t.Annotated[dict[str, Period], "the nodes whose GPUs have no job"]
-    unused: t.Annotated[dict[str, Period], "the nodes whose GPUs no process uses, whether or not jobs run"]
-    false_load: t.Annotated[dict[str, Period], "the nodes that consider themselves busy while their GPUs are unused"]
+    unused: t.Annotated[dict[str, Period], "the nodes whose GPUs do not compute, whether or not jobs run"]
+    unserved: t.Annotated[dict[str, Period], "the workers with room for a job whose requests are not accepted"]
+    deliveries: t.Annotated[dict[str, Deliveries], "for each node, its last model that arrived, and the missing ones"]
+    queue_full: Period | None
     job_states: t.Annotated[dict[str, dict[str, Period]], "for each node, its jobs by PID, start and CPU time"]
     waiting: t.Annotated[dict[str, Period], "the types of work that wait while none of it runs"]
     trained_at: t.Annotated[float | None, "when a check last saw a training that may have come from the queue"]
     import_errors: t.Annotated[dict[str, str], "for each node, why PyTorch could not be imported when last tried"]
-    process_errors: dict[str, ProcessErrors]
     leaders_list: LeadersList | None
     leaders_delays: t.Annotated[list[LeadersDelay], "from the latest checks of the leader's process, oldest first"]
-    leaderless: t.Annotated[dict[str, list[bool]], "for the latest checks of a node, whether it named no leader"]
     check_times: t.Annotated[list[float], "when the checks of the last hour began, because these may cause stalls"]
 
 
@@ -73,15 +65,15 @@ def empty() -> Activity:
     return {
         "idle": {},
         "unused": {},
-        "false_load": {},
+        "unserved": {},
+        "deliveries": {},
+        "queue_full": None,
         "job_states": {},
         "waiting": {},
         "trained_at": None,
         "import_errors": {},
-        "process_errors": {},
         "leaders_list": None,
         "leaders_delays": [],
-        "leaderless": {},
         "check_times": [],
     }
 
@@ -104,7 +96,7 @@ def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:
         **earlier,
         "trained_at": first_check["trained_at"],
         "import_errors": first_check["import_errors"],
-        "process_errors": first_check["process_errors"],
+        "deliveries": first_check["deliveries"],
         "leaders_list": first_check["leaders_list"],
         "check_times": first_check["check_times"],
     }
@@ -115,9 +107,14 @@ def is_same_process(started_at: float, now: float, uptime: float) -> bool:
     return abs(started_at - (now - uptime)) <= min(SAME_START, uptime / 2)
 
 
-def spans_checks(period: Period | None) -> bool:
-    """Return whether more than one check has seen the state."""
-    return period is not None and period["since"] < period["seen"]
+def job_state(job: JobTime) -> str:
+    """Return a key that stays the same for as long as the job uses no CPU time."""
+    return f"{job['pid']}:{job['start_ticks']}:{job['cpu_ticks']}"
+
+
+def length(period: Period | None) -> float:
+    """Return the seconds between the first and the last check of a period."""
+    return period["seen"] - period["since"] if period else 0.0
 
 
 def extended(period: Period | None, now: float, reported_from: float) -> Period:

@@ -43,7 +43,7 @@ def views_and_state(
     if second_check and not second_check["reached"] and len(second_check["leaders_seen"]) > 1:
         # Two leaders take turns, so there is no agreement, even if all nodes report the same one right now.
         return merged, {**state, "leader_agreed": False, "leaders_seen": second_check["leaders_seen"]}
-    return merged, _with_unreachable_leader(_with_only_witness(state, members, set(lost)), responses_by_node(merged))
+    return merged, _with_unreachable_leader(_with_only_witness(state, members, set(lost)), merged)
 
 
 def _with_only_witness(state: ClusterState, members: t.Sequence[str], lost: t.Container[str]) -> ClusterState:
@@ -60,14 +60,17 @@ def _with_only_witness(state: ClusterState, members: t.Sequence[str], lost: t.Co
     return {**state, "nodes": nodes, "connected": len(connected), "connected_ids": connected, "missing": missing}
 
 
-def _with_unreachable_leader(state: ClusterState, responses: t.Mapping[str, View]) -> ClusterState:
-    """Count the leader as agreed if all voters report it, and only the run gets no response from it.
+def _with_unreachable_leader(state: ClusterState, views: Views) -> ClusterState:
+    """Count the leader as agreed if all voters report it, and only the run gets no valid response from it.
 
     The guard is stricter, because a leader that was just stopped looks the same.
     """
-    node = state["nodes"].get(state["leader"] or "")
-    claimed = any(view["role"] == "leader" for name, view in responses.items() if name != state["leader"])
-    agreed = state["leader_agreed"] or bool(node and node["connected"] and not node["answers"] and not claimed)
+    leader = state["leader"] or ""
+    node = state["nodes"].get(leader)
+    claimed = any(view["role"] == "leader" for name, view in responses_by_node(views).items() if name != leader)
+    # A node whose response is invalid does not count as connected, but its heartbeats show that it runs.
+    is_running = node is not None and (node["connected"] or bool(node["seen_by"] and views.get(leader) is None))
+    agreed = state["leader_agreed"] or bool(node and is_running and not node["answers"] and not claimed)
     return {**state, "leader_agreed": agreed}
 
 

@@ -22,14 +22,14 @@ from ._view import ClusterView
 from .cluster import _voters
 from .leader import _stalls
 from .node import _failed_probes, _gpus, _protection, _skipped_nodes, _unreachable, _vitals
-from .work import _legacy
+from .work import _tracking, _workers
 
 
 def diagnose(
     cluster: Cluster, plan: ClusterPlan, observations: Observations, settings: Settings, context: DiagnosisContext
 ) -> Diagnosis:
     """Return the findings about a cluster, and the work that follows from them."""
-    view = _stalls.with_delays(_legacy.with_activity(_view.build(cluster, plan, observations, settings, context)))
+    view = _stalls.with_delays(_tracking.with_activity(_view.build(cluster, plan, observations, settings, context)))
     findings: list[Finding] = []
     for rule in RULES:
         findings = [*findings, *rule(view._replace(findings=findings))]
@@ -72,7 +72,7 @@ def diagnose(
         "healthy": not problems and not any(finding["severity"] in _catalogue.SEVERE for finding in findings),
         "nodes": {name: _node(name, codes[name], view) for name in view.members},
         "activity": view.activity,
-        "has_queue": _legacy.queue_of(view) is not None,
+        "has_queue": _workers.work_of(view).queue is not None,
     }
 
 

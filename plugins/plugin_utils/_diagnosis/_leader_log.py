@@ -63,10 +63,8 @@ class LeaderLog(t.NamedTuple):
     exit_reason: str | None = None
     # Whether the orchestrator has just written an entry.
     is_active: bool = False
-    refusals: _access_log.Refusals = {}
-    # The log has the requests since this time, and among them the last one for work from each node.
-    first_request_at: float | None = None
-    claims: t.Mapping[str, _access_log.Claim] = {}
+    # The last reason for which it has refused work to each node.
+    refusals: t.Mapping[str, str] = {}
     # If the leader does not respond, these are its recent errors, whichever process has logged them.
     last_errors: t.Sequence[LoggedError] = ()
 
@@ -87,22 +85,19 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
     # The leader has the same clock as its log, but may have responded minutes before the log was read.
     started_at = ((report["reported_at"] if report else None) or log.read_at) - (uptime or 0.0)
     requests = _access_log.parse(itertools.chain.from_iterable(log.files.values()), started_at)
-    recent = [] if report else logged_errors.summarize(log.files.values(), log.read_at - RECENT_SECONDS)
-    # A log that has stopped, as on a full disk, does not show that no request has arrived.
-    is_current = bool(requests) and log.read_at - requests[-1].time < _access_log.SILENCE_SECONDS
+    recent = [] if report else logged_errors.summarize(log.files.values(), log.read_at - RECENT_SECONDS, log.read_at)
+    errors = logged_errors.summarize(log.files.values(), started_at, log.read_at)
     return LeaderLog(
         read_at=log.read_at,
         started_at=started_at,
         paths=list(log.files),
         read_error=log.error,
-        errors=[logged_errors.masked(error) for error in logged_errors.summarize(log.files.values(), started_at)],
+        errors=[logged_errors.masked(error) for error in errors],
         stalls=_stalls(log, requests, started_at),
         crashed_after=_lifetimes(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
         is_active=is_active(log),
         refusals=_access_log.parse_refusals(itertools.chain.from_iterable(log.files.values()), log.read_at),
-        first_request_at=requests[0].time if is_current else None,
-        claims=_access_log.last_claims(requests),
         last_errors=[logged_errors.masked(error) for error in recent],
     )
 

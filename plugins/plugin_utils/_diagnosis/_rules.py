@@ -26,7 +26,7 @@ from .node import (
     _unreachable,
     _watchdogs,
 )
-from .work import _legacy
+from .work import _deliveries, _jobs, _leaders_list, _logs, _queue, _requests
 
 RULES: tuple[Rule, ...] = (
     # Can the node be checked and changed?
@@ -85,5 +85,14 @@ RULES: tuple[Rule, ...] = (
     _revision.find,
     _remote_healers.find,
     # Is work handed out, done and delivered?
-    _legacy.find,
+    _leaders_list.find,
+    _requests.find,
+    _deliveries.find,
+    _jobs.check_idle,
+    _jobs.check_progress,
+    _queue.check_queue,
+    _queue.check_items,
+    _logs.check_killed_trainings,
+    _logs.find,
+    _logs.find_on_leader,
 )

@@ -132,7 +132,7 @@ CATALOGUE: dict[Code, CodeEntry] = {
     "NO_ORCHESTRATOR": CodeEntry(Trait.CAUSE | Trait.SKIPPED),
     "NO_WORK": CodeEntry(
         Trait.WORKLOAD | Trait.NEEDS_CONNECTION | Trait.NEEDS_QUEUE,
-        probes=("view", "gpus", "jobs", "orchestrator", "torch", "halted", "processes", "journal"),
+        probes=("view", "gpus", "jobs", "orchestrator", "torch", "halted", "processes", "journal", "disk"),
     ),
     "OBSERVATION_INVALID": CodeEntry(Trait.CAUSE | Trait.NO_ACCESS),
     "OVERLAY_DOWN": CodeEntry(Trait.CAUSE, symptom_of="tailscale"),
@@ -149,7 +149,7 @@ CATALOGUE: dict[Code, CodeEntry] = {
     "QUORUM_AT_RISK": CodeEntry(Trait.CONSEQUENCE | Trait.QUORUM),
     "QUORUM_UNKNOWN": CodeEntry(Trait.CONSEQUENCE | Trait.QUORUM),
     "RAFT_ELECTS": CodeEntry(Trait.CAUSE | Trait.SECOND_LEADER),
-    "RECURRING_ERROR": CodeEntry(Trait.NEEDS_CONNECTION, probes=("journal", "view", "disk")),
+    "RECURRING_ERROR": CodeEntry(Trait.NEEDS_CONNECTION, probes=("journal", "view")),
     "RELAY_SHORTAGE": CodeEntry(),
     "REMOTE_HEALER": CodeEntry(),
     "RESTART_LOOP": CodeEntry(Trait.DELAYS_JOINING, symptom_of="service"),

@@ -7,51 +7,207 @@ from __future__ import annotations
 
 import typing as t
 
-from ._entry import SHOW_LOG, UPDATE, Entry
+from ._entry import DIAGNOSE, RESTART_NODE, SHOW_LOG, UPDATE, Entry, node_command
 
 Cause = t.Literal[
-    "NO_WORK", "WORK_STUCK", "TRAINING_KILLED", "RECURRING_ERROR.logged", "RECURRING_ERROR.broken_heartbeats",
+    "NO_WORK.idle_gpu", "NO_WORK.nothing_waits", "NO_WORK.held_memory", "NO_WORK.refused", "NO_WORK.not_accepted",
+    "NO_WORK.not_accepted_recently", "NO_WORK.cut_off", "NO_WORK.unseen_gpu", "NO_WORK.seems_busy", "NO_WORK.unhealthy",
+    "NO_WORK.hung_job", "NO_WORK.no_games", "NO_WORK.gpu_unused", "NO_WORK.models_missing", "NO_WORK.model_missing",
+    "WORK_STUCK.waiting", "WORK_STUCK.delayed", "WORK_STUCK.failing", "WORK_STUCK.no_results", "WORK_STUCK.full",
+    "WORK_STUCK.stays_full", "WORK_STUCK.not_filled", "WORK_STUCK.database_locked", "WORK_STUCK.unreadable",
+    "WORK_STUCK.no_history", "TRAINING_KILLED.as_selfplay", "TRAINING_KILLED.at_start", "RECURRING_ERROR.logged",
+    "RECURRING_ERROR.loop", "RECURRING_ERROR.broken_heartbeats",
 ]  # fmt: skip
 
+_HISTORY = "curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'"
+_FETCH_MODEL = (
+    "Check that <leader> can log in to the node over SSH with the `ssh_key` of its entry. The models are still in the "
+    "node's `models` folder, so copy them from there."
+)
+_FIND_WORKER = "Check that a connected node may do this type of work. The command lists the newest waiting items."
+_DRAIN = "Find out why nobody takes the most numerous type of work, or make <leader> create less of it."
 
 CAUSES: dict[Cause, Entry] = {
-    "NO_WORK": Entry(
+    "NO_WORK.idle_gpu": Entry(
         "high",
         "A ready GPU gets no work",
-        "Read the end of the node's log for jobs that fail at once. If the GPU is idle on purpose, mute this "
-        "finding for the node, or set `p2p_idle_limit` to 0.",
-        "A worker without a GPU can get this finding too. By default, most of RingRift's schedulers skip a node "
-        "whose disk is 70 % full or whose memory is 75 % full, but it may still claim queued work. The leader "
-        "reads the hosts file for its work queue only once, so it must restart after a node is added, or its training "
-        "or self-play is enabled.",
+        "Read the end of the node's log for jobs that fail at once. If the GPU is idle on purpose, mute this cause for "
+        "the node, or set `p2p_idle_limit` to 0.",
         first=SHOW_LOG,
     ),
-    "WORK_STUCK": Entry(
+    "NO_WORK.nothing_waits": Entry(
+        "low",
+        "A ready GPU has no job, and no work is waiting",
+        "Find out why the leader creates no work. If that is intended, set `p2p_idle_limit` to 0.",
+        first=DIAGNOSE,
+    ),
+    "NO_WORK.held_memory": Entry(
+        "high",
+        "A process holds the GPU's memory, but computes nothing",
+        "Stop that process if it is a leftover. The command lists it.",
+        first=node_command("nvidia-smi"),
+    ),
+    "NO_WORK.refused": Entry(
+        "high",
+        "The leader refuses the node's requests for work until the leader restarts",
+        "Restart the orchestrator on <leader>, once its own hosts file has the change. If it is a Mac, run the command "
+        "there.",
+        "The leader's queue reads the hosts file once. The finding stays until the leader hands the node that work, or "
+        "restarts with the same hosts file as the node.",
+        first=DIAGNOSE,
+    ),
+    "NO_WORK.not_accepted": Entry(
+        "high",
+        "The leader does not accept the node's requests for work",
+        "Check that the node reaches the port of <leader>, and search the log on <leader> for `rejected`.",
+        "The node may look busy, because it starts self-play by itself. It gets no training.",
+        first=SHOW_LOG,
+    ),
+    "NO_WORK.not_accepted_recently": Entry(
+        "medium",
+        "The leader has not accepted a request for work from the node for a long time",
+        "Check again. The node may have been too busy to ask until now.",
+        first=DIAGNOSE,
+        waits=True,
+    ),
+    "NO_WORK.cut_off": Entry(
+        "high",
+        "The node gets no work, because it and the leader do not know each other",
+        "Check that it and <leader> reach each other's port. If they do, restart its orchestrator.",
+        first=node_command("nft list ruleset"),
+    ),
+    "NO_WORK.unseen_gpu": Entry(
+        "high",
+        "The orchestrator has not found the node's GPU, so it gets no work for it",
+        "Restart its orchestrator. It only runs `nvidia-smi` for this when it starts, and gives up after 5 s.",
+        first=RESTART_NODE,
+    ),
+    "NO_WORK.seems_busy": Entry(
+        "high",
+        "The node asks for no work, because it wrongly considers itself busy",
+        "Stop leftover processes with `train` in their command line, such as a `tail`. If the command lists none, "
+        "restart the orchestrator.",
+        first=node_command("pgrep -af [t]rain"),
+    ),
+    "NO_WORK.unhealthy": Entry(
+        "high",
+        "The node tells the leader that it is unhealthy, so it gets no work",
+        "Free disk space until less than 70 % is used, and memory until less than 75 % is used.",
+        first=node_command("df -h"),
+    ),
+    "NO_WORK.hung_job": Entry(
+        "high",
+        "A job hangs",
+        "Find out what the job waits for. If it can't go on, kill it. The command shows its traceback.",
+        first=SHOW_LOG,
+    ),
+    "NO_WORK.no_games": Entry(
+        "high",
+        "Self-play runs, but writes no games",
+        "Read the logs in the jobs' output folders, and check that these can be written.",
+        first=SHOW_LOG,
+    ),
+    "NO_WORK.gpu_unused": Entry(
+        "high",
+        "The node's jobs do not use its GPU",
+        "Read the end of the node's log for jobs that fall back to the CPU. If it is meant to run CPU jobs only, mute "
+        "this cause for the node.",
+        first=SHOW_LOG,
+    ),
+    "NO_WORK.models_missing": Entry(
+        "high",
+        "The node's trained models keep failing to reach the leader",
+        _FETCH_MODEL,
+        "It is resolved when the leader has the model of the node's last training, or two days after that training.",
+        first=node_command("journalctl -u ssh -n 50"),
+    ),
+    "NO_WORK.model_missing": Entry(
+        "medium",
+        "The node's last trained model has not reached the leader",
+        _FETCH_MODEL,
+        first=node_command("journalctl -u ssh -n 50"),
+    ),
+    "WORK_STUCK.waiting": Entry(
         "high",
         "A type of work waits on the leader, but no node does it",
-        "Fix the error in the evidence. Without one, check that a connected node may do this type of work. The "
-        "command lists the latest failures, except timeouts.",
-        "Waiting work is resolved when such an item runs or none waits. "
-        "Repeated failures stay reported for up to three hours "
-        "after the last one. It is also reported while the leader responds to requests for its queue with a server "
-        "error, or doubts its own role, quorum or connections, and for work that completes without being done.",
-        first="curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'",
+        _FIND_WORKER,
+        "It is resolved when such an item runs or completes, or none waits.",
+        first=_HISTORY,
     ),
-    "TRAINING_KILLED": Entry(
+    "WORK_STUCK.delayed": Entry("medium", "A type of work has been waiting for long", _FIND_WORKER, first=_HISTORY),
+    "WORK_STUCK.failing": Entry(
+        "high",
+        "A type of work keeps failing",
+        "Fix the error in the evidence. The command lists the latest failures, except timeouts.",
+        "It is resolved when such an item completes, or three hours after the last failure.",
+        first=_HISTORY,
+    ),
+    "WORK_STUCK.no_results": Entry(
+        "high",
+        "Work is reported as completed without being done",
+        "The command shows the results. Read in the logs of their nodes why they skip the work.",
+        first=_HISTORY,
+    ),
+    "WORK_STUCK.full": Entry("medium", "The leader's queue is full, so it rejects new work", _DRAIN, first=DIAGNOSE),
+    "WORK_STUCK.stays_full": Entry(
+        "high", "The leader's queue stays full, so it keeps rejecting new work", _DRAIN, first=DIAGNOSE
+    ),
+    "WORK_STUCK.not_filled": Entry(
+        "medium",
+        "The leader has stopped creating work",
+        "Search the orchestrator's log on <leader> for `QueuePopulator`, and fix the reason that it gives.",
+        first=DIAGNOSE,
+    ),
+    "WORK_STUCK.database_locked": Entry(
+        "high",
+        "Another process has locked the leader's queue, so it hands out no work",
+        "Run the command on <leader> to find that process, and stop it. Do not restart the orchestrator before that: "
+        "it would start without a queue.",
+        first="lsof data/work_queue.db",
+    ),
+    "WORK_STUCK.unreadable": Entry(
+        "high",
+        "The leader responds, but its work queue does not",
+        "Read the error in the orchestrator's log on <leader>. Before you restart it, make sure with `lsof` that no "
+        "other process holds `data/work_queue.db`.",
+        first=DIAGNOSE,
+        waits=True,
+    ),
+    "WORK_STUCK.no_history": Entry(
+        "medium",
+        "The leader's queue has items, but its database lists none, so stuck work would go unnoticed",
+        "Search the orchestrator's log on <leader> for `work history`, and fix the error. A queue that is stored in "
+        "Raft looks the same.",
+        first=DIAGNOSE,
+    ),
+    "TRAINING_KILLED.as_selfplay": Entry(
         "high",
         "RingRift's orphan cleaner has killed a training",
         "The cleaner kills untracked processes with `selfplay` or `gumbel` in their command line. Give the training a "
         "data path without these words, for example through a symbolic link, and start it again.",
-        "A kill stays reported for up to 24 hours. The cleaner kills such a training about 15 minutes after it "
-        "starts. RingRift resolves symbolic links for the NNUE trainings that it starts, so their data's real path "
-        "must not contain these words. Each start of the orchestrator also kills trainings whose parent is PID 1, "
-        "whatever their data path.",
+        "A kill stays reported for up to 24 hours. RingRift resolves symbolic links for the NNUE trainings that it "
+        "starts, so their data's real path must not contain these words.",
+        first=SHOW_LOG,
+    ),
+    "TRAINING_KILLED.at_start": Entry(
+        "high",
+        "A start of the orchestrator has killed a training",
+        "Each start kills the trainings whose parent is PID 1. Start the training again from a shell that keeps "
+        "running, for example in tmux. For those that the orchestrator starts, run `protect`.",
+        "A kill stays reported for up to 24 hours.",
         first=SHOW_LOG,
     ),
     "RECURRING_ERROR.logged": Entry(
+        "low",
+        "The orchestrator keeps logging an error",
+        "Fix the error in the evidence. If it harms the cluster's work, another finding reports that.",
+        "It is resolved after two minutes without the error, or 2.5 times its usual interval if that is longer.",
+        first=SHOW_LOG,
+    ),
+    "RECURRING_ERROR.loop": Entry(
         "medium",
-        "A part of the orchestrator keeps failing",
-        "Fix the error in the evidence. If you know that it is harmless, mute this finding for the node.",
+        "A background loop of the orchestrator has stopped or keeps failing",
+        "Fix the error in the evidence. A loop that has stopped only runs again after a restart.",
         first=SHOW_LOG,
     ),
     "RECURRING_ERROR.broken_heartbeats": Entry(

@@ -30,7 +30,7 @@ from ..._plan import _leader_succession, _raft
 from ..._plan._types import ClusterPlan
 from .. import _cluster_state, _commands, _repairs
 from .._view import ClusterView, NodeView, for_each_node
-from ..work import _recurring_errors
+from ..work import _logs
 
 #: A node that was forced to lead this often in five minutes is a second leader, even if it follows right now.
 MIN_FORCED = 3
@@ -85,7 +85,7 @@ def check_forced_leader(node: NodeView) -> list[Finding]:
 
 def _repeated_takeovers(node: NodeView) -> list[Finding]:
     """Return a finding if the node takes over between checks, unless the run repairs a cause of that."""
-    evidence, view = _recurring_errors.related_entry(node.observation, _TAKEOVER_MESSAGE), node.observation["view"]
+    evidence, view = _logs.related_entry(node.observation, _TAKEOVER_MESSAGE), node.observation["view"]
     is_astray = view is not None and view["roles_seen"] == ["leader"]
     is_repaired = is_astray or node.plan["steps_down"] or coordinator_settings(node.observation)
     if not evidence or is_repaired or node.view.plan["leader"] in (None, node.name):
@@ -150,7 +150,7 @@ def check_agreement(view: ClusterView) -> t.Iterator[Finding]:
     if leaderless and len(state["leaders_seen"]) == 1:
         evidence.append(f"voters that name no leader: {_text.join_names(leaderless, 12)}")
         for name in filter(observations.__contains__, leaderless):
-            evidence += [f"{name} {line}" for line in _recurring_errors.related_entry(observations[name], "leader")]
+            evidence += [f"{name} {line}" for line in _logs.related_entry(observations[name], "leader")]
     if forced:
         evidence.append(f"nodes with the forced-leader flag: {_text.join_names(forced, 12)}")
     if losing_raft:

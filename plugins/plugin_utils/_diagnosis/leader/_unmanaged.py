@@ -16,7 +16,7 @@ from ..._plan import _leader_succession
 from .. import _mac_commands
 from .._leader_log import LeaderLog
 from .._view import ClusterView
-from ..work import _recurring_errors
+from ..work import _logs
 
 
 def failover_command(node: str | None) -> str:
@@ -68,7 +68,7 @@ def _silent_leader(name: str, standby: str | None, witness_count: int, view: Clu
         _mac_commands.is_mac(name, view.cluster),
     )
     evidence = [f"near the end of its log: {log.exit_reason}"] if log.exit_reason else []
-    evidence += _recurring_errors.known_cause(log.last_errors)
+    evidence += _logs.last_error(log.last_errors)
     names = {"leader": name, "failover": failover_command(standby)}
     cause: Cause
     if _presence.stalled_for(name, view.observed) is not None:

@@ -23,8 +23,11 @@ from . import _torch
 from ._torch import Assessment
 
 # Any CUDA process holds more GPU memory than this, even while it waits for data. Idle GPUs hold up to 60 MiB.
-# Utilization is less reliable, because the query itself can raise it.
 IDLE_MIB = 100
+# The query itself can raise the utilization of an idle GPU to this percentage.
+IDLE_UTILIZATION = 8
+# A job that fails at its start has ended within this many seconds.
+LASTING_JOB_SECONDS = 60.0
 
 
 class DriverError(t.NamedTuple):
@@ -61,24 +64,30 @@ def count(observation: Observation, host: Host) -> GpuCount | None:
     assessment = _assess("", observation, host)
     if not assessment.total:
         return None
-    jobs = observation["jobs"].values()
-    idle = sum(map(is_unused, assessment.ready))
-    known_idle = bool(jobs) and all(number == 0 for number in jobs)
-    counts: GpuCount = {"total": assessment.total, "ready": len(assessment.ready), "without_job": idle * known_idle}
+    idle = sum(map(is_unused, assessment.ready)) if has_no_lasting_job(observation) else 0
+    counts: GpuCount = {"total": assessment.total, "ready": len(assessment.ready), "without_job": idle}
     if assessment.unknown:
         counts["unknown"] = assessment.unknown
     return counts
 
 
 def are_unused(observation: Observation, host: Host) -> bool:
-    """Return whether the node has ready GPUs, and no process uses any of them."""
+    """Return whether the node has ready GPUs, and none of them computes."""
     ready = _assess("", observation, host).ready
     return bool(ready) and all(map(is_unused, ready))
 
 
 def is_unused(gpu: Gpu) -> bool:
-    """Return whether a GPU is known to hold no memory of a process."""
-    return gpu["used_mib"] is not None and gpu["used_mib"] < IDLE_MIB
+    """Return whether a GPU is known to compute nothing at the moment. Memory that a process holds is no work."""
+    holds_nothing = gpu["used_mib"] is not None and gpu["used_mib"] < IDLE_MIB
+    return holds_nothing or (gpu["utilization"] is not None and gpu["utilization"] <= IDLE_UTILIZATION)
+
+
+def has_no_lasting_job(observation: Observation) -> bool:
+    """Return whether the node is known to run no job, other than those that have only just started."""
+    counts = observation["jobs"].values()
+    young = sum(observation["time"] - job["started_at"] < LASTING_JOB_SECONDS for job in observation["job_times"])
+    return bool(counts) and None not in counts and sum(filter(None, counts)) <= young
 
 
 @for_each_node

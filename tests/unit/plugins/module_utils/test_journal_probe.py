@@ -54,7 +54,7 @@ def test_format_1_is_read_whole(probe):
         "lost_jobs": [{"time": NOW - 498, "pid": 71, "script": "train.py"}],
         "errors": [],
         "forced": [],
-        "adopted_at": None,
+        "unaccepted_seconds": None,
         "requested_at": 5.0,
         "run_restart_at": 3.0,
     }
@@ -74,7 +74,7 @@ def test_format_1_is_read_whole(probe):
 )
 def test_what_cannot_be_used_is_left_out(probe, text):
     empty = {"exits": [], "hangs": [], "stalls": [], "lost_jobs": [], "errors": [], "forced": [], "starts": []}
-    unknown = dict.fromkeys(["adopted_at", "requested_at", "run_restart_at", "shortage_before_exit"])
+    unknown = dict.fromkeys(["unaccepted_seconds", "requested_at", "run_restart_at", "shortage_before_exit"])
     assert probe(text) == {**empty, **unknown}
 
 
@@ -104,9 +104,6 @@ def test_the_stalls_that_the_orchestrator_has_logged_in_the_last_hour_are_added(
     assert probe("", **{"/r/logs/p2p.log": log})["stalls"] == [{"time": NOW - 60, "seconds": 6.25, "overloaded": None}]
     log = "".join(line(age, "FORCED LEADERSHIP: a is now leader via override") for age in (400, 20))
     assert probe("", **{"/r/logs/p2p.log": log})["forced"] == [NOW - 20]
-    changes = {90: "None->a", 60: "None->a", 40: "a->None", 20: "None->None"}
-    log = "".join(line(age, f"[LeaderSet] follower->follower, leader_id={text}") for age, text in changes.items())
-    assert probe("", **{"/r/logs/p2p.log": log})["adopted_at"] == NOW - 60
 
 
 def test_a_requested_restart_is_only_noted_on_a_node_with_records(tmp_path):

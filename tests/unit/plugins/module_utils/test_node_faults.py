@@ -209,23 +209,31 @@ def test_the_queue_is_read_only_through_its_history():
     assert (queue["types"]["training"]["waiting"], queue["types"]["training"]["oldest_waiting_age"]) == (1, 60)
     assert all(path.startswith("/work/history") for path in paths)
     with answering(lambda *_: 500) as address:
-        assert work_queue.read(address, {}, 5.0) == (None, "/work/history failed with status 500: no reason given")
+        assert work_queue.read(address, {}, 5.0) == (None, f"/work/history of {address}: responded with status 500")
     with answering(lambda *_: 404) as address:
         assert work_queue.read(address, {}, 5.0) == (None, None)
 
 
-def test_the_reasons_for_refused_claims_are_read_after_a_long_wait_and_never_reset():
-    paths = []
-
-    def leader(path, _headers):
-        paths.append(path)
-        statistics = {"rejected_by_policy": 7, "rejected_by_exclusion": 0, "successful_claims": 3}
-        waiting = {"work_type": "training", "status": "pending", "created_at": 1.7e9}
-        return {"history": [waiting], "claim_rejection_stats": statistics}
-
-    with answering(leader) as address:
-        assert work_queue.read(address, {"timestamp": 1.7e9 + 4000}, 5.0).queue["refusals"] == {"policy": 7}
-    assert [path for path in paths if not path.startswith("/work/history")] == ["/dispatch/stats"]
+@pytest.mark.parametrize(
+    ("inventory", "deliveries"),
+    [
+        (
+            {"models": [{"path": "/r/models/c.pth", "modified": 1.7e9 + 5}]},
+            {"a": {"received": 1.7e9 + 9, "missing": []}},
+        ),
+        ({"models": [None, {"path": 3, "modified": "x"}]}, {"a": {"received": None, "missing": [1.7e9 + 9]}}),
+        (404, {}),
+        (500, None),
+    ],
+    ids=["arrived", "missing", "older leader", "unknown"],
+)
+def test_the_leaders_models_are_listed_after_a_training(inventory, deliveries):
+    item = {"work_type": "training", "status": "completed", "claimed_by": "a", "result": {"model_path": "models/c.pth"}}
+    history = {"history": [{**item, "claimed_at": 1.7e9, "completed_at": 1.7e9 + 9}]}
+    with answering(lambda path, _headers: inventory if path == "/models/inventory" else history) as address:
+        queue, error = work_queue.read(address, {"timestamp": 1.7e9 + 4000}, 5.0)
+    assert (queue and queue["deliveries"]) == deliveries
+    assert bool(error) is (deliveries is None)
 
 
 @pytest.mark.parametrize(

@@ -53,10 +53,11 @@ BROKEN = ["GPU_UNUSABLE"]
         ("", "GH200", "lambda", 0, ((1, 1, 1), [])),
         ("old", "GH200", "lambda", 0, ((1, 1, 1), [])),
         ("virtual", "A100D-20C", "vultr", 0, ((1, 1, 1), [])),
-        # In use: by a job, by something else, by either between two bursts.
+        # In use: by a job, by something else, by a job between two bursts. Memory without a job is no use.
         ("", "GH200", "lambda", 2, ((1, 1, 0), [])),
         ("busy", "GH200", "lambda", 0, ((1, 1, 0), [])),
-        ("between", "GH200", "lambda", 0, ((1, 1, 0), [])),
+        ("between", "GH200", "lambda", 2, ((1, 1, 0), [])),
+        ("between", "GH200", "lambda", 0, ((1, 1, 1), [])),
         ("", "GH200", "lambda", None, ((1, 1, 0), [])),
         ("reset", "RTX 5090", "vast", 0, ((1, 0, 0), BROKEN)),
         ("old\nreset", "RTX 5090", "vast", 0, ((1, 0, 0), BROKEN)),

@@ -17,7 +17,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _node_table, _resolution
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _local_logs
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_work import WorkingCluster
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_outcomes import WorkingCluster
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, NEW, WORKER
 
 BUG = "[queue_populator] name 'depth' is not defined"
@@ -68,9 +68,9 @@ def is_resolved(mac):
 
 
 def test_a_recurring_error_is_quoted_without_secrets_and_the_command_shows_it(mac):
-    mac.log(f"{BUG} token=hunter2hunter2", 90, 30)
+    mac.log(f"{BUG} token=hunter2hunter2", 90, 60, 30)
     (finding,) = mac.findings()
-    assert (finding["code"], finding["severity"]) == ("RECURRING_ERROR", "high") and BUG in finding["evidence"][0]
+    assert (finding["code"], finding["severity"]) == ("RECURRING_ERROR", "low") and BUG in finding["evidence"][0]
     assert "hunter2" not in json.dumps(mac.cluster.report)
     assert BUG in subprocess.check_output(["sh", "-c", finding["first"]], text=True)
     assert not mac.findings(uptime=20)
@@ -87,13 +87,13 @@ def test_a_recurring_error_is_quoted_without_secrets_and_the_command_shows_it(ma
 )
 def test_only_the_log_of_the_leader_counts(mac, arguments, variables, is_leader):
     mac.install(arguments, EnvironmentVariables=variables)
-    mac.log(BUG, 90, 30)
+    mac.log(BUG, 90, 60, 30)
     assert bool(mac.findings()) is is_leader
 
 
 @pytest.mark.parametrize("content", [b"", b"<?xml version='1.0'?><plist><dict>", plistlib.dumps([]), b"bplist00x"])
 def test_a_malformed_agent_is_ignored(mac, content):
-    mac.log(BUG, 90, 30)
+    mac.log(BUG, 90, 60, 30)
     mac.agent.write_bytes(content)
     assert not mac.findings()
 
@@ -105,13 +105,6 @@ def test_a_log_that_cannot_be_read_is_a_failed_probe_unlike_a_pipe(mac):
     mac.stdout.symlink_to(mac.stdout)
     assert [finding["code"] for finding in mac.findings()] == ["PROBE_FAILED"]
     assert not is_resolved(mac)
-
-
-def test_a_part_that_was_given_up_outlasts_the_rotation_of_the_log(mac):
-    mac.log("Task 'gossip' exceeded max restarts (5), giving up", 500)
-    assert mac.findings()
-    mac.stdout.write_text("")
-    assert "exceeded max restarts" in mac.findings()[0]["evidence"][0]
 
 
 @pytest.mark.parametrize(
@@ -200,61 +193,14 @@ def workers_findings(mac, **arguments):
     return [item for item in mac.cluster.report["after"]["findings"] if item["code"] == "NO_WORK"]
 
 
-@pytest.mark.parametrize(
-    ("ages", "reason", "is_reported"),
-    [
-        (LASTING, LOW_MEMORY, True),
-        (range(200, 0, -20), LOW_MEMORY, False),
-        (range(900, 200, -20), LOW_MEMORY, False),
-        ((900, 880, 860, 30, 10), LOW_MEMORY, False),
-        (LASTING, LOW_MEMORY.replace("training", "gauntlet"), False),
-        (LASTING, "GPU utilization 97.0% >= 90% threshold", False),
-    ],
-)
-def test_a_busy_worker_that_keeps_being_refused_waiting_work_is_reported(mac, ages, reason, is_reported):
+def test_refusals_explain_an_idle_gpu(mac):
     mac.cluster.add("training", "pending", 60)
-    refuse(mac, ages, reason)
-    # The leader evaluates each type of work in a request.
-    refuse(mac, (5,), LOW_MEMORY.replace("training", "export"))
-    expected = [(WORKER, "medium", [f"refused for 6 min: {LOW_MEMORY}"])] * is_reported
-    assert [(item["node"], item["severity"], item["evidence"]) for item in workers_findings(mac)] == expected
-
-
-def test_a_worker_whose_own_item_fills_its_gpu_is_not_reported(mac):
-    mac.cluster.add("training", "pending", 60)
-    refuse(mac, LASTING)
-    assert workers_findings(mac)
-    mac.cluster.items.append(
-        {"work_type": "training", "status": "running", "claimed_by": WORKER, "started_at": time.time()}
-    )
-    assert not workers_findings(mac)
-
-
-def test_refusals_are_not_resolved_while_the_log_cannot_be_read(mac):
-    def has_ended():
-        assert not workers_findings(mac)
-        mac.cluster.report["cluster"]["nodes"][MAC] = {"provider": "mac"}
-        return _resolution.is_resolved(f"NO_WORK {WORKER}", mac.cluster.report)
-
-    mac.cluster.add("training", "pending", 60)
-    refuse(mac, LASTING)
-    assert workers_findings(mac)
-    mac.stdout.unlink()
-    mac.stdout.symlink_to(mac.stdout)
-    assert not has_ended()
-    mac.stdout.unlink()
-    mac.log("idle", 1, level="INFO")
-    assert has_ended()
-
-
-def test_refusals_are_the_cause_of_an_idle_gpu(mac):
-    mac.cluster.add("training", "pending", 60)
-    mac.cluster.run_jobs(0, gpu_mib=3)
+    mac.cluster.idle()
     for _check in range(3):
         mac.cluster.check(2000)
     refuse(mac, LASTING)
-    ((severity, summary),) = ((item["severity"], item["summary"]) for item in workers_findings(mac))
-    assert severity == "high" and "GPU memory" in summary
+    (finding,) = workers_findings(mac)
+    assert finding["severity"] == "high" and LOW_MEMORY in finding["evidence"][-1]
 
 
 @pytest.mark.parametrize(
@@ -275,7 +221,7 @@ def test_one_restart_a_day_is_no_loop(mac):
 
 
 def test_a_log_that_has_disappeared_resolves_nothing(mac):
-    mac.log(BUG, 90, 30)
+    mac.log(BUG, 90, 60, 30)
     assert mac.findings()
     mac.stdout.unlink()
     (finding,) = mac.findings()
@@ -294,7 +240,7 @@ def test_an_unreadable_agent_is_a_failed_probe_unless_another_one_starts_the_lea
 
 
 def test_a_log_that_hangs_does_not_block_the_check(mac, monkeypatch):
-    mac.log(BUG, 90, 30)
+    mac.log(BUG, 90, 60, 30)
     released = threading.Event()
     monkeypatch.setattr(_local_logs, "READ_TIMEOUT", 0.05)
     monkeypatch.setattr(_local_logs, "_last_lines", lambda _path: released.wait(60) and [])
@@ -304,7 +250,7 @@ def test_a_log_that_hangs_does_not_block_the_check(mac, monkeypatch):
 
 
 def test_a_slow_check_keeps_the_errors_of_the_leaders_start(mac):
-    mac.log("LoopManager: loop registration failed", 595)
+    mac.log(BUG, 595, 560, 30)
     earlier, now = (time.strftime("%FT%T", time.gmtime(time.time() - age)) for age in (100, 0))
     assert not mac.findings(500, timestamp=now)
     assert [item["code"] for item in mac.findings(500, timestamp=earlier)] == ["RECURRING_ERROR"]
@@ -395,62 +341,24 @@ def test_late_probes_of_its_own_health_are_stalls(mac, intervals, client, agent,
     assert found == [("medium", "at least 3 stalls in the last hour, of up to 4 s")] * is_stalled
 
 
-@pytest.mark.parametrize(
-    ("log_age", "ages", "offered", "status", "reason"),
-    [
-        (900, [610], "gauntlet", 200, "no request for work has reached the leader for at least 10 min"),
-        (900, [], "gauntlet", 200, "no request for work has reached the leader for at least 15 min"),
-        (60, [], "gauntlet", 200, None),
-        (900, [20], "gauntlet", 429, "the last request for work got status 429"),
-        (900, [20], "selfplay,training", 200, "the last request for work did not offer gauntlet"),
-        (900, [610, 20], "selfplay%2Cgauntlet", 200, None),
-    ],
-)
-def test_waiting_work_comes_with_the_workers_last_request(mac, log_age, ages, offered, status, reason):
-    access = {"level": "INFO", "logger": "aiohttp.access"}
-    mac.cluster.add("gauntlet", "pending", 20000)
-    mac.log('192.0.2.2 "POST /heartbeat HTTP/1.1" 200 9', *range(log_age, 0, -10), **access)
-    mac.log(f'192.0.2.2 "GET /work/claim?node_id={WORKER}&capabilities={offered} HTTP/1.1" {status} 9', *ages, **access)
-    mac.findings()
-    (stuck,) = (item for item in mac.cluster.report["after"]["findings"] if item["code"] == "WORK_STUCK")
-    assert stuck["evidence"][1:] == ([f"{WORKER}: {reason}"] if reason else [])
-
-
 @pytest.mark.parametrize(("age", "is_quoted"), [(30, True), (900, False)])
 def test_the_finding_about_a_silent_leader_has_the_resource_that_it_lacks(mac, age, is_quoted):
     mac.log("unable to open database file", age + 2, age + 1, age)
     mac.log("[Errno 24] Too many open files token=hunter2hunter2", age)
+    mac.cluster.said.clear()
     findings = mac.cluster.mac_died().judge(local_logs=_local_logs.read(str(mac.home)))["before"]["findings"]
     (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
     assert ("Too many open files" in down["evidence"][0]) is is_quoted
     assert "hunter2" not in str(down)
 
 
-def test_a_log_that_has_stopped_does_not_blame_the_workers(mac):
-    mac.cluster.add("gauntlet", "pending", 20000)
-    mac.log('192.0.2.2 "POST /heartbeat HTTP/1.1" 200 9', 900, 890, level="INFO", logger="aiohttp.access")
-    mac.findings()
-    (stuck,) = (item for item in mac.cluster.report["after"]["findings"] if item["code"] == "WORK_STUCK")
-    assert stuck["evidence"][1:] == []
-
-
 def test_a_leader_is_still_checked_while_the_voters_name_another(mac):
-    mac.log(BUG, 90, 30)
+    mac.log(BUG, 90, 60, 30)
     mac.cluster.follow(NEW)
     assert {"RECURRING_ERROR", "DISK_LOW"} <= {item["code"] for item in mac.findings(disk_percent=97)}
     assert mac.cluster.report["after"]["leader"] == NEW and not is_resolved(mac)
     mac.cluster.mac_follows(NEW)
     assert "RECURRING_ERROR" not in {item["code"] for item in mac.findings()}
-
-
-@pytest.mark.parametrize(
-    ("handler", "ages", "is_reported"),
-    [("work_claim", (90, 30), True), ("work_claim", (30,), False), ("data_manifest", (90, 30), False)],
-)
-def test_requests_for_work_that_keep_timing_out_are_reported(mac, handler, ages, is_reported):
-    mac.log(f"[handler_timeout] handle_{handler} timed out after 60.0s (limit: 60.0s)", *ages, level="WARNING")
-    reported = [(item["severity"], "worker threads" in item["remedy"]) for item in mac.findings()]
-    assert reported == [("high", True)] * is_reported
 
 
 @pytest.mark.parametrize(("responds", "state"), [(True, "CUT OFF"), (False, "DOWN")])
@@ -464,12 +372,6 @@ def test_a_leader_without_heartbeats_is_only_shown_as_down_if_it_does_not_respon
 
 def test_the_exception_is_the_cause_and_not_a_warning_in_the_quoted_output(mac):
     output = "No module named 'swim'\nTraceback (most recent call last):\nNameError: name 'depth' is not defined"
-    mac.log(f"Tournament match subprocess error: {output}", 90, 30, level="INFO")
+    mac.log(f"Tournament match subprocess error: {output}", 90, 60, 30, level="INFO")
     (finding,) = mac.findings()
-    assert finding["summary"].startswith("A bug") and "NameError" in finding["evidence"][0]
-
-
-def test_a_leader_that_keeps_failing_to_restore_its_role_is_reported(mac):
-    mac.log("Cannot recover desync: NodeRole not available", 110, 90, 70, 50, 30, level="WARNING")
-    (finding,) = mac.findings()
-    assert finding["severity"] == "medium" and "NodeRole not available" in finding["evidence"][0]
+    assert "NameError" in finding["evidence"][0]

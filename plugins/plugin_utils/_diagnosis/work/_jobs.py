@@ -1,0 +1,121 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The third outcome: do a worker's jobs use its GPU and CPU, and do its game files grow? Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ....module_utils._observation.schema import Observation, ProbeName
+from ..._base import _text
+from ..._findings import _findings
+from ..._findings._findings import Finding
+from ..._observation import _status
+from .. import _activity, _commands
+from .._activity import Period
+from .._view import ClusterView
+from ..node import _gpus
+from . import _leaders_list, _logs, _requests
+from ._workers import Work, takes_work, work_of
+
+#: An empty queue and CPU jobs are no faults, unless GPUs stay unused for this multiple of `p2p_idle_limit`.
+LONG_IDLE_FACTOR = 6
+#: Self-play may write no games for this multiple of `p2p_idle_limit`, because a batch of games takes long.
+NO_GAMES_FACTOR = 1.5
+SHOWN_JOBS = 3
+# Without these probes, it is unknown whether a node has ready GPUs that are idle.
+_GPU_PROBES: frozenset[ProbeName] = frozenset(("jobs", "gpus", "orchestrator", "torch"))
+
+
+def check_progress(view: ClusterView) -> t.Iterator[Finding]:
+    """Report jobs that use no CPU time, write no games, or leave the GPUs unused."""
+    work = work_of(view)
+    for name, node in work.nodes.items():
+        states, show_log = view.activity["job_states"].get(name, {}), _commands.log_command(node)
+        still = {job["pid"]: _activity.length(states.get(_activity.job_state(job))) for job in node["job_times"]}
+        hung = [job for job in node["job_times"] if still[job["pid"]] >= work.limit]
+        # RingRift ends a single self-play job that hangs, while the others keep the GPU busy.
+        if hung and (len(hung) == len(still) or any(job["kind"] != "selfplay" for job in hung)):
+            evidence = [
+                f"its {job['kind']} job with PID {job['pid']} has used no CPU time for "
+                f"{_text.format_duration(still[job['pid']])}"
+                for job in hung[:SHOWN_JOBS]
+            ]
+            command = _commands.traceback_command(node, hung[0]["pid"]) or show_log
+            yield _findings.make("NO_WORK.hung_job", name, evidence, first=command)
+            continue
+        without_games = node["time"] - (node["games_unchanged_since"] or node["time"])
+        if without_games >= NO_GAMES_FACTOR * work.limit:
+            evidence = [f"self-play has run for {_text.format_duration(without_games)} without writing a game file"]
+            yield _findings.make("NO_WORK.no_games", name, evidence + _logs.current_error(node), first=show_log)
+        unused = _activity.length(view.activity["unused"].get(name))
+        if unused >= LONG_IDLE_FACTOR * work.limit and _activity.length(view.activity["idle"].get(name)) < work.limit:
+            evidence = [f"jobs have run, but no GPU computed at any check in the last {_text.format_duration(unused)}"]
+            yield _findings.make("NO_WORK.gpu_unused", name, evidence + _logs.current_error(node), first=show_log)
+
+
+def check_idle(view: ClusterView) -> t.Iterator[Finding]:
+    """Report ready GPUs without a job, unless an earlier rule has reported why the node gets none."""
+    work = work_of(view)
+    for name, node in work.nodes.items():
+        seconds = _activity.length(view.activity["idle"].get(name))
+        is_unserved = work.queue and _activity.length(view.activity["unserved"].get(name)) >= work.limit
+        if seconds < work.limit or _leaders_list.pending_change(view, name):
+            continue
+        evidence = [f"no job lasted on it at any check in the last {_text.format_duration(seconds)}"]
+        waiting = sum(items["waiting"] for items in work.types.values())
+        if held := _held_memory(node):
+            yield _findings.make("NO_WORK.held_memory", name, [*evidence, f"{held} MiB of GPU memory are in use"])
+        elif is_unserved:
+            continue
+        elif work.queue and not waiting and seconds < LONG_IDLE_FACTOR * work.limit:
+            yield _findings.make("NO_WORK.nothing_waits", name, evidence)
+        else:
+            evidence += [f"{_text.pluralize(waiting, 'item')} waiting on the leader"] if work.queue else []
+            yield _requests.explained(view, work, name, "NO_WORK.idle_gpu", evidence)
+
+
+def _held_memory(node: Observation) -> int:
+    """Return the MiB that other processes hold on a GPU. After its first gauntlet, the orchestrator keeps some."""
+    gpus = node["gpus"]
+    used = max((gpu["used_mib"] or 0 for gpu in gpus["found"]), default=0) if gpus else 0
+    return used if gpus and used >= _gpus.IDLE_MIB and not gpus["only_orchestrator"] else 0
+
+
+def job_states(view: ClusterView, work: Work) -> dict[str, dict[str, Period]]:
+    """Return since when each job has used no CPU time. A job without any runs on a kernel that does not count it."""
+    result = {name: states for name, states in view.earlier["job_states"].items() if name in view.members}
+    for name, node in view.observed.items():
+        if "jobs" not in node["errors"]:
+            # The same CPU time also proves that the job stood still between the checks, however far apart they are.
+            since = {state: min(work.now, period["since"]) for state, period in result.get(name, {}).items()}
+            states = (_activity.job_state(job) for job in node["job_times"] if job["cpu_ticks"] and name in work.nodes)
+            result[name] = {state: Period(since=since.get(state, work.now), seen=work.now) for state in states}
+    return {name: states for name, states in result.items() if states}
+
+
+def idle_periods(view: ClusterView, work: Work) -> dict[str, Period]:
+    """Return since when each worker's GPUs have had no job."""
+    return _periods(view, work, view.earlier["idle"], _gpus.has_no_lasting_job)
+
+
+def unused_periods(view: ClusterView, work: Work) -> dict[str, Period]:
+    """Return since when each worker's GPUs have not computed, whether or not jobs run."""
+    return _periods(view, work, view.earlier["unused"], lambda _node: True)
+
+
+def _periods(
+    view: ClusterView, work: Work, earlier: t.Mapping[str, Period], applies: t.Callable[[Observation], bool]
+) -> dict[str, Period]:
+    """Extend the periods of the nodes whose GPUs are unused. A node that could not be checked keeps its period."""
+    halted = {name for name, node in view.observed.items() if node["halted"] or work.is_halted}
+    result = {name: period for name, period in earlier.items() if name in view.members and name not in halted}
+    for name, node in work.nodes.items():
+        host = view.cluster["hosts"][name]
+        if _GPU_PROBES.isdisjoint(_status.failed_probes(node)) and None not in node["jobs"].values():
+            period = result.pop(name, None)
+            is_unused = _gpus.are_unused(node, host) and not work.has_internal_work(name)
+            if is_unused and takes_work(node, host) and applies(node):
+                result[name] = _activity.extended(period, work.now, work.limit)
+    return result

@@ -1,0 +1,53 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Extend what earlier checks have seen of the cluster's work by this check. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ....module_utils._observation.schema import Observation
+from .._activity import Activity
+from .._view import ClusterView
+from ..node import _gpus
+from . import _deliveries, _jobs, _leaders_list, _queue, _requests
+from ._workers import work_of
+
+
+def with_activity(view: ClusterView) -> ClusterView:
+    """Return the view with the activity for the next check, which the rules about work evaluate."""
+    observed = {
+        name: _with_import_error(node, view.earlier["import_errors"].get(name)) for name, node in view.observed.items()
+    }
+    view = view._replace(observed=observed, active={name: observed[name] for name in view.active})
+    work = work_of(view)
+    activity: Activity = {
+        **view.activity,
+        "import_errors": _import_errors(view),
+        "leaders_list": _leaders_list.updated(view, work),
+        "job_states": _jobs.job_states(view, work),
+        "trained_at": _queue.last_training(view, work),
+        "deliveries": _deliveries.updated(view, work),
+        "unserved": _requests.periods(view, work),
+        "idle": _jobs.idle_periods(view, work),
+        "unused": _jobs.unused_periods(view, work),
+        "queue_full": _queue.full_period(view, work),
+    }
+    activity["waiting"] = _queue.waiting_periods(view._replace(activity=activity), work)
+    return view._replace(activity=activity)
+
+
+def _with_import_error(observation: Observation, error: str | None) -> Observation:
+    """Keep the error of the last import of PyTorch, if this one was skipped and no GPU in use disproves it."""
+    test, gpus = observation["torch"], observation["gpus"]
+    if error and test and test["skipped"] and gpus and all(map(_gpus.is_unused, gpus["found"])):
+        return {**observation, "torch": {**test, "import_error": error}}
+    return observation
+
+
+def _import_errors(view: ClusterView) -> dict[str, str]:
+    """Return why PyTorch can't be imported on each node. One that has no result keeps its earlier error."""
+    tests = {name: node["torch"]["import_error"] for name, node in view.observed.items() if node["torch"]}
+    errors: t.Mapping[str, str | None] = {**view.earlier["import_errors"], **tests}
+    return {name: error for name, error in errors.items() if error and name in view.members}

@@ -1,0 +1,79 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Select the nodes that should be working, and the queue from which they get their work. Pure."""
+
+from __future__ import annotations
+
+import statistics
+import typing as t
+
+from ....module_utils._cluster.work_queue import WorkQueue, WorkType
+from ....module_utils._observation.schema import Observation
+from ..._base._host import Host
+from ..._observation._facts import Observations, is_upstream, process_age
+from .._view import ClusterView
+
+# Other types of work, such as a gauntlet, may run inside the orchestrator's own process.
+RUN_AS_PROCESS = ("selfplay", "training")
+
+
+class Work(t.NamedTuple):
+    """What a check knows about the cluster's work."""
+
+    now: float
+    leader: str | None
+    # This is None if no node could read it. The queue of any node but the leader means nothing.
+    queue: WorkQueue | None
+    # The connected nodes with RingRift's orchestrator, without those that are halted.
+    nodes: Observations
+    is_halted: bool
+    # This is `p2p_idle_limit`. It is infinite if the cluster is idle on purpose.
+    limit: float
+
+    @property
+    def types(self) -> t.Mapping[str, WorkType]:
+        """The leader's items by their type."""
+        return self.queue["types"] if self.queue else {}
+
+    def has_internal_work(self, name: str) -> bool:
+        """Return whether a node's running orchestrator holds an item that needs no process of its own."""
+        ages = (items["running_on"].get(name) for kind, items in self.types.items() if kind not in RUN_AS_PROCESS)
+        return any(age is not None and age < (process_age(self.nodes[name]) or 0.0) for age in ages)
+
+
+def work_of(view: ClusterView) -> Work:
+    """Return the part of the view that the rules about work use."""
+    # A voter that names no leader must not hide the queue of the only one that the others name.
+    named = view.state["leaders_seen"]
+    leader = view.state["leader"] or (named[0] if len(named) == 1 else None)
+    queue = next(filter(None, (node["work_queues"].get(leader or "") for node in view.observed.values())), None)
+    connected = {
+        name: node for name, node in view.active.items() if view.state["nodes"][name]["connected"] and is_upstream(node)
+    }
+    # RingRift's emergency halt only stops one machine.
+    halted = {name for name, node in connected.items() if node["halted"]}
+    workers = {name for name, node in connected.items() if takes_work(node, view.cluster["hosts"][name])}
+    is_halted = leader in halted or bool(halted and workers <= halted)
+    return Work(
+        # The median ignores a node with a wrong clock.
+        now=statistics.median_low([node["time"] for node in view.observed.values()] or [0.0]),
+        leader=leader or view.leader,
+        queue=queue,
+        nodes={name: node for name, node in connected.items() if not (is_halted or name in halted)},
+        is_halted=is_halted,
+        limit=view.settings["p2p_idle_limit"] or float("inf"),
+    )
+
+
+def disabled_work(host: Host) -> list[str]:
+    """Return the types of work that a host's entry disables."""
+    enabled = {"training": host["training_enabled"], "selfplay": host["selfplay_enabled"]}
+    return [work_type for work_type, value in enabled.items() if value is False]
+
+
+def takes_work(observation: Observation, host: Host) -> bool:
+    """Return whether a node is meant to ask the leader for work."""
+    view = observation["view"]
+    is_worker = len(disabled_work(host)) < 2 and not (host["coordinator"] or "coordinator" in (host["role"] or ""))
+    return is_worker and not (view and (view["capabilities"] == [] or view["role"] == "leader"))

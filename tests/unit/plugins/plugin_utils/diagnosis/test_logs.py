@@ -1,0 +1,178 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A logged error is minor by itself, and explains the findings about outcomes."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import time
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import job_times, journal, logged_errors
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_log import LocalLog
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_outcomes import (
+    HOUR,
+    MAC,
+    VOTERS,
+    WORKER,
+    WorkingCluster,
+)
+
+NOW = float(int(time.time()))
+
+
+@pytest.fixture
+def cluster():
+    return WorkingCluster()
+
+
+def lines(message, level="ERROR", logger="p2p_orchestrator", ago=0.0, count=8, now=NOW):
+    moments = (time.localtime(now - ago - 30 * number) for number in reversed(range(count)))
+    return [f"{time.strftime('%F %T', moment)},000 - {logger} - {level} - {message}" for moment in moments]
+
+
+def summary(*log):
+    return logged_errors.summarize([log], 0.0, NOW)
+
+
+def check_on_mac(cluster, message, **options):
+    cluster.said[MAC].update(uptime_seconds=10 * HOUR, reported_at=cluster.now)
+    log = LocalLog(cluster.now, {"p2p.log": lines(message, now=cluster.now, **options)})
+    return cluster.check(local_logs={MAC: log})
+
+
+@pytest.mark.parametrize(
+    "message", ["Failed to claim work from the queue", "Training failed", "No space left on device", "Something new"]
+)
+def test_no_word_makes_a_logged_error_alert(cluster, message):
+    cluster.log(message)
+    assert cluster.check() == ["RECURRING_ERROR.logged"]
+    assert cluster.findings[0]["severity"] == "low"
+
+
+@pytest.mark.parametrize("fields", [{"ago": 29 * 60}, {"count": 2}, {"level": "warning"}])
+def test_an_error_that_is_over_or_rare_and_a_warning_are_no_finding(cluster, fields):
+    cluster.log("'X' object has no attribute 'y'", **fields)
+    assert cluster.check() == []
+
+
+@pytest.mark.parametrize(
+    "log",
+    [
+        lines("Connection refused to 192.0.2.9:4000", logger="swim.transport.tcp"),
+        lines("Selfplay autonomous-1 failed: None"),
+        lines("Failed to start monitoring services"),
+        lines("An old error", ago=2000),
+        lines("Cycle complete", "INFO"),
+    ],
+)
+def test_harmless_and_stale_entries_are_dropped(log):
+    assert summary(*log) == []
+
+
+def test_errors_that_are_over_do_not_hide_a_current_warning():
+    old = [line for number in range(45) for line in lines("Old error " + "x" * number, ago=1200)]
+    assert summary(*old, *lines("Work rejected", "WARNING"))[0]["message"] == "Work rejected"
+
+
+def test_an_entry_has_the_end_of_its_traceback():
+    trace = ['  File "/r/a.py", line 3, in f', '  File "/usr/lib/python3/b.py", line 4, in g', "KeyError: 'x'"]
+    (entry,) = summary(*lines("Loop failed", count=1), *trace)
+    assert (entry["place"], entry["exception"]) == ("f (/r/a.py:3)", "KeyError: 'x'")
+
+
+@pytest.mark.parametrize("message", ["Training failed: hex8_2p/v2: returncode=1, output=", "Selfplay job 7 failed: "])
+def test_the_output_of_a_job_gives_only_its_exception(message):
+    quoted = lines("An error of the job", ago=600, count=1)
+    (entry,) = summary(*lines(f"{message}end0fAsecret", count=1), *quoted, "RuntimeError: CUDA error")
+    assert entry["exception"] == "RuntimeError: CUDA error"
+    assert "secret" not in entry["message"]
+
+
+@pytest.mark.parametrize(("loop", "is_reported"), [({"stopped": True}, True), ({"failures": 3}, True), ({}, False)])
+@pytest.mark.parametrize("name", [WORKER, MAC])
+def test_a_loop_that_has_stopped_or_keeps_failing_is_minor(cluster, name, loop, is_reported):
+    failing = [{"name": "worker_pull", "stopped": False, "failures": 1, "error": None, **loop}]
+    cluster.said[name].update(uptime_seconds=900.0, loops={"failing": failing, "accounted_seconds": None})
+    assert cluster.check() == ["RECURRING_ERROR.loop"] * is_reported
+
+
+def test_a_missing_module_explains_a_disconnected_node(cluster):
+    cluster.log("Heartbeat error: No module named 'yaml'")
+    assert cluster.check() == ["RECURRING_ERROR.logged"]
+    for seen in cluster.all():
+        seen["view"]["peers"][WORKER] = {"moved": False, "silent": True, "quiet_for": None}
+    cluster.mac["peers"].pop(WORKER, None)
+    assert cluster.check() == ["RECURRING_ERROR.broken_heartbeats"]
+    assert "PyYAML" in cluster.findings[0]["first"]
+
+
+def test_the_leader_s_log_shows_a_queue_that_is_full_at_a_lower_limit(cluster):
+    cluster.keep_queue_moving()
+    assert check_on_mac(cluster, "Work rejected due to backpressure: 50/50", level="WARNING") == ["WORK_STUCK.full"]
+
+
+@pytest.mark.parametrize(("claim_age", "is_reported"), [(900, True), (20, False)])
+def test_a_lock_on_the_queue_alerts_once_no_work_is_handed_out(cluster, claim_age, is_reported):
+    cluster.add("selfplay", "claimed", claim_age, claimed_by=VOTERS[0])
+    causes = check_on_mac(cluster, "Failed to claim: database is locked", logger="app.coordination.work_queue_backends")
+    assert ("WORK_STUCK.database_locked" in causes) is is_reported
+    assert cluster.findings[0]["first"].startswith("lsof ") is is_reported
+
+
+def test_the_leader_s_log_explains_a_missing_model(cluster):
+    cluster.train(600, arrives=False)
+    check_on_mac(cluster, f"[ModelFetch] rsync failed for hex8_2p from {WORKER}: Permission denied", ago=500, count=1)
+    assert "Permission denied" in cluster.evidence
+
+
+def test_each_cleaner_has_its_own_cause(cluster):
+    cluster.worker["resources"]["killed_jobs"] = ["[OrphanReaper] Killed orphan PID 4", "Killed orphan pid 5"]
+    assert sorted(cluster.check()) == ["TRAINING_KILLED.as_selfplay", "TRAINING_KILLED.at_start"]
+
+
+@pytest.mark.parametrize(("ago", "seconds"), [(10, 334), (600, None)])
+def test_the_worker_s_log_shows_when_a_request_was_last_accepted(tmp_path, ago, seconds):
+    message = "LOCAL: Leader present but no work dispatched in 324s (timeout=300s) - self-assigning"
+    log = lines(message, "INFO", ago=ago, count=1, now=time.time())
+    for name, text in (("scripts/p2p_orchestrator.py", ""), ("logs/p2p.log", log[0])):
+        (tmp_path / name).parent.mkdir()
+        (tmp_path / name).write_text(text)
+    node = ObservedNode({"node_id": "a"}, Files())
+    node.path = node.folder = str(tmp_path)
+    node.main = {"pid": os.getpid(), "started_at": 0.0}
+    assert journal.journal(node)["unaccepted_seconds"] == (seconds and pytest.approx(seconds, abs=5))
+
+
+@pytest.mark.parametrize(
+    ("options", "written", "since"),
+    [
+        (["--db", "out/games.db"], "games.db", 5000),
+        (["--db=out/games.db"], "games.db-wal", 5000),
+        (["--output-dir", "out"], "games.jsonl", 5000),
+        (["--output-dir", "out"], "gpu_run.log", 1000),
+        (["--db", "out/games.db"], "other.db", 1000),
+        ([], "games.db", None),
+    ],
+)
+def test_only_the_game_files_of_running_selfplay_count(tmp_path, options, written, since):
+    (tmp_path / "out").mkdir()
+    (tmp_path / "out" / written).touch()
+    os.utime(tmp_path / "out" / written, (5000, 5000))
+    command = [sys.executable, "-c", "print(flush=True); input()", *options]
+    with subprocess.Popen(command, cwd=tmp_path, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as job:
+        job.stdout.readline()
+        node = ObservedNode({"node_id": "a"}, Files())
+        node.observation["job_times"] = [{"pid": job.pid, "kind": "selfplay", "started_at": 1000.0}]
+        assert job_times.games_unchanged_since(node) == since
+        job.communicate(b"\n")
+
+
+def test_the_digest_of_the_hosts_file_is_read_from_the_status():
+    assert self_report.summarize({}, {"config_version": {"hash": "8277f73d"}}, None)["hosts_digest"] == "8277f73d"
