@@ -168,3 +168,36 @@ def test_an_update_with_keep_trainings_passes_self_play_and_spares_a_training(pl
     play.update(is_bad=False, busy="keep_trainings")
     assert [restart["node"] for restart in play.last_run.report["restarts"]] == [WORKER, *sorted(VOTERS)]
     assert play.cluster.listener(WORKER).commit == play.cluster.newest_commit
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("limit", [(), (WORKER, FIRST)], ids=["all", "limited"])
+@pytest.mark.parametrize(
+    "cancel_in",
+    [("node_config", 2, 0), ("orchestrator_service", 0, 0), ("orchestrator_service", 1, 0), ("cluster_health", 0, 0)],
+    ids=["first files", "before a restart", "second node", "after the last restart"],
+)
+def test_repeating_an_interrupted_rollback_finishes_it(play, limit, cancel_in):
+    play.begin(leader=MAC, by_hand=(), protected=True)
+    play.update(is_bad=False)
+    good = play.cluster.newest_commit
+    play.update(is_bad=False)
+    # Each node's preview comes first.
+    calls = len(limit or simulated.NODES) if cancel_in[0] == "node_config" else cancel_in[1]
+    play.rollback(limit=limit, cancel_in=(cancel_in[0], calls, 0))
+    assert play.last_run.report is None
+    play.rollback(limit=limit)
+    assert {play.cluster.listener(name).commit for name in limit or simulated.NODES} == {good}
+    assert {play.cluster.machines[name].reflog[-1][1] for name in limit or simulated.NODES} == {good}
+    play.rollback(limit=limit)
+    assert play.cluster.listener(WORKER).commit != good
+
+
+@pytest.mark.slow
+def test_a_rollback_of_all_runs_restarts_no_process_that_is_older_than_all_of_them(play):
+    play.begin(leader=MAC, by_hand=(), protected=True)
+    play.run("protect", {"orchestrator_hang_seconds": 600})
+    assert play.last_run.report["changes"]
+    before = len(play.cluster.starts)
+    play.run("rollback", {"p2p_run": "0"})
+    assert len(play.cluster.starts) == before and not play.checks.protected
