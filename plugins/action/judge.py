@@ -186,6 +186,8 @@ class _Check:
             undoes_all_runs=requested_run == _rollback.ALL_RUNS,
         )
         run_plan = _rollback.with_rollback(self._evaluate(inputs), rollback)
+        if started and not run_plan.get("refusals"):
+            run_plan["undoes"] = rollback.run
         if (run_plan["act"] or started) and not self.action._task.check_mode:
             _unfinished_rollback.record(directory, run_id, rollback, observations)
         return run_plan, _rollback_text.lines(run_plan, rollback, past_runs, watchdogs)

@@ -18,6 +18,8 @@ from ._types import Report, ReportedRun
 
 # Repairs that need no node to be configured or restarted.
 REPAIRS_WITHOUT_RESTART: tuple[_catalogue.Stage, ...] = ("hosts file", "overlay", "leader")
+KEEP_TRAININGS = "-e p2p_busy=keep_trainings"
+_RESTARTS_HEALTHY_NODES = ("p2p_force_restart=", "p2p_protect_by_restart=", "orchestrator_update=")
 # An -e option, as `name=value` or as JSON, that says where the nodes, the hosts file or the reports are.
 _LOCATES_CLUSTER = re.compile(r'(\{")?(ansible_\w+|p2p_hosts_file|p2p_reports_directory)[="]')
 
@@ -33,12 +35,40 @@ class NextStep(t.NamedTuple):
 
 def next_step(report: Report) -> NextStep:
     """Return the next step. Its command has this run's inventory and variables, so it targets the same cluster."""
-    step, run = _choose_step(report), report["run"]
+    step, run = _with_keep_trainings(_choose_step(report), report), report["run"]
     if _is_repetition(step, report):
         return NextStep(f"{step.why.rstrip('.:')}. Until that is done, another run has the same result.")
-    if step.command in _commands_with_options(run) and run.get("secret_options"):
+    continued = {_without_busy(command) for command in _commands_with_options(run)}
+    if run.get("secret_options") and _without_busy(step.command) in continued:
         step = step._replace(why=f"{step.why.rstrip('.:')}. Add your -e {', '.join(run['secret_options'])} again")
     return step._replace(command=for_same_cluster(step.command, run)) if step.command.startswith("ansible") else step
+
+
+def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:
+    """Return the step so that its run does not wait for self-play, which never ends on a GPU worker."""
+    is_run = step.command.startswith((_catalogue.STABILIZE, _catalogue.ROLLBACK))
+    nodes = _selfplay_in_the_way(step.command, report) if is_run and report["run"].get("busy") != "restart" else []
+    if not nodes:
+        return step
+    command = step.command if KEEP_TRAININGS in step.command else f"{_without_busy(step.command)} {KEEP_TRAININGS}"
+    cost = f"This gives up the self-play games in progress on {_text.join_names(nodes, 3)}, but no training"
+    return step._replace(why=f"{step.why.rstrip('.:')}. {cost}", command=command)
+
+
+def _selfplay_in_the_way(command: str, report: Report) -> list[str]:
+    """Return the nodes that a command would restart, and on which that would kill only self-play."""
+    words, nodes = shlex.split(command), report["run"].get("selfplay", [])
+    limit = words[words.index("-l") + 1].split(",") if "-l" in words else []
+    if limit and report["after"]["nodes"].keys() >= set(limit):
+        nodes = [name for name in nodes if name in limit]
+    if command.startswith(_catalogue.ROLLBACK) or any(word.startswith(_RESTARTS_HEALTHY_NODES) for word in words):
+        return nodes
+    return [name for name in nodes if name in report["work"]["restart"] or f"p2p_leader={name}" in words]
+
+
+def _without_busy(command: str) -> str:
+    """Return a command without `p2p_busy`, and without a saved plan, which only holds for one value of it."""
+    return re.sub(r" -e (p2p_busy=\S+|p2p_plan=\S+|'p2p_plan=[^']+')", "", command)
 
 
 def for_same_cluster(command: str, run: ReportedRun) -> str:
@@ -62,9 +92,24 @@ def _is_repetition(step: NextStep, report: Report) -> bool:
 def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     """Return the step after a run that has reached its goal."""
     run, missing = report["run"], missing_nodes(report["after"])
+    is_done = not (run["diagnose_only"] or run["check_mode"] or run["rollback"])
+    # These finish what the run has begun.
+    refused = next((group for group in findings.manual if group["cause_name"] == "NO_WORK.refused"), None)
+    if is_done and refused:
+        return _manual_step(refused)
+    if is_done and run["limit"] and any(option.startswith("orchestrator_update=") for option in run.get("options", ())):
+        return NextStep("Update the other nodes", _unlimited_command(run))
+    if is_done and run.get("leader") and missing and _are_unmanaged(missing, report):
+        returns = f"When {_text.compact_names(missing)} starts again, it will act as a second leader"
+        return NextStep(
+            f"{returns}. Check the cluster then, which prints the command for it", _catalogue.DIAGNOSE, True
+        )
     if missing and (run["limit"] or not run["diagnose_only"]) and not _are_unmanaged(missing, report):
         return NextStep("Check the other nodes", _catalogue.DIAGNOSE)
     severe = [group for group in findings.manual if group["severity"] in _catalogue.SEVERE]
+    # The keeper replaces a supervisor that runs the orchestrator, which no run could merely disable.
+    unprotected = {name for group in findings.protected_in_place + findings.protected_by_run for name in group["nodes"]}
+    severe = [group for group in severe if group["code"] != "RIVAL_MANAGER" or not unprotected >= set(group["nodes"])]
     # After a rollback, the operator has just chosen what to take away.
     if not severe and findings.has("UNPROTECTED") and not run["rollback"]:
         return findings.protection_step()
@@ -90,15 +135,28 @@ def _choose_step(report: Report) -> NextStep:
         return NextStep("Make a new plan", _new_plan_command(run))
     if run.get("other_run"):
         return NextStep(f"Wait for {run['other_run']} to finish, then run this again", rerun_command(run), True)
+    if findings.has("PAUSED"):
+        # This blocks every run, and only the person who has set it may end it.
+        return NextStep("Runs are paused. Ask whoever paused them before you change anything")
     older_file = findings.has("HOSTS_FILE_OLDER") and (findings.outage() or run.get("leader") or run.get("gone"))
     if older_file:
         # A run that must edit the hosts file is refused until then.
         return findings.step_of("HOSTS_FILE_OLDER")
     if run.get("required_step"):
         return NextStep(run["required_step"][0], "".join(run["required_step"][1:]))
+    is_request = run.get("options") or run.get("leader") or run["rollback"] or run.get("kind") == "update"
+    is_preview = run["check_mode"] and not (run["diagnose_only"] or run.get("recovers") or run.get("refused"))
+    if is_preview and (is_request or report["reached"]) and report["changes"] and not report["stopped"]:
+        return NextStep("Make these changes", rerun_command(run))
     outage = findings.outage()
     if outage:
         return _manual_step(outage)
+    busy = [name for group in findings.groups if group["code"] == "BUSY" for name in group["nodes"]]
+    if busy:
+        if run.get("busy") != "keep_trainings" and set(busy).intersection(run.get("selfplay", ())):
+            return NextStep("Finish the run on the skipped nodes", rerun_command({**run, "plan": ""}))
+        why = f"Run this again when the jobs on {_text.join_names(busy, 3)} have finished"
+        return NextStep(why, rerun_command({**run, "plan": ""}), True)
     if report["reached"]:
         if not after["leader_agreed"] and not run["rollback"]:
             why = "Repair the other workers, then the voters (see docs/operating.md)"
@@ -106,9 +164,6 @@ def _choose_step(report: Report) -> NextStep:
         if findings.has("NOT_STARTED"):
             return findings.step_of("NOT_STARTED")
         return _after_success(report, findings)
-    # This finding blocks every run.
-    if findings.has("PAUSED"):
-        return findings.step_of("PAUSED")
     # Only the operator can restore quorum. If no voter can be reached at all, that comes first.
     at_risk = any(group["code"] == "QUORUM_AT_RISK" for group in findings.manual)
     if at_risk and (after["connected"] > 0 or not findings.has("UNREACHABLE")):
@@ -129,7 +184,7 @@ def _choose_step(report: Report) -> NextStep:
     if run.get("refused"):
         return NextStep("Fix the problems above, then run this again", rerun_command(run))
     if (run["diagnose_only"] or run["check_mode"]) and findings.has_work and findings.repairable:
-        blocker = findings.blocking_repair()
+        blocker = findings.blocking_repair(is_preview)
         return (
             _manual_step(findings.cause_of(blocker))
             if blocker
@@ -156,6 +211,7 @@ class _OpenFindings:
 
     def __init__(self, report: Report) -> None:
         groups = [group for group in grouped(report["after"]) if not group["muted"]]
+        groups = [group for group in groups if not _catalogue.CAUSES[group["cause_name"]].is_over]
         gone = {name for group in groups if group["code"] == "MACHINE_GONE" for name in group["nodes"]}
         # A machine that no longer exists does not need to be made reachable.
         self.groups = [
@@ -186,9 +242,7 @@ class _OpenFindings:
         return NextStep(f"{goal}. This restarts them, voters one at a time" if restarts else goal, command)
 
     def outage(self) -> FindingGroup | None:
-        """Return the finding in the headline, if it has its own command and nothing must be resolved before it."""
-        if self.has("PAUSED"):
-            return None
+        """Return the finding in the headline, if it has its own command."""
         outages = [group for group in self.manual if group["severity"] == "critical" and group["headline"]]
         # A change with which nodes keep crashing also explains a lost quorum or leader.
         caused_by_run = [group for group in outages if group["code"] == "RESTART_LOOP"]
@@ -203,10 +257,11 @@ class _OpenFindings:
         causes = (other for other in self.manual if _catalogue.prevents_joining(other["cause_name"]))
         return next((other for other in causes if set(group["nodes"]) & set(other["out"])), group)
 
-    def blocking_repair(self) -> FindingGroup | None:
+    def blocking_repair(self, is_preview: bool) -> FindingGroup | None:
         """Return the findings that the operator has to resolve before a repair.
 
         They are more severe than everything that a run repairs, or keep all nodes that it would repair disconnected.
+        After a preview, only the latter count, because the operator has chosen to repair.
         """
         most_severe = min(_severity_rank(group) for group in self.repairable)
         # Quorum only returns with the nodes.
@@ -215,7 +270,8 @@ class _OpenFindings:
         for group in self.manual:
             is_severe = group["severity"] in _catalogue.SEVERE
             prevents_connection = is_severe and _catalogue.prevents_joining(group["cause_name"])
-            if _severity_rank(group) < most_severe or (prevents_connection and nodes <= set(group["out"])):
+            is_worse = _severity_rank(group) < most_severe and not is_preview
+            if is_worse or (prevents_connection and nodes <= set(group["out"])):
                 return group
         return None
 
@@ -236,7 +292,7 @@ def _severity_rank(group: FindingGroup) -> int:
 
 def _manual_step(group: FindingGroup) -> NextStep:
     where = "" if group["nodes"] == [CLUSTER] else f" on {_text.join_names(group['nodes'], 3)}"
-    return NextStep(f"{group['code']}{where}: {_text.one_line(group['remedy'])}", group["first"], group["waits"])
+    return NextStep(f"{group['cause_name']}{where}: {_text.one_line(group['remedy'])}", group["first"], group["waits"])
 
 
 def rerun_command(run: ReportedRun) -> str:

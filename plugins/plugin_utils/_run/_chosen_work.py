@@ -50,6 +50,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
     if not _protect.is_only_goal(survey.settings):
         diagnosis, waiting = _with_keeper_replacements(survey, desired.nodes, diagnosis)
         diagnosis = _with_forced_restarts(diagnosis, _requested_restarts(survey, desired.nodes), desired.nodes)
+        diagnosis = _with_forced_restarts(diagnosis, _outdated_leaders(survey, desired, diagnosis), desired.nodes)
         skipped = {**waiting, **_unrepairable(survey, desired, diagnosis)}
         work, skipped, refusals = _safe_repairs(survey, desired, diagnosis, skipped)
         diagnosis = _with_skipped_repairs(diagnosis, skipped)
@@ -122,6 +123,19 @@ def _requested_restarts(survey: Survey, nodes: Nodes) -> list[str]:
     if not survey.settings["p2p_force_restart"] or survey.inputs.final:
         return []
     return [name for name in survey.scope if name in nodes and _facts.orchestrator_processes(nodes[name].observation)]
+
+
+def _outdated_leaders(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> list[str]:
+    """Return the leader if it would refuse a node work, because it reads the hosts file only once per process."""
+    hosts = survey.cluster["hosts"]
+    enables_work = any(
+        edit.get("training_enabled") and hosts[name]["training_enabled"] is False
+        for name, edit in desired.edits.items()
+    )
+    is_refusing = any(finding["cause_name"] == "NO_WORK.refused" for finding in diagnosis["findings"])
+    if survey.inputs.final or desired.successor or not (enables_work or is_refusing):
+        return []
+    return [name for name in survey.scope if name in survey.leaders and name in desired.nodes]
 
 
 def _with_forced_restarts(diagnosis: Diagnosis, names: t.Collection[str], nodes: Nodes) -> Diagnosis:

@@ -236,13 +236,17 @@ def _last_run(
     """Return the last run that no rollback has fully undone, and the nodes on which its changes remain."""
     newest = max([newest_reverted, *applied.values()])
     rolled_back: set[str] = set()
+    undone = {run["undoes"] for run in past_runs}
+    # An interrupted rollback leaves no report, but these nodes know their own last run.
+    self_reporting = {name for name, item in previews.items() if applied[name] or item.get("previous", "") is None}
     for run in past_runs:
         if run["id"] < newest:
             break
         if run["rollback"]:
             rolled_back.update(run["nodes"])
             continue
-        remaining = [name for name in previews if applied[name] == run["id"] or name in {*run["nodes"]} - rolled_back]
+        reported = {*run["nodes"]} - rolled_back - (self_reporting if run["id"] in undone else set())
+        remaining = [name for name in previews if applied[name] == run["id"] or name in reported]
         if remaining or (run["hosts_file"] and run["hosts_file"]["digest"] == hosts_digest):
             return run["id"], remaining
     if newest:

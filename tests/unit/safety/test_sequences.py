@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import re
 
 import pytest
 
@@ -201,3 +202,22 @@ def test_a_rollback_of_all_runs_restarts_no_process_that_is_older_than_all_of_th
     before = len(play.cluster.starts)
     play.run("rollback", {"p2p_run": "0"})
     assert len(play.cluster.starts) == before and not play.checks.protected
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("flag", ["", "    training_enabled: false\n"], ids=["only the role", "training disabled"])
+def test_the_leader_restarts_if_a_repair_changes_its_list_of_hosts(play, flag):
+    play.begin(leader=FIRST, by_hand=(), protected=True)
+    file, leader = play.cluster.hosts_file, play.cluster.listener(FIRST)
+    before, entry = file.read_text().split(f"  {WORKER}:\n")
+    entry = re.sub(r"role: .*\n", f"role: coordinator\n{flag}", entry.replace("gpu: none", "gpu: H100", 1), count=1)
+    file.write_text(f"{before}  {WORKER}:\n{entry}")
+    os.utime(file, (play.cluster.now, play.cluster.now))
+    play.repair()
+    assert (play.cluster.listener(FIRST) is not leader) == bool(flag)
+    if flag:
+        assert play.last_run.report["restarts"][-1]["node"] == FIRST
+        assert (play.cluster.folder / f"{FIRST}{simulated.HOSTS_FILE}").read_text() == file.read_text()
+    leader = play.cluster.listener(FIRST)
+    play.repair()
+    assert play.cluster.listener(FIRST) is leader

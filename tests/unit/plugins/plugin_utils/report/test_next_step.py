@@ -1,11 +1,12 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A command that repeats a run has that run's playbook and tags."""
+"""The next step continues what the operator is doing, with that run's playbook, tags and options."""
 
 from __future__ import annotations
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _tags
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
@@ -106,3 +107,77 @@ def test_every_continuation_keeps_the_typed_options_and_names_the_secret_ones(ru
     report.update({"reached": False, **changes})
     step = _next_step.next_step(report)
     assert "-e p2p_protect=true" in step.command and "Add your -e orchestrator_cluster_token again" in step.why
+
+
+WORKER, OTHER = cases.names(8)[6:]
+UPDATE, KEEP = "orchestrator_update=true", "-e p2p_busy=keep_trainings"
+
+
+def step_with(causes, out=(), changes=None, reached=None, **run):
+    """Return the next step of a run of eight nodes. `causes` has the node of each finding."""
+    findings = [any_finding(cause, node) for cause, node in causes.items()]
+    report = _report.build(cases.diagnosis(8, out, findings), None, changes or {}, {**cases.RUN, **run})
+    report["reached"] = report["reached"] if reached is None else reached
+    return _next_step.next_step(report)
+
+
+def test_a_repair_does_not_wait_for_self_play_and_says_what_that_costs():
+    step = step_with({"STALE_LOCK": WORKER}, [WORKER], diagnose_only=True, selfplay=[WORKER, OTHER])
+    assert step.command == f"{PLAYBOOK}stabilize {KEEP}"
+    assert step.why.endswith(f"gives up the self-play games in progress on {WORKER}, but no training")
+
+
+@pytest.mark.parametrize("run", [{"selfplay": [OTHER]}, {"selfplay": [WORKER], "busy": "restart"}])
+def test_self_play_that_is_not_in_the_way_adds_no_option(run):
+    assert step_with({"STALE_LOCK": WORKER}, [WORKER], diagnose_only=True, **run).command == f"{PLAYBOOK}stabilize"
+
+
+@pytest.mark.parametrize(("selfplay", "option"), [([WORKER], KEEP), ([], "-e p2p_busy=leave")])
+def test_an_update_that_has_skipped_a_node_is_continued(selfplay, option):
+    step = step_with({"BUSY": WORKER}, options=[UPDATE, "p2p_busy=leave"], busy="leave", selfplay=selfplay)
+    assert step.command == f"{PLAYBOOK}stabilize -e {UPDATE} {option}"
+    assert step.waits is not bool(selfplay)
+
+
+@pytest.mark.parametrize("reached", [False, True])
+def test_the_preview_of_an_update_leads_to_the_update(reached):
+    causes, changes = {"CONFIG_DRIFT": WORKER, "RIVAL_MANAGER": OTHER}, {WORKER: ["restarted the orchestrator"]}
+    step = step_with(causes, changes=changes, reached=reached, check_mode=True, options=[UPDATE])
+    assert step.command == f"{PLAYBOOK}stabilize -e {UPDATE}"
+
+
+def test_a_saved_plan_is_not_followed_with_another_policy_for_jobs():
+    run = {"check_mode": True, "options": [UPDATE], "plan": "a b/plan.json", "selfplay": [WORKER]}
+    step = step_with({"CONFIG_DRIFT": WORKER}, changes={WORKER: ["restarted the orchestrator"]}, **run)
+    assert step.command == f"{PLAYBOOK}stabilize -e {UPDATE} {KEEP}"
+
+
+def test_the_trial_of_an_update_leads_to_the_other_nodes():
+    assert step_with({}, limit=WORKER, options=[UPDATE]).command == f"{PLAYBOOK}stabilize -e {UPDATE}"
+
+
+def test_a_repair_leads_to_the_restart_of_a_leader_that_still_refuses_the_node():
+    assert step_with({"RIVAL_MANAGER": OTHER, "NO_WORK.refused": WORKER}).why.startswith("NO_WORK")
+
+
+@pytest.mark.parametrize("cause", [cause for cause, entry in _catalogue.CAUSES.items() if entry.is_over])
+def test_an_event_that_is_over_needs_no_step(cause):
+    assert step_with({cause: WORKER}, diagnose_only=True).why == "nothing"
+
+
+@pytest.mark.parametrize("causes", [{"STALE_LOCK": WORKER}, {"UNPROTECTED": WORKER}])
+def test_no_command_ends_or_ignores_a_pause(causes):
+    step = step_with({"PAUSED": None, **causes}, diagnose_only=True)
+    assert step.command == "" and "Ask whoever paused" in step.why
+
+
+def test_the_keeper_comes_before_the_supervisor_that_it_replaces():
+    assert step_with({"RIVAL_MANAGER": WORKER, "UNPROTECTED": WORKER}, diagnose_only=True).command.endswith("protect")
+
+
+def test_a_failover_ends_with_the_warning_that_the_former_leader_returns():
+    report = _report.build(
+        cases.diagnosis(8, [WORKER]), None, {}, {**cases.RUN, "leader": OTHER}, cluster=cases.cluster(8)
+    )
+    report["cluster"]["nodes"][WORKER]["provider"], report["reached"] = "mac", True
+    assert f"When {WORKER} starts again, it will act as a second leader" in _next_step.next_step(report).why

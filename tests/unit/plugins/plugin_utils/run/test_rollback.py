@@ -241,3 +241,9 @@ def test_the_plan_names_the_run_and_every_change(limited):
     assert re.search(rf"^undo .*run {name(3)} \(update, \w+ [23] Feb \d\d:\d\d\)", lines[0])
     assert "files    a: /etc/ringrift/{p2p.conf,start}" in lines
     assert ("restore  the hosts file: v2" in lines) is not limited
+
+
+@pytest.mark.parametrize("preview", [wrote(1), BARE])
+def test_a_run_is_undone_although_the_report_of_its_first_rollback_is_missing(preview):
+    finished = [ran(1, "ab"), ran(2, "ab"), ran(4, "b", rollback=True, undoes=2)]
+    assert undo({"a": preview, "b": wrote(1)}, finished).run == name(1)
