@@ -151,7 +151,7 @@ def test_a_node_that_tailscale_has_removed_is_not_restarted():
     result = on_tailscale(observations)
     assert "no answer from the coordination server" in finding(result, "OVERLAY_OFFLINE")["evidence"][0]
     assert result["work"]["restart"] == [] and not finding(result, "NOT_CONNECTED")["repairable"]
-    assert next_step(result).why.startswith("OVERLAY_OFFLINE on gpu1")
+    assert next_step(result).why.startswith(f"{finding(result, 'OVERLAY_OFFLINE')['cause_name']} on gpu1")
 
 
 @pytest.mark.parametrize("is_broken", [False, True])
