@@ -152,6 +152,7 @@ class ActionModule(_task_context.ControllerAction):
         if diagnose_only and run["refused"]:
             problems += _finalize.describe_skipped_nodes(judgement)
         if not rollback:
+            run["written"] = sorted({step["node"] for step in acts if step["act"] == "configured" and step["changed"]})
             run["lasting"] = _changes.nodes_with_lasting_changes(acts)
             run["required_step"] = run["required_step"] or _soak.required_step(state, run["lasting"])
             if state.recovers and final_plan:

@@ -16,7 +16,7 @@ from . import _console, _history
 from ._types import Report
 
 # New files are described by the causes that they fix, and otherwise as a change of the startup.
-NEW_FILES = "changed the startup of"
+NEW_FILES, PROTECTED = "changed the startup of", "added recovery from crashes and hangs to"
 FIXES: dict[RepairKind, str] = {
     "seeds": "set reachable seeds on",
     "relays": "assigned relays to",
@@ -28,7 +28,7 @@ STEPS = {
     r"rolled back": "restored the previous files of",
     r"reset /|moved into quarantine": "cleared stale locks on",
     EDITED_SOURCE: "edited the seed lists in RingRift's source on",
-    r"started (the keeper|a watcher)": "added recovery from crashes and hangs to",
+    r"started (the keeper|a watcher)": PROTECTED,
     r"replaced \w+ .*\(": "replaced the supervisor of",
     r"pointed current to": "installed a release on",
     r"started the orchestrator(?! with)": "started",
@@ -53,6 +53,7 @@ def lines(report: Report) -> list[str]:
                 usual.append((node, words))
             elif words is None and not _has_ended(change, changes):
                 others.append((node, change))
+    usual = [(node, words) for node, words in usual if words != NEW_FILES or (node, PROTECTED) not in usual]
     edits = [(node, change) for node, change in others if node == CONTROLLER and change.startswith("hosts file, ")]
     if len(edits) > 1:
         summary = (CONTROLLER, f"corrected {len(edits)} values in the hosts file")

@@ -25,7 +25,7 @@ MAX_FOLDERS_TRIED = 10
 AUDIT_FORMAT = 1
 STATUS_FILE = "status.txt"
 CHECK_REPORT_FILES = {"report.html", "report.json", "report.md", STATUS_FILE}
-# In the reports of all releases, a change that starts like this has written or staged a node's files.
+# Reports before 1.6.0 lack `run.written`. There, a change that starts like this has written or staged a node's files.
 _WROTE_FILES = ("wrote generation", "staged generation")
 
 
@@ -114,7 +114,7 @@ def runs_with_changes(directory: str, before: str, run: str = "") -> list[Changi
             "nodes": nodes,
             "hosts_file": t.cast("HostsFileBackup | None", info.get("hosts_file")),
             "kind": _kind_of(info),
-            "reverted": [name for name in written if name not in nodes],
+            "reverted": [name for name in info.get("written", written) if name not in nodes],
             "undoes": info.get("undoes", ""),
         }
         if nodes or past_run["hosts_file"] or past_run["reverted"] or past_run["undoes"]:

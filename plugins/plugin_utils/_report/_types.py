@@ -100,6 +100,7 @@ class ReportedRun(RunInfo):
     tag_options: t.NotRequired[list[str]]
     hosts_file: t.NotRequired[t.Annotated[dict[str, str] | None, "its backup and its digest, for a rollback"]]
     lasting: t.NotRequired[t.Annotated[list[str], "the nodes with changes that a rollback would undo"]]
+    written: t.NotRequired[t.Annotated[list[str], "the nodes that got new files, even if they were reverted"]]
     kind: t.NotRequired[t.Annotated[str, "what it was for, such as `repair` or `update`"]]
     unfinished: t.NotRequired[t.Annotated[list[str], "other runs that were killed or are still running"]]
     undoes: t.NotRequired[t.Annotated[str, "the run that a rollback undoes"]]

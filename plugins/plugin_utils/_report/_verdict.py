@@ -55,7 +55,8 @@ def coverage_of(report: Report) -> Coverage:
     """Return what a run has covered."""
     managed = [name for name in report["after"]["nodes"] if _resolution.is_managed(name, report)]
     outside = set(managed).difference(report["observed"])
-    return coverage(report["after"], outside, _history.parse(report), epoch_seconds(report["run"]["started"]) or 0.0)
+    history = report.get("history", {"runs": [], "findings": {}})
+    return coverage(report["after"], outside, history, epoch_seconds(report["run"]["started"]) or 0.0)
 
 
 def coverage(

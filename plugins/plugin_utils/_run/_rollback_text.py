@@ -33,7 +33,7 @@ def lines(
     reverted = [(name, _describe_run(runs[0], past_runs)) for name, runs in rollback.reverted.items()]
     text += _by_node("keep", ((name, f"{run} has already reverted itself there") for name, run in reverted))
     text += _leader_lines(run_plan) + _hosts_file_lines(run_plan, rollback)
-    text += [f"restore  {name}: {_describe_preview(preview)}" for name, preview in previews.items()]
+    text += _by_node("restore", ((name, _describe_preview(preview)) for name, preview in previews.items()))
     text += _by_node("files", ((name, _describe_files(preview)) for name, preview in previews.items()))
     text += _by_node("enable", restored_watchdogs)
     text += [f"skipped  {name}: {line}" for name, reasons in run_plan["refused"].items() for line in reasons]
@@ -101,7 +101,7 @@ def _restored_watchdogs(run_plan: RunPlan, rollback: RollbackPlan, watchdogs: Wa
 
 def _describe_preview(preview: ConfigResult) -> str:
     """Describe a node's rollback as a plan. The run may still be paused, or skip the node."""
-    target = f"generation {preview['generation']}" if preview.get("generation") else "its original files"
+    target = "its earlier files" if preview.get("generation") else "its original files"
     return f"will return to {target}, which changes {_text.pluralize(len(_changed_paths(preview)), 'file')}"
 
 

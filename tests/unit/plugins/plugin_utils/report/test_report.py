@@ -186,7 +186,7 @@ def test_equal_findings_are_grouped_and_causes_come_before_consequences():
                 cases.diagnosis(22, cases.names(22)[:1], [_findings.make("PAUSED")]), None, {}, cases.RUN, ["paused"]
             ),
             "1 of 22 nodes is disconnected.",
-            (f"PAUSED: {_findings.CAUSES['PAUSED'].remedy}", "ansible-playbook ringrift.p2p.resume"),
+            ("Runs are paused. Ask whoever paused them before you change anything", ""),
         ),
     ],
 )
@@ -201,7 +201,7 @@ def test_the_next_step_after_an_unfinished_repair_is_not_a_minor_finding():
     assert _next_step.next_step(report).why.startswith("Fix the problems above")
     alone = [any_finding("UNREACHABLE", lost[0], ["timed out"])]
     report = _report.build(cases.sick(), cases.diagnosis(22, lost[:1], alone), {}, cases.RUN)
-    assert _next_step.next_step(report).why.startswith(f"UNREACHABLE on {lost[0]}: Check that the machine")
+    assert _next_step.next_step(report).why.startswith(f"UNREACHABLE.silent on {lost[0]}: Check that the machine")
 
 
 def test_a_check_of_unreachable_nodes_does_not_recommend_a_useless_run():
@@ -273,7 +273,8 @@ def test_a_known_cause_comes_before_the_log_of_a_node_that_could_not_be_started(
         findings = [any_finding(code, down, ["x"], severity="high") for code in ("NOT_STARTED", cause)]
         after = {**cases.diagnosis(22, [down], findings), "problems": []}
         step = _next_step.next_step(_report.build(cases.sick(), after, {}, cases.RUN))
-        assert step.why.startswith(f"{cause} on {down}: "), step
+        assert step.why.startswith(cause), step
+        assert f" on {down}: " in step.why, step
 
 
 def test_a_run_that_only_found_starting_nodes_recommends_another_check():

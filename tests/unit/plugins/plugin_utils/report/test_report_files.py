@@ -44,3 +44,8 @@ def test_a_run_that_has_discarded_its_staged_generation_has_reverted_itself(tmp_
     path = tmp_path / write(tmp_path, 1, "a", lasting=[]) / "report.json"
     path.write_text(path.read_text().replace("restarted", "staged generation 4-1, which is written later"))
     assert [run["reverted"] for run in _report_files.runs_with_changes(str(tmp_path), NEXT)] == [["a"]]
+
+
+def test_the_nodes_that_a_run_has_reverted_do_not_depend_on_its_wording(tmp_path):
+    write(tmp_path, 1, "ab", lasting=[], written=["a"])
+    assert [run["reverted"] for run in _report_files.runs_with_changes(str(tmp_path), NEXT)] == [["a"]]

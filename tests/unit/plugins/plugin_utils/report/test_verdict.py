@@ -9,6 +9,7 @@ import contextlib
 import errno
 import json
 import pathlib
+import re
 import tempfile
 import time
 from unittest import mock
@@ -28,7 +29,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, 
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.report import test_properties as world
-from hypothesis import given, settings
+from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
 NODES, WORKER = world.NODES, world.WORKER
@@ -176,7 +177,8 @@ steps = st.fixed_dictionaries(
 
 
 @pytest.mark.slow
-@settings(max_examples=80, deadline=None)
+# Shrinking a sequence takes minutes.
+@settings(max_examples=80, deadline=None, phases=[Phase.reuse, Phase.generate])
 @given(st.lists(steps, min_size=3, max_size=8))
 def test_healthy_resolved_and_silence_can_be_trusted(sequence):
     with tempfile.TemporaryDirectory() as folder:
@@ -186,7 +188,8 @@ def test_healthy_resolved_and_silence_can_be_trusted(sequence):
             existing ^= step["toggled"]
             report, outputs = controller.check(existing, **{key: step[key] for key in step if key != "toggled"})
             failures = {name for name, probe in step["failures"].items() if probe != "gpus" or name == WORKER}
-            if any("healthy" in text for text in outputs.values()):
+            # A remedy may say that voters "may be healthy", which is no verdict.
+            if any(re.search(r"(?<!may be )\bhealthy", text) for text in outputs.values()):
                 assert not (existing or failures or step["maintenance"])
                 assert set(step["scope"]) == set(NODES)
             for line in outputs["chat"].splitlines():
