@@ -44,7 +44,12 @@ class Area(t.NamedTuple):
 
 AREAS = {
     "gate": Area(
-        (f"{NODE}/_service/restart.py", f"{NODE}/_service/operation.py", f"{NODE}/_service/start_watch.py"),
+        (
+            f"{NODE}/_service/restart.py",
+            *(f"{NODE}/_service/gate_{step}.py" for step in "context jobs lease preparation start stop ways".split()),
+            f"{NODE}/_service/operation.py",
+            f"{NODE}/_service/start_watch.py",
+        ),
         (
             "service/test_gate.py",
             "service/test_gate_rules.py",

@@ -75,7 +75,7 @@ MUTANTS = {
         "a node restarts after Ctrl-C",
         "cancelled",
         "plugins/module_utils/_service/restart_with_fallback.py",
-        "restart.check_run = check_run",
+        "self._node.check_run = check_run",
         "pass",
     ),
     "untested": Mutant(

@@ -15,6 +15,7 @@ import typing as t
 from .._cluster.view import Role
 from .._generation import store
 from .._generation.path_states import Diff
+from .gate_context import POLL
 from .local_node import NODE_ERRORS, LocalNode
 from .manager import LOG_LINES, SEARCHED_LINES, last_exception
 from .operation import (
@@ -27,8 +28,8 @@ from .operation import (
     StepFailure,
     last_log_lines,
 )
-from .restart import POLL, Restart
-from .restore import SUPERVISOR_TIMEOUT, Restore, Step, responded_before, restored_files
+from .restart import Restart
+from .restore import SUPERVISOR_TIMEOUT, RestoringStart, Step, responded_before, restored_files
 from .watchdogs import Change
 
 
@@ -40,6 +41,10 @@ class Problem(t.TypedDict, total=False):
     # The message without the last log lines.
     failed_cause: str
     log: list[str]
+
+
+def _restored_by(restart: Restart) -> store.GenerationResult | None:
+    return restart.start.files if isinstance(restart.start, RestoringStart) else None
 
 
 class RestartWithFallback:
@@ -55,7 +60,8 @@ class RestartWithFallback:
             step = functools.partial(
                 generations.rolled_back, options["generation"], run=options["run"], hosts_file=options.get("hosts_file")
             )
-        self._restart = Restore(parameters, local, step, check_mode) if step else Restart(parameters, local, check_mode)
+        self._restart = Restart(parameters, local, check_mode, step)
+        self._node = self._restart.node
         self.result: ServiceResult = self._restart.result
         self.file_diffs: list[Diff] = []
 
@@ -65,11 +71,11 @@ class RestartWithFallback:
         `check_run` raises StepFailure if the restart is no longer wanted. Once it has begun, it is always completed.
         """
         restart, result = self._restart, self.result
-        restart.check_run = check_run
+        self._node.check_run = check_run
         was_follower = self._is_follower()
         problem = self._attempt(restart)
-        if isinstance(restart, Restore) and restart.files:
-            self.file_diffs += restart.files["diff"]
+        if restored := _restored_by(restart):
+            self.file_diffs += restored["diff"]
         if not problem:
             return self._finish()
         if problem["failed_at"] in STEPS_BEFORE_CHANGE or not result["touched"]:
@@ -89,19 +95,19 @@ class RestartWithFallback:
             if was_follower:
                 self._clear_new_leadership()
         try:
-            result["after"] = restart.inspect()[2]
+            result["after"] = self._node.inspect()[2]
         except NODE_ERRORS:
             result["after"] = None
         return problem
 
-    def _attempt(self, restart: Restart) -> Problem:
+    def _attempt(self, restart: Restart, skips_guard: bool = False) -> Problem:
         try:
-            restart.run()
+            restart.run(skips_guard)
         except StepFailure as failure:
             return {"msg": str(failure), "failed_at": failure.step}
         except NODE_ERRORS as error:
             message = f"The service manager of {self._parameters['node_id']} failed: {error}."
-            return {"msg": message, "failed_at": "start" if restart.is_stopped else "stop"}
+            return {"msg": message, "failed_at": "start" if restart.node.progress.has_stopped else "stop"}
         return {}
 
     def _add_log(self, problem: Problem) -> None:
@@ -118,26 +124,26 @@ class RestartWithFallback:
 
     def _finish(self) -> Problem:
         """Mark the generation as proved and disable watchdogs. Errors here don't fail the restart."""
-        parameters, result, restart, local = self._parameters, self.result, self._restart, self._local
+        parameters, result, local = self._parameters, self.result, self._local
         generation, generations = parameters["expected_generation"], local.store
         if generation and generations and result["joined_after"] is not None:
             try:
-                restart.retrying(lambda: generations.proved(generation))
+                self._node.retrying(lambda: generations.proved(generation))
             except NODE_ERRORS as error:
                 result["done"].append(f"could not mark generation {generation} as proved: {error}")
         started = result["after"] if result["started_after"] is not None else None
         if generations and started:
             try:
-                restart.retrying(lambda: generations.accept(started["generation"]))
+                self._node.retrying(lambda: generations.accept(started["generation"]))
             except NODE_ERRORS as error:
                 result["done"].append(f"could not make the new files the default for later starts: {error}")
         if parameters["watchdogs"] != "disable" or result["left"]:
             return {}
         try:
             if self._check_mode:
-                restart.report_watchdogs(Change("disabled", item) for item in local.watchdogs.disablable())
+                self._node.report_watchdogs(Change("disabled", item) for item in local.watchdogs.disablable())
             else:
-                restart.report_watchdogs(restart.retrying(local.watchdogs.disable))
+                self._node.report_watchdogs(self._node.retrying(local.watchdogs.disable))
         except NODE_ERRORS as error:
             # The next diagnosis reports the watchdog again.
             result["done"].append(f"could not disable a watchdog: {error}")
@@ -147,8 +153,10 @@ class RestartWithFallback:
 
     def _keep_running(self) -> bool:
         """Undo what a failed stop has begun. Return whether the orchestrator may still be running."""
-        restart, local = self._restart, self._local
-        deadline = local.clock.now() + (self._parameters["stop_timeout"] if restart.signalled else 0.0)
+        local = self._local
+        deadline = local.clock.now() + (
+            self._parameters["stop_timeout"] if self._node.progress.has_sent_sigterm else 0.0
+        )
         while self._is_running():
             if local.clock.now() >= deadline:
                 break
@@ -156,17 +164,17 @@ class RestartWithFallback:
         else:
             return False
         with contextlib.suppress(*NODE_ERRORS):
-            restart.retrying(local.watchdogs.resume)
+            self._node.retrying(local.watchdogs.resume)
         with contextlib.suppress(*NODE_ERRORS):
-            if restart.was_active:
-                restart.retrying(local.manager.start)
+            if self._node.progress.service_was_active:
+                self._node.retrying(local.manager.start)
         return True
 
     def _fall_back(self) -> Fallback:
         """Restore the files from before the failed start, and restart the previous orchestrator."""
         step = self._fallback_step()
         try:
-            preview = self._restart.retrying(lambda: step(True)) if step else None
+            preview = self._node.retrying(lambda: step(True)) if step else None
         except NODE_ERRORS as error:
             return {"files": None, "succeeded": False, "reason": f"the files can't be restored: {error}"}
         parameters = self._fallback_parameters(preview)
@@ -174,18 +182,17 @@ class RestartWithFallback:
         # Restoring files never removes the supervisord of a container's image.
         service_stays = preview is None or preview["generation"] is not None or parameters["manager"] == "supervisord"
         if step and preview and not (service_stays and responded_before(preview)):
-            restart: Restart = Restore(parameters, self._local, step)
+            restart = Restart(parameters, self._local, restore=step)
         else:
             # With the files in place first, the keeper can restart the orchestrator without killing its jobs.
             restart = Restart(parameters, self._local)
             try:
-                files = restart.retrying(lambda: step(False)) if step else None
+                files = restart.node.retrying(lambda: step(False)) if step else None
             except NODE_ERRORS as error:
                 return {"files": None, "succeeded": False, "reason": f"the files can't be restored: {error}"}
             self.result["done"] += files["done"] if files else []
-        restart.skips_guard = parameters["busy"] == "restart" and not self._responds()
-        problem = self._attempt(restart)
-        files = restart.files if isinstance(restart, Restore) else files
+        problem = self._attempt(restart, skips_guard=parameters["busy"] == "restart" and not self._responds())
+        files = _restored_by(restart) or files
         self.file_diffs += files["diff"] if files else []
         self.result["done"] += restart.result["done"]
         self.result["watchdogs"] += restart.result["watchdogs"]
@@ -197,25 +204,29 @@ class RestartWithFallback:
         """Return whether the orchestrator follows another leader. It is only queried if a fallback is possible."""
         if self._check_mode or self._parameters["on_failure"] == "fail":
             return False
-        return t.cast(Role, (self._restart.voters.health()[0] or {}).get("role")) == "follower"
+        return t.cast(Role, (self._node.voters.health()[0] or {}).get("role")) == "follower"
 
     def _clear_new_leadership(self) -> None:
         """Make the node a follower again. If the failed process took the lead, that outlasts a restart."""
-        restart = self._restart
         try:
-            if restart.voters.is_forced():
-                restart.voters.reset_leader(restart.token())
+            if self._node.voters.is_forced():
+                self._node.voters.reset_leader(self._node.token())
         except StepFailure as failure:
             self.result["done"].append(str(failure))
 
     def _launch_previous_command(self) -> None:
         """Start the command of the orchestrator that was stopped. This needs neither a service manager nor files."""
-        restart, local, previous = self._restart, self._local, self._restart.previous
-        if previous is None or not restart.responded or self._responds() or self._in_maintenance():
+        local, previous = self._local, self._node.progress.previous
+        if (
+            previous is None
+            or not self._node.progress.orchestrator_responded
+            or self._responds()
+            or self._in_maintenance()
+        ):
             return
         try:
-            supervisors = restart.retrying(lambda: local.watchdogs.restore(only_supervisors=True))[0]
-            restart.report_watchdogs(supervisors)
+            supervisors = self._node.retrying(lambda: local.watchdogs.restore(only_supervisors=True))[0]
+            self._node.report_watchdogs(supervisors)
             local.clock.sleep(SUPERVISOR_TIMEOUT if supervisors else 0.0)
         except NODE_ERRORS as error:
             self.result["done"].append(f"could not start the previous supervisor again: {error}")
@@ -223,7 +234,7 @@ class RestartWithFallback:
             return
         for start, limitation in ((local.original.launch, ""), (local.original.launch_directly, ", without a log")):
             try:
-                restart.retrying(functools.partial(start, previous))
+                self._node.retrying(functools.partial(start, previous))
             except NODE_ERRORS as error:
                 self.result["done"].append(f"could not start the previous orchestrator's command{limitation}: {error}")
             else:
@@ -241,17 +252,17 @@ class RestartWithFallback:
         port, service = self._parameters["port"], self._parameters["name"]
         with contextlib.suppress(*NODE_ERRORS):
             return self._responds() or bool(
-                self._restart.retrying(lambda: self._local.processes.orchestrators(port, service))
+                self._node.retrying(lambda: self._local.processes.orchestrators(port, service))
             )
         return True
 
     def _responds(self) -> bool:
-        return self._restart.voters.health()[0] is not None
+        return self._node.voters.health()[0] is not None
 
     def _fallback_step(self) -> Step | None:
         """Return the step that restores the files from before this restart, or None if they have not changed."""
-        generations, restart = self._local.store, self._restart
-        if generations is None or (isinstance(restart, Restore) and not (restart.files and restart.files["changed"])):
+        generations, start = self._local.store, self._restart.start
+        if generations is None or (isinstance(start, RestoringStart) and not (start.files and start.files["changed"])):
             return None
         if self._parameters["on_failure"] == "reapply":
             return generations.forward

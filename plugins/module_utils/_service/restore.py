@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A restart that restores earlier files between the stop and the start, and then starts what ran with them."""
+"""The start of a rollback: restore earlier files while the node is stopped, and start what ran with them."""
 
 from __future__ import annotations
 
@@ -11,10 +11,11 @@ import typing as t
 from .._generation import store
 from .._node import launch
 from . import local_processes
-from .local_node import NODE_ERRORS, LocalNode
+from .gate_context import POLL, Context
+from .gate_start import Start
+from .local_node import NODE_ERRORS
 from .manager import ServiceState
-from .operation import RestoredFiles, ServiceParameters, StepFailure
-from .restart import POLL, Restart
+from .operation import RestoredFiles, StepFailure
 
 # A step switches to another generation. Its argument is check mode, in which it only returns what it would do.
 Step = t.Callable[[bool], store.GenerationResult]
@@ -34,48 +35,40 @@ def responded_before(preview: store.GenerationResult) -> bool:
     return (preview.get("situation") or {}).get("answered") is not False
 
 
-class Restore(Restart):
-    """Stops the service, restores earlier files, and starts what ran with them. This may remove the service."""
+class RestoringStart(Start):
+    """Restores earlier files, and starts what ran with them. This may remove the service."""
 
-    keeps_service = False
-
-    def __init__(self, parameters: ServiceParameters, local: LocalNode, step: Step, check_mode: bool = False) -> None:
-        super().__init__({**parameters, "enabled": False, "expected_generation": None}, local, check_mode)
+    def __init__(self, node: Context, step: Step) -> None:
+        super().__init__(node)
         self._step = step
         # The result of the step, once it has been taken.
         self.files: store.GenerationResult | None = None
         self._must_respond = True
         self._outside_service = False
 
-    def run(self) -> None:
-        """Check that the files can be restored, then pass the gate."""
+    def check(self) -> None:
+        """Raise StepFailure if the files can't be restored."""
         try:
-            self._must_respond = responded_before(self.retrying(lambda: self._step(True)))
+            self._must_respond = responded_before(self.node.retrying(lambda: self._step(True)))
         except NODE_ERRORS as error:
             raise StepFailure(
-                "startup", f"{self.name} is not stopped: its files can't be restored: {error}."
+                "startup", f"{self.node.name} is not stopped: its files can't be restored: {error}."
             ) from error
-        super().run()
 
-    def predict(self, stop: bool, start: bool, reset: bool) -> None:
-        """Fill the result in check mode."""
+    def predict(self) -> None:
+        """Add the files that would be restored to the result."""
         self._report_files(self._step(True))
-        super().predict(stop, start, reset)
-
-    def record_original_startup(self) -> bool:
-        """Keep the recorded startup as it is."""
-        return False
 
     def _report_files(self, files: store.GenerationResult) -> None:
-        self.files, self.result["restored"] = files, restored_files(files)
-        self.result["done"] += files["done"]
+        self.files, self.node.result["restored"] = files, restored_files(files)
+        self.node.result["done"] += files["done"]
 
-    def start(self) -> None:
+    def run(self) -> None:
         """Restore the files and start the orchestrator. Raises StepFailure."""
         try:
-            files = self.retrying(lambda: self._step(False))
+            files = self.node.retrying(lambda: self._step(False))
         except NODE_ERRORS as error:
-            raise StepFailure("start", f"The files of {self.name} could not be restored: {error}.") from error
+            raise StepFailure("start", f"The files of {self.node.name} could not be restored: {error}.") from error
         self._report_files(files)
         try:
             if files["generation"] is None:
@@ -83,42 +76,46 @@ class Restore(Restart):
             else:
                 self._start_service()
         except NODE_ERRORS as error:
-            raise StepFailure("start", f"{self.name} could not be started as before: {error}.") from error
+            raise StepFailure("start", f"{self.node.name} could not be started as before: {error}.") from error
 
     def _start_service(self) -> None:
         if self._must_respond:
-            super().start()
+            super().run()
         else:
             self.start_service()
 
     def _start_original(self) -> None:
         """Start the recorded command, or else whatever the node's own files start."""
-        original, began = self.local.original, self.clock.now()
-        recorded = self.retrying(original.recorded)
-        configured = None if recorded else self.retrying(original.find_mechanism)
+        original, began = self.node.local.original, self.node.clock.now()
+        recorded = self.node.retrying(original.recorded)
+        configured = None if recorded else self.node.retrying(original.find_mechanism)
         kind = configured.kind if configured else None
-        if not recorded and (kind == "unit" or self.parameters["manager"] == "supervisord"):
+        if not recorded and (kind == "unit" or self.node.parameters["manager"] == "supervisord"):
             self._start_service()
             return
         self._outside_service = True
         # Without a record, any watchdog that an earlier release has disabled may be what started the orchestrator.
         starter_runs = self._restore_watchdogs(only_supervisors=recorded is not None)
         if not recorded:
-            configured = self.retrying(original.find_mechanism)
+            configured = self.node.retrying(original.find_mechanism)
             kind = configured.kind if configured else None
         if configured and kind == "on_start":
             script = configured.location
-            self.retrying(lambda: original.run_script(script))
+            self.node.retrying(lambda: original.run_script(script))
         if not (recorded or self._must_respond):
             return
         if kind in ("cron", "on_start"):
             self._wait_for_process(CRON_TIMEOUT)
         elif starter_runs:
             self._wait_for_process(SUPERVISOR_TIMEOUT)
-        if not self.inspect()[1]:
+        if not self.node.inspect()[1]:
             # The command that ran until now is the last resort.
             self._launch(
-                recorded or (self.previous and launch.without_variable(self.previous, local_processes.GENERATION))
+                recorded
+                or (
+                    self.node.progress.previous
+                    and launch.without_variable(self.node.progress.previous, local_processes.GENERATION)
+                )
             )
         if self._must_respond:
             self._wait_for_response(began)
@@ -126,38 +123,38 @@ class Restore(Restart):
     def _restore_watchdogs(self, only_supervisors: bool) -> bool:
         """Restore watchdogs, and return whether there were any. One that fails keeps its record for a later run."""
         try:
-            changes, errors = self.retrying(lambda: self.local.watchdogs.restore(only_supervisors))
+            changes, errors = self.node.retrying(lambda: self.node.local.watchdogs.restore(only_supervisors))
         except NODE_ERRORS as error:
             changes, errors = [], [f"the watchdogs: {error}"]
-        self.report_watchdogs(changes)
-        self.result["done"] += [f"could not restore {error}" for error in errors]
+        self.node.report_watchdogs(changes)
+        self.node.result["done"] += [f"could not restore {error}" for error in errors]
         return bool(changes)
 
     def _launch(self, orchestrator: launch.Launch | None) -> None:
         if orchestrator is None:
-            raise StepFailure("start", f"{self.name} has nothing that starts its orchestrator.")
-        self.retrying(lambda: self.local.original.launch(orchestrator))
-        self.result["done"].append("started the orchestrator with its recorded command")
+            raise StepFailure("start", f"{self.node.name} has nothing that starts its orchestrator.")
+        self.node.retrying(lambda: self.node.local.original.launch(orchestrator))
+        self.node.result["done"].append("started the orchestrator with its recorded command")
 
     def _wait_for_process(self, seconds: float) -> None:
-        deadline = self.clock.now() + seconds
-        while not self.inspect()[1] and self.clock.now() < deadline:
-            self.clock.sleep(self.parameters["interval"])
+        deadline = self.node.clock.now() + seconds
+        while not self.node.inspect()[1] and self.node.clock.now() < deadline:
+            self.node.clock.sleep(self.node.parameters["interval"])
 
     def _wait_for_response(self, began: float) -> None:
-        timeout = self.parameters["start_timeout"]
-        deadline = self.clock.now() + timeout
-        while (error := self.voters.health()[1]) is not None:
+        timeout = self.node.parameters["start_timeout"]
+        deadline = self.node.clock.now() + timeout
+        while (error := self.node.voters.health()[1]) is not None:
             # This finds the address of the new process.
-            self.inspect()
-            if self.clock.now() > deadline:
-                raise StepFailure("start", f"{self.name} did not respond within {timeout:g} s: {error}.")
-            self.clock.sleep(POLL)
-        self.record_start(began, *self.inspect()[1:])
+            self.node.inspect()
+            if self.node.clock.now() > deadline:
+                raise StepFailure("start", f"{self.node.name} did not respond within {timeout:g} s: {error}.")
+            self.node.clock.sleep(POLL)
+        self.record_start(began, *self.node.inspect()[1:])
 
     def health_error(self, pid: int | None) -> str | None:
         """Return why the node does not respond. The earlier files may give it another name."""
-        body, error = self.voters.health()
+        body, error = self.node.voters.health()
         return (error or "no response") if body is None else None
 
     def stop_strays(self, state: ServiceState, orchestrators: t.Sequence[local_processes.Orchestrator]) -> bool:
@@ -171,4 +168,4 @@ class Restore(Restart):
         if self.files and self.files["generation"] is None:
             # A record that stays is replaced at the next first repair.
             with contextlib.suppress(OSError):
-                self.local.original.forget()
+                self.node.local.original.forget()

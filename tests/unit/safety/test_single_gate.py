@@ -16,10 +16,14 @@ SERVICE = "module_utils/_service/"
 # Calls that send a signal or stop a service, and the files that may contain them.
 STOPPING_CALLS = re.compile(
     r"os\.(kill|killpg)|signal\.pidfd_send_signal|(procfs|processes|node)\.(end|send|signal|signal_process)"
+    r"|.*\.processes\.signal"
     r"|.*\.stop_watchers|.*manager\.(stop|reload)|keeper\.restart_orchestrator|.*\.(terminate|send_signal)|self\._?systemctl"
 )
 MAY_STOP = {
-    *(SERVICE + name for name in ("restart", "local_processes", "keeper", "on_start", "supervisord", "systemd")),
+    *(
+        SERVICE + name
+        for name in ("gate_stop", "gate_ways", "local_processes", "keeper", "on_start", "supervisord", "systemd")
+    ),
     "module_utils/_starts/pausing",
     "module_utils/_node/procfs",
     SERVICE + "watchdogs",
@@ -35,8 +39,12 @@ MAY_STOP = {
 }
 # The code that leads to such calls, and who may import it.
 IMPORTERS = {
-    SERVICE + "restart": {SERVICE + "restore", SERVICE + "restart_with_fallback"},
-    SERVICE + "restore": {SERVICE + "restart_with_fallback"},
+    SERVICE + "gate_ways": {SERVICE + "gate_jobs", SERVICE + "gate_stop"},
+    SERVICE + "gate_jobs": {SERVICE + "restart"},
+    SERVICE + "gate_stop": {SERVICE + "restart"},
+    SERVICE + "gate_start": {SERVICE + "restart", SERVICE + "restore"},
+    SERVICE + "restart": {SERVICE + "restart_with_fallback"},
+    SERVICE + "restore": {SERVICE + "restart", SERVICE + "restart_with_fallback"},
     SERVICE + "restart_with_fallback": {SERVICE + "service_request", "module_utils/_undo/program"},
     SERVICE + "service_request": {"modules/orchestrator_service"},
     SERVICE + "predecessors": {SERVICE + "protect", "module_utils/_undo/service_hooks"},

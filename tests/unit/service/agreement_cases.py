@@ -128,7 +128,7 @@ def test_where_an_orchestrator_listens(node, options):
     assert keeper.is_port_taken(node.port) and scanner.orchestrator_responds(node.port)
     assert node.observe()["health"]["node_id"] == "a"
     parameters = service_options.with_defaults(manager="on_start", node_id="a", port=node.port, voters=[])
-    gate = Restart(parameters, local_node(parameters))
+    gate = Restart(parameters, local_node(parameters)).node
     gate.inspect()
     assert gate.voters.health()[0]["node_id"] == "a" and gate.voters.endpoints["a"] == [gate.voters.own_address]
 

@@ -9,7 +9,12 @@ import functools
 import typing as t
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import restart, restart_with_fallback, restore
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import (
+    gate_start,
+    gate_stop,
+    restart_with_fallback,
+    restore,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import LocalNode
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
 from ansible_collections.ringrift.p2p.tests.safety.fault_matrix import STARTUP_METHODS, Run
@@ -24,7 +29,7 @@ REFUSED = (None, None, "connection refused")
 @pytest.fixture(autouse=True)
 def exact_polling(monkeypatch):
     """Poll every half second, so that all simulated times are exact."""
-    for module in (restart, restore, restart_with_fallback):
+    for module in (gate_start, gate_stop, restore, restart_with_fallback):
         monkeypatch.setattr(module, "POLL", 0.5)
 
 

@@ -176,7 +176,7 @@ def test_a_forced_leadership_is_cleared_only_on_request_and_if_the_voters_allow_
     attempt.run()
     assert not attempt.result["changed"] and world.requests == []
     attempt = restart(world, state="started", reset_leader=True)
-    attempt.check_mode = True
+    attempt.node.check_mode = True
     attempt.run()
     assert attempt.result["changed"] and len(attempt.result["done"]) == 1 and world.requests == []
     world.down = {"c", "d", "e"}
@@ -199,7 +199,7 @@ def test_a_restart_clears_a_forced_leadership_last():
     world = World()
     world.forced = {"a"}
     attempt = restart(world, state="restarted", reset_leader=True)
-    attempt.start, attempt.rejoin = lambda: world.requests.append("start"), lambda: None
+    attempt.start.run, attempt.start.rejoin = lambda: world.requests.append("start"), lambda: None
     attempt.run()
     assert "stop" in world.asked and world.forced == set()
     assert world.requests == ["start", ("127.0.0.1:8770", "/election/reset")]
@@ -260,7 +260,7 @@ def test_software_that_needs_two_voters_is_restarted_if_two_others_run():
 def test_check_mode_asks_nobody_if_enough_voters_are_expected_to_run():
     world = World()
     attempt = restart(world, window=180.0)
-    attempt.check_mode, attempt.voters.expected_voters = True, ["b", "c", "d"]
+    attempt.node.check_mode, attempt.node.voters.expected_voters = True, ["b", "c", "d"]
     attempt.run()
     assert attempt.result["changed"] and world.asked == [] and world.now() == 0 and attempt.result["guard"]["allowed"]
 
@@ -409,11 +409,11 @@ def replacing(ending):
 def test_a_start_whose_processes_end_one_after_the_other_has_failed_long_before_its_time_is_over():
     node, attempt = replacing(ending=18)
     with pytest.raises(operation.StepFailure, match="crash loop"):
-        attempt.start()
+        attempt.start.run()
     assert 20 < node.elapsed < 35
 
 
 def test_a_start_may_fail_once_or_twice_before_it_succeeds():
     _node, attempt = replacing(ending=2)
-    attempt.start()
+    attempt.start.run()
     assert attempt.result["started_after"] > 20

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import restart, restart_with_fallback, restore
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import restart, restart_with_fallback
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.voters import Voters
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Change
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms import Mechanism
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
@@ -211,11 +212,15 @@ def test_the_fallback_only_waits_for_jobs_and_voters_while_the_node_responds(
 ):
     node, attempts, run = RecordedNode(generations=["first"]), [], restart.Restart.run
     node.set_situation(connected=connected)
-    monkeypatch.setattr(restart.Restart, "run", lambda gate: (attempts.append(gate), run(gate)))
+    monkeypatch.setattr(
+        restart.Restart,
+        "run",
+        lambda gate, skips_guard: (attempts.append((gate.node.parameters, skips_guard)), run(gate, skips_guard)),
+    )
     first = {"state": "started", "reset_leader": True, "end_duplicates": True, "watchdogs": watchdogs, "busy": busy}
     node.turn(NEVER_JOINS if responds else CRASHES, on_failure="revert", join_timeout=1.0, **first)
-    second = attempts[1].parameters
-    assert (second["watchdogs"], second["busy"], second["join_timeout"], attempts[1].skips_guard) == expected
+    second = attempts[1][0]
+    assert (second["watchdogs"], second["busy"], second["join_timeout"], attempts[1][1]) == expected
     part(second, busy_wait=0.0, state="restarted", expected_generation=None, leader_required=False)
     part(second, reset_leader=False, end_duplicates=False, unless_responding=False)
 
@@ -316,8 +321,8 @@ def test_a_rollback_does_not_record_a_new_startup_and_keeps_earlier_lines():
 
 def test_check_mode_predicts_a_rollback(monkeypatch):
     node = RecordedNode(generations=["first"])
-    monkeypatch.setattr(restart.Voters, "is_forced", lambda _voters: True)
-    monkeypatch.setattr(restart.Voters, "check_guard", lambda _voters: None)
+    monkeypatch.setattr(Voters, "is_forced", lambda _voters: True)
+    monkeypatch.setattr(Voters, "check_guard", lambda _voters: None)
     result = node.turn(check_mode=True, reset_leader=True, **ROLLBACK)
     assert result["done"] == [
         "changed the files from first to None",
@@ -425,7 +430,7 @@ def test_a_restored_watchdog_is_reported():
 
 def test_a_rollback_changes_the_node_unless_check_mode_is_requested():
     node = RecordedNode(generations=["first"])
-    restore.Restore(node.parameters(), node.local(), simulated.Store(node).absent).run()
+    restart.Restart(node.parameters(), node.local(), restore=simulated.Store(node).absent).run()
     assert node.generation is None
 
 

@@ -125,7 +125,7 @@ def test_a_running_service_is_only_enabled_if_it_is_known_to_be_disabled(request
 def test_below_a_keeper_the_primary_orchestrator_is_its_child_or_that_of_its_adopter():
     node = RecordedNode()
     node.responses["Manager.state"] = ServiceState("active", True, restarts=4, pid=KEEPER, can_reload=False)
-    gate = restart.Restart(node.parameters(), node.local())
+    gate = restart.Restart(node.parameters(), node.local()).node
     for own in (
         local_processes.Orchestrator(60, 60, KEEPER, True),
         local_processes.Orchestrator(60, 60, 3, True, KEEPER),
@@ -511,7 +511,10 @@ def test_each_stray_is_stopped_once_and_reported():
     node.responses["Processes.stop_stray"] = lambda stray: (
         outcomes[stray.pid] and {**outcomes[stray.pid], "pid": stray.pid}
     )
-    gate, strays = restart.Restart(node.parameters(), node.local()), [DUPLICATE._replace(pid=pid) for pid in outcomes]
+    gate, strays = (
+        restart.Restart(node.parameters(), node.local()).node,
+        [DUPLICATE._replace(pid=pid) for pid in outcomes],
+    )
     assert gate.stop_orchestrators(strays) and not gate.stop_orchestrators(strays[1:])
     assert [item["pid"] for item in gate.result["ended_beside"]] == [2, 3, 4]
     first, second = gate.result["done"]
@@ -539,7 +542,7 @@ def test_a_later_restart_keeps_the_recorded_startup(reason):
         node.orchestrators[0].generation = "first"
     elif reason == "proved generation":
         node.generations = [["first", True]]
-    assert restart.Restart(node.parameters(), local).record_original_startup() is False
+    assert restart.Restart(node.parameters(), local).preparation.record_original_startup() is False
     assert not node.times("Original.record")
 
 

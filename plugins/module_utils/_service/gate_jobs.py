@@ -1,0 +1,100 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The job check: an orchestrator is only stopped if `busy` gives up every job that this would kill."""
+
+from __future__ import annotations
+
+import typing as t
+
+from . import gate_ways, local_processes, survival
+from .gate_context import Context
+from .gate_preparation import Preparation
+from .job_processes import Job, count_jobs
+from .operation import KILLED_JOBS, WAITING_POLICIES, describe_jobs
+
+# Seconds between two checks for running jobs.
+JOBS_INTERVAL = 5.0
+
+
+class JobCheck:
+    """Finds the node's jobs, and the way to stop its orchestrator. Both can change while it waits."""
+
+    def __init__(
+        self,
+        node: Context,
+        preparation: Preparation,
+        duplicates: t.Sequence[local_processes.Orchestrator] = (),
+        keeper_may_restart: bool = False,
+    ) -> None:
+        """Prepare the check. With `keeper_may_restart`, the service is started again with its current files."""
+        self.node, self._preparation, self._duplicates = node, preparation, duplicates
+        self._keeper_may_restart = keeper_may_restart and not duplicates
+        self._waits = node.parameters["busy"] in WAITING_POLICIES
+        # The results of the last check.
+        self.jobs: list[Job] = []
+        self.way = gate_ways.Way()
+
+    def wait(self, seconds: float) -> bool:
+        """Return whether the node's jobs allow the operation. Wait for them to finish if `busy` says so."""
+        parameters, result = self.node.parameters, self.node.result
+        deadline = self.node.clock.now() + seconds
+        while True:
+            result["jobs"] = self.count()
+            jobs = self.blocking()
+            # Check mode doesn't wait. It assumes that the jobs end in time.
+            if not jobs or (self.node.check_mode and self._waits):
+                return True
+            if not self._waits or self.node.clock.now() >= deadline:
+                break
+            self.node.check_run()
+            self.node.clock.sleep(min(JOBS_INTERVAL, max(0.0, deadline - self.node.clock.now())))
+        reason = f"{describe_jobs(jobs)} still {'runs' if sum(jobs.values()) == 1 else 'run'}"
+        seconds += parameters["busy_waited"]
+        reason += f" after {seconds:g} s" if seconds and self._waits else ""
+        result["changed"], result["left"], result["left_cause"] = False, True, reason
+        result["left_reason"] = f"{reason}; the orchestrator was not changed. Run again later."
+        result["done"].append(f"skipped the node: {reason}")
+        return False
+
+    def still_allows(self, deadline: float, after_wait: t.Callable[[], object]) -> bool:
+        """Return whether the jobs still allow the operation. Wait for new jobs, and call `after_wait` each time."""
+        while self._waits and self.node.clock.now() < deadline:
+            self.node.result["jobs"] = self.count()
+            if not self.blocking():
+                return True
+            if not self.wait(round(deadline - self.node.clock.now(), 1)):
+                return False
+            after_wait()
+        return self.wait(0)
+
+    def count(self) -> dict[str, int]:
+        """Count the jobs that run on the node, whether its orchestrator responds or not."""
+        node = self.node
+        state, orchestrators, _current = node.inspect()
+        survey = self._preparation.inspect_startup(state, orchestrators)
+        parents = [*(process.pid for process in (*orchestrators, *self._duplicates)), *survey.supervisor_pids]
+        self.jobs = (
+            [] if node.parameters["spares_jobs"] else node.retrying(lambda: node.processes.running_jobs(parents))
+        )
+        if self._keeper_may_restart:
+            self.way = gate_ways.choose(state, orchestrators, bool(self.jobs))
+        return count_jobs(self.jobs)
+
+    def at_risk(self) -> list[Job]:
+        """Return the jobs that the operation would kill, now or later."""
+        return [job for job in self.jobs if not survival.survives(job.kind, job.adopted_by_init, self.way.keeps_jobs)]
+
+    def blocking(self) -> dict[str, int]:
+        """Count the jobs at risk that `busy` does not give up."""
+        policy = self.node.parameters["busy"]
+        return count_jobs(
+            job for job in self.at_risk() if not survival.is_given_up("training" if job.may_train else job.kind, policy)
+        )
+
+    def report_killed(self) -> None:
+        """Add the jobs that no longer run to the result."""
+        killed = [job for job in self.jobs if not self.node.processes.count_running([job])]
+        self.node.result["jobs_ended"] = len(killed)
+        if killed:
+            self.node.result["done"].append(f"{KILLED_JOBS} {describe_jobs(count_jobs(killed))}")
