@@ -24,6 +24,7 @@ its node's own command."""
 
 def _row(cause: _catalogue.Cause) -> str:
     entry = _catalogue.CAUSES[cause]
+    entry = entry._replace(remedy=entry.remedy.replace("<cause>", "it"))
     remedy = " ".join(
         filter(None, [entry.remedy.removesuffix(":") + "." * entry.remedy.endswith(":"), entry.if_unresolved])
     )

@@ -34,7 +34,7 @@ set, and the value would be valid for it and differ from its default. Otherwise,
 GROUPS = {
     "p2p": {
         "Seeds and relays": "p2p_(pinned_seeds|seeds_|add_relays|relay_)",
-        "Machines and voters": "p2p_(providers|gpu_role|gone|lost_after|survivors|leader|maintenance)",
+        "Machines and voters": "p2p_(providers|gpu_role|gone|lost_after|survivors|leader|switched_off|maintenance)",
         "Restarts and jobs": "p2p_(batch|busy|soak|join_|window|answer_limit|stable_for|timeout|use_tags|prot|force)",
         "Pauses, plans and leases": "p2p_(paused?_?|plan|lease_)",
         "Findings and reports": "p2p_(lag_|clock_|disk_|idle_|muted_|fail_on|reports_|evidence|run|mask_)",

@@ -222,12 +222,13 @@ def test_a_hung_voter_that_recovers_during_the_run_is_not_restarted():
     assert not restarted(before), output[-8000:]
 
 
-def test_a_dead_mac_is_the_first_line_and_the_failover_is_next():
+def test_a_dead_mac_is_the_first_line_and_its_start_is_next():
     kill_mac()
     done = run(DIAGNOSE)
     assert not done.report["after"]["nodes"][MAC]["connected"]
     assert f"The leader {MAC} is down." in done.said, done.said[-8000:]
-    assert done.next.startswith(f"ansible-playbook ringrift.p2p.stabilize -e p2p_leader={STANDBY}"), done.said[-8000:]
+    assert "launchctl load" in done.next, done.said[-8000:]
+    assert f"p2p_leader={STANDBY}" in done.said, done.said[-8000:]
 
 
 def test_a_run_repairs_the_rest_and_does_not_wait_for_the_dead_mac():
@@ -236,7 +237,7 @@ def test_a_run_repairs_the_rest_and_does_not_wait_for_the_dead_mac():
     assert done.status != 0 and done.report["after"]["nodes"][LOCKED]["connected"], done.said[-8000:]
     assert done.said.index("will not wait") < done.said.index("restarting 1 of 1"), done.said[-8000:]
     assert done.seconds < inventory.FIELD_SETTINGS["p2p_timeout"] / 2, done.said[-8000:]
-    assert f"p2p_leader={STANDBY}" in done.next
+    assert "launchctl load" in done.next
 
 
 def test_failover_restarts_only_the_new_leader():

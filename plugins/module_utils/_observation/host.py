@@ -12,16 +12,18 @@ import json
 import os
 import re
 import time
+import typing as t
 
 from .._cluster import pause as pauses
 from .._node import command, machine, procfs
 from .._node.records import empty_record
 from . import killed_jobs
 from .observed_node import ObservedNode
-from .schema import MappedPort, Resources, TailscaleStatus, Tools
+from .schema import MappedPort, Resources, TailscalePeer, TailscaleStatus, Tools
 
 PROGRAM_FOLDERS = ("/usr/local/bin", "/usr/bin", "/bin", "/usr/local/sbin", "/usr/sbin", "/sbin", "/snap/bin")
 TAILSCALE_TIMEOUT = 3.0
+MAX_TAILSCALE_PEERS = 500
 KERNEL_LOG_LIMIT = 4 * 1024 * 1024
 # OOM kills that are older than this many seconds are not reported.
 OOM_KILL_MAX_AGE = 86400.0
@@ -52,7 +54,7 @@ def parse_tailscale(output: str) -> TailscaleStatus:
         raise ValueError("tailscale status printed no JSON object")
     this_node = status["Self"] if isinstance(status.get("Self"), dict) else {}
     addresses = status.get("TailscaleIPs") or this_node.get("TailscaleIPs") or []
-    health = status.get("Health")
+    health, peers = status.get("Health"), status["Peer"] if isinstance(status.get("Peer"), dict) else {}
     return {
         "installed": True,
         "daemon": True,
@@ -63,6 +65,23 @@ def parse_tailscale(output: str) -> TailscaleStatus:
         "expires": _epoch_seconds(this_node.get("KeyExpiry")),
         "online": this_node["Online"] if isinstance(this_node.get("Online"), bool) else None,
         "health": [value[:300] for value in health[:5] if isinstance(value, str)] if isinstance(health, list) else [],
+        "name": _name(this_node),
+        "peers": [_peer(peer) for peer in peers.values() if isinstance(peer, dict)][:MAX_TAILSCALE_PEERS],
+    }
+
+
+def _name(machine: t.Mapping[str, object]) -> str | None:
+    return str(machine.get("DNSName") or "").rstrip(".").lower() or None
+
+
+def _peer(peer: t.Mapping[str, t.Any]) -> TailscalePeer:
+    # A time that is not set is the first of January of the year 1.
+    last_seen = max(0.0, _epoch_seconds(peer.get("LastSeen")) or 0.0)
+    return {
+        "addresses": [value for value in [*(peer.get("TailscaleIPs") or ()), _name(peer)] if isinstance(value, str)],
+        "expired": peer.get("Expired") is True,
+        "expires": _epoch_seconds(peer.get("KeyExpiry")),
+        "last_seen": last_seen if last_seen and not peer.get("Online") else None,
     }
 
 
@@ -187,7 +206,8 @@ def tailscale_status(node: ObservedNode) -> TailscaleStatus:
     if not (client and daemon):
         return {**empty_record(TailscaleStatus), "installed": client is not None or daemon, "daemon": daemon}
     # `tailscale status` exits with 1 if it is stopped or logged out, but still prints its state.
-    argv = [node.files.real(client), *_socket_option(node), "status", "--json", "--peers=false"]
+    with_peers = "true" if node.node_id in (node.parameters.get("watch") or ()) else "false"
+    argv = [node.files.real(client), *_socket_option(node), "status", "--json", f"--peers={with_peers}"]
     status = command.run(argv, TAILSCALE_TIMEOUT)
     if not status.output.strip():
         raise OSError(f"tailscale status: {status.errors.strip()[:300] or 'no output'}")

@@ -54,9 +54,9 @@ def start_probes(node: ObservedNode) -> None:
             process_folder=f"{node.procfs}/{node.main['pid']}" if node.main else None,
         )
         _start_query(node, "view", timeout, sample_view, process.own_address(node), watch)
-        sample_other = functools.partial(_sample_other_node, reads_queue=node.parameters.get("read_queue", True))
         for name, addresses in (node.parameters.get("others") or {}).items():
-            _start_query(node, "others", timeout, sample_other, addresses, new_watch(name, expected, window), of=name)
+            watch = new_watch(name, expected, window)
+            _start_query(node, "others", timeout, _query_other_node, node, name, addresses, watch, of=name)
 
 
 def start_candidate_probes(node: ObservedNode) -> None:
@@ -71,6 +71,20 @@ def start_candidate_probes(node: ObservedNode) -> None:
         query = functools.partial(probe.probe_candidates, is_upstream=kind == "field")
         # On a busy machine, the probes take longer than their own timeouts.
         _start_query(node, "candidates", 3 * probe.CANDIDATES_TOTAL_TIMEOUT, query, candidates, on_tailscale)
+
+
+def _query_other_node(
+    node: ObservedNode, name: str, addresses: t.Sequence[str], watch: ObserverWatch
+) -> NodeReport | None:
+    """Sample another node, and record if nothing listens there. A blocked process lets connections time out instead."""
+    from .._cluster import http, probe
+
+    report = _sample_other_node(addresses, watch, node.parameters.get("read_queue", True))
+    if not (report and report.view["answers"]):
+        attempts = [http.try_connect(candidate, probe.CANDIDATES_TIMEOUT) for candidate in addresses]
+        if all(attempt.refused for attempt in attempts) and not all(attempt.lacks_route for attempt in attempts):
+            node.observation["not_listening"].append(name)
+    return report
 
 
 def _sample_other_node(addresses: t.Sequence[str], watch: ObserverWatch, reads_queue: bool = True) -> NodeReport | None:

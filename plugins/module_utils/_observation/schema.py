@@ -65,6 +65,17 @@ class Tools(t.TypedDict):
     tailscale: bool
 
 
+class TailscalePeer(t.TypedDict):
+    """What Tailscale knows about another machine."""
+
+    # These are its IP addresses and its name.
+    addresses: list[str]
+    expired: bool
+    expires: float | None
+    # This is when it was last connected to the coordination server, or None if it is now.
+    last_seen: float | None
+
+
 class TailscaleStatus(t.TypedDict):
     """The state of Tailscale."""
 
@@ -79,6 +90,10 @@ class TailscaleStatus(t.TypedDict):
     # These are whether it is connected to its coordination server, and the problems that it reports.
     online: bool | None
     health: list[str]
+    # This is its MagicDNS name.
+    name: str | None
+    # Only the nodes that watch the whole cluster list their peers.
+    peers: list[TailscalePeer]
 
 
 class MappedPort(t.TypedDict):
@@ -521,6 +536,8 @@ class Observation(t.TypedDict):
     view: View | None
     # These are the views of nodes that could not be observed directly, and were queried from this node.
     others: dict[str, View | None]
+    # These are the ones among them whose machine has refused the connection, so that nothing listens there.
+    not_listening: list[str]
     health: Health | None
     health_error: str | None
     # This is the reason why `/status` could not be read although `/health` could.

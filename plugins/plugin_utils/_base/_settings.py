@@ -80,6 +80,7 @@ class Settings(ReportSettings, _FromTags):
     p2p_lost_after: float
     p2p_gone: list[str]
     p2p_leader: str
+    p2p_switched_off: str
     p2p_survivors: list[str]
     p2p_lag_limit_ms: float
     p2p_clock_limit: float

@@ -20,10 +20,6 @@ from ._commands import ERROR_LINES
 # The orchestrator logs these when it starts, and when it stops for a signal or for an update.
 START_MESSAGE = "Initializing P2P orchestrator"
 STOP_MESSAGES = ("Shutdown requested", "Restarting orchestrator to apply updates")
-# A running orchestrator has logged a request or an error within this many seconds.
-ACTIVE_SECONDS = _access_log.PROBE_INTERVAL + 2
-# Jobs write to the same files with other loggers, and may outlive the orchestrator.
-_OWN_ENTRY = re.compile(r" - (p2p_orchestrator|scripts\.p2p\.\S+|aiohttp\.\w+|asyncio) - ")
 # An exception may explain an exit if it is among this many lines before it.
 LAST_LINES = 20
 # A new process prints up to this many lines before START_MESSAGE. Most are warnings of its imports, without a time.
@@ -45,6 +41,8 @@ class LocalLog(t.NamedTuple):
     # The last lines of each file. They are not masked, so they must not be stored.
     files: t.Mapping[str, t.Sequence[str]] = {}
     error: str | None = None
+    # Whether its process runs, or None if that is unknown.
+    is_running: bool | None = None
 
 
 class LeaderLog(t.NamedTuple):
@@ -61,8 +59,6 @@ class LeaderLog(t.NamedTuple):
     # For how many seconds each process ran that has exited in the last hour without a requested stop.
     crashed_after: t.Sequence[float] = ()
     exit_reason: str | None = None
-    # Whether the orchestrator has just written an entry.
-    is_active: bool = False
     # The last reason for which it has refused work to each node.
     refusals: t.Mapping[str, str] = {}
     # If the leader does not respond, these are its recent errors, whichever process has logged them.
@@ -96,17 +92,9 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
         stalls=_stalls(log, requests, started_at),
         crashed_after=_lifetimes(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
-        is_active=is_active(log),
         refusals=_access_log.parse_refusals(itertools.chain.from_iterable(log.files.values()), log.read_at),
         last_errors=[logged_errors.masked(error) for error in recent],
     )
-
-
-def is_active(log: LocalLog) -> bool:
-    """Return whether the orchestrator has just written an entry."""
-    last_entries = (next(filter(_OWN_ENTRY.search, reversed(lines)), "") for lines in log.files.values())
-    times = filter(None, map(orchestrator_log.time_of, last_entries))
-    return any(abs(log.read_at - moment) <= ACTIVE_SECONDS for moment in times)
 
 
 def _lines_with(text: str, log: LocalLog, oldest: float) -> dict[float, str]:

@@ -21,6 +21,8 @@ from .._observation._facts import Observations
 # com.ringrift.resilience starts an orchestrator of its own when none responds. The paths end up in "$@".
 _SELECT_AGENTS = "cd ~/Library/LaunchAgents && set -- $(ls | grep -E '^com.ringrift.(p2p.*|resilience).plist$')"
 STOP = f'({_SELECT_AGENTS} && launchctl unload "$@")'
+# This leaves a running orchestrator alone.
+START = f'({_SELECT_AGENTS} && launchctl load "$@")'
 # An agent that is not loaded can't be unloaded.
 _RELOAD_AGENTS = '{ launchctl unload "$@"; launchctl load "$@"; }'
 RESTART = f"({_SELECT_AGENTS} && {_RELOAD_AGENTS})"

@@ -54,6 +54,7 @@ RULES: tuple[Rule, ...] = (
     _machine.check_firewall,
     _gpus.find,
     _tailscale.find,
+    _tailscale.check_peers,
     _tailscale.missing_addresses,
     # Can the nodes find and reach each other?
     _hosts_file.find,

@@ -140,8 +140,7 @@ HINTS: dict[Hint, str] = {
     "worker_as_leader": "No voter can take over now. As leader, <standby> takes no training or self-play work.",
     "standby_unknown": "A check of all nodes proposes a node for that.",
     "mac_restart": "This restarts it there: `<restart>`",
-    "mac_returns": "After a failover, <leader> returns as a second leader, until you run the command that a "
-    "check then prints.",
+    "mac_returns": "After a failover, <leader> returns as a second leader. To start it, run this on <leader>:",
     "mac_sleeps": "Sleep has the same effect: `pmset -g log` lists it, and `sudo pmset -a sleep 0` turns idle sleep "
     "off.",
 }

@@ -98,7 +98,7 @@ CAUSES: dict[Cause, Entry] = {
     "FILE_MISSPELT.may_be_intended": Entry(
         "low",
         "A value in the hosts file may be a mistake",
-        "Runs use it as written, as RingRift does. Correct it, or mute the finding if it is intended.",
+        "Runs use it as written, as RingRift does. Correct it, or mute <cause> if it is intended.",
         first=PREVIEW,
     ),
     "FILE_BY_HAND": Entry(

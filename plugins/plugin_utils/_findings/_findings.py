@@ -86,7 +86,7 @@ def make(
         "node": node,
         "summary": entry.summary,
         "evidence": [str(line) for line in evidence],
-        "remedy": _filled_in(entry.remedy, names),
+        "remedy": _filled_in(entry.remedy, {"cause": cause, **(names or {})}),
         "repairable": entry.repair is not None,
         "repair": entry.repair,
     }

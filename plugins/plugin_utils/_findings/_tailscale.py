@@ -73,7 +73,7 @@ CAUSES: dict[Cause, Entry] = {
     ),
     "OVERLAY_OFFLINE.no_control_server": _OFFLINE,
     "OVERLAY_OFFLINE.still_connected": _OFFLINE._replace(
-        severity="medium", summary="Tailscale has lost its coordination server, so only existing connections work"
+        severity="medium", summary="Tailscale has lost its servers, so only existing connections work"
     ),
     "OVERLAY_OFFLINE.starting": Entry(
         "high",

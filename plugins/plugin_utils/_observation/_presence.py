@@ -11,6 +11,7 @@ import typing as t
 
 from ...module_utils._cluster.view import View
 from ...module_utils._observation.schema import Observation
+from . import _failure_detector
 from ._facts import has_heartbeat
 
 
@@ -83,6 +84,20 @@ def stalled_for(name: str, observations: t.Mapping[str, Observation]) -> float |
     if not views or any(view["answers"] for view in views):
         return None
     return max((view["window"] for view in views if "timed out" in (view["error"] or "")), default=None)
+
+
+def has_stopped(name: str, observations: t.Mapping[str, Observation], runs_here: bool | None) -> bool:
+    """Return whether it is proven that a silent node runs no orchestrator. A timeout is no proof.
+
+    The listen queue of a blocked process fills up, and connections then time out as if its machine were off.
+    `runs_here` is whether its process runs on the controller, or None if the controller is another machine.
+    """
+    if name in observations and _failure_detector.is_down(observations[name]):
+        return True
+    if runs_here is not None:
+        return not runs_here
+    is_refused = any(name in observation["not_listening"] for observation in observations.values())
+    return is_refused and stalled_for(name, observations) is None
 
 
 def quiet_for(name: str, observations: t.Mapping[str, Observation]) -> float | None:

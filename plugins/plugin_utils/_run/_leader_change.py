@@ -9,10 +9,12 @@ describe their work as `Effects`, and `refusals` decides from those.
 
 from __future__ import annotations
 
+import shlex
 import typing as t
 
 from .._base import _providers
-from .._diagnosis import _leader_log, _mac_commands
+from .._diagnosis import _mac_commands
+from .._diagnosis._leader_log import LocalLog
 from .._hosts_file._types import Cluster
 from .._node_files._desired_state import DesiredNode
 from .._observation import _facts, _presence
@@ -49,6 +51,8 @@ class Obstacles(t.NamedTuple):
     unlimited_command: str = ""
     # The result of `cut_off_leader`.
     cut_off: str | None = None
+    # The nodes whose orchestrator runs on the controller.
+    running_here: t.Collection[str] = ()
 
 
 class Refusal(t.NamedTuple):
@@ -101,15 +105,24 @@ def current_leaders(observations: Observations, cluster: Cluster, requested: str
     return frozenset(leaders)
 
 
-def cut_off_leader(observations: Observations, local_logs: t.Mapping[str, _leader_log.LocalLog]) -> str | None:
-    """Return the leader if no node reaches it, but it still writes its log on the controller.
+def cut_off_leader(
+    observations: Observations, cluster: Cluster, local_logs: t.Mapping[str, LocalLog], switched_off: t.Container[str]
+) -> str | None:
+    """Return the leader if no node reaches it, but nothing proves that it has stopped.
 
+    The operator has confirmed that the machines in `switched_off` are off, or has excluded them in the hosts file.
     Followers go on reporting a former leader, so their reports only count if their hosts files prefer no node.
     """
     views, preferred = _presence.responding_views(observations), preferred_by_nodes(observations)
-    candidates = {preferred} if preferred else _presence.reported_leaders(views)
-    for name in sorted(local_logs.keys() & candidates):
-        if _leader_log.is_active(local_logs[name]) and _presence.presence_of(name, views) is Presence.SILENT:
+    reported, hosts = _presence.reported_leaders(views), cluster["hosts"]
+    for name in sorted({preferred} if preferred else reported):
+        if name in observations or _presence.presence_of(name, views) is not Presence.SILENT:
+            continue
+        runs_here = local_logs[name].is_running if name in local_logs else None
+        is_member = hosts[name]["belongs"] if name in hosts else name in reported
+        if runs_here or (
+            is_member and name not in switched_off and not _presence.has_stopped(name, observations, runs_here)
+        ):
             return name
     return None
 
@@ -199,17 +212,21 @@ def _why_not_leading(leader: str, obstacles: Obstacles, cluster: Cluster, observ
 
 
 def _why_still_leading(name: str, obstacles: Obstacles, cluster: Cluster, observations: Observations) -> Refusal:
+    is_stalled = _presence.stalled_for(name, observations) is not None
+    if name == obstacles.cut_off and not (is_stalled or name in obstacles.running_here):
+        return Refusal(
+            f"{name} does not respond, but a timeout does not prove that it has stopped leading.",
+            f"Stop the orchestrator on {name}, and repeat the run. Only if that machine is off, run",
+            f"{obstacles.unlimited_command} -e p2p_switched_off={shlex.quote(name)}"
+            if obstacles.unlimited_command
+            else "",
+        )
     if not _providers.is_managed(cluster["hosts"].get(name)):
         reason = f"{name} still leads, and runs cannot change it. Stop its orchestrator there, then run again."
-        if _presence.stalled_for(name, observations) is not None:
+        if is_stalled or name == obstacles.cut_off:
             reason = (
-                f"{name} is stalled, and leads again when it continues. Stop its orchestrator there or switch the "
-                "machine off, then run again."
-            )
-        elif name == obstacles.cut_off:
-            reason = (
-                f"{name} still writes its log, and leads again when the nodes reach it. Stop its orchestrator there, "
-                f"wait {_leader_log.ACTIVE_SECONDS:g} s, then run again."
+                f"{name} is stalled or cut off, and leads again when it continues. Stop its orchestrator there, then "
+                "run again."
             )
         if not _mac_commands.is_mac(name, cluster):
             return Refusal(reason)

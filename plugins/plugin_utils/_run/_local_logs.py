@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read the log of an orchestrator that runs on the controller. The operator's Mac is often the leader too."""
+"""Read the log of an orchestrator on the controller, and find its process. The operator's Mac often leads too."""
 
 from __future__ import annotations
 
@@ -10,11 +10,13 @@ import fnmatch
 import os
 import plistlib
 import queue
+import sys
 import threading
 import time
 import typing as t
 from xml.parsers.expat import ExpatError
 
+from ...module_utils._node import command
 from ...module_utils._observation.orchestrator_log import LOG_BYTES, USUAL_LOGS
 from ...module_utils._starts import invocation
 from .._base import _regular_file
@@ -38,8 +40,27 @@ def read(home: str) -> dict[str, LocalLog]:
             node, outputs = _parse_agent(agent)
             if node:
                 paths.setdefault(node, []).extend(outputs)
-    logs = {node: _read_in_time(list(dict.fromkeys(outputs))) for node, outputs in paths.items()}
+    logs = {
+        node: _read_in_time(list(dict.fromkeys(outputs)))._replace(is_running=_is_running(node))
+        for node, outputs in paths.items()
+    }
     return {**logs, UNKNOWN_NODE: LocalLog(error=error)} if error else logs
+
+
+def _is_running(node: str) -> bool | None:
+    """Return whether the node's orchestrator runs on this machine, or None if that is unknown."""
+    try:
+        listing = command.run(["ps", "-A", "-ww", "-o", "args="], READ_TIMEOUT)
+    except OSError:
+        return None
+    for line in listing.output.splitlines():
+        # `ps` does not quote, so a path with a space becomes several words.
+        words = line.split()
+        has_python = any(command.is_python(word.lower()) for word in words)
+        if has_python and "p2p_orchestrator" in line and invocation.parse_options(words)["node_id"] in (None, node):
+            return True
+    # Only a Mac runs launchd agents. Elsewhere, they may have been copied with a home directory.
+    return False if listing.output and sys.platform == "darwin" else None
 
 
 def _read_agents(folder: str) -> tuple[list[bytes], str | None]:

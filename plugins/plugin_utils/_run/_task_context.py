@@ -71,10 +71,11 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
     raw_values = _raw_options(public_options, task_vars)
     if not _added_settings.requests_leader([raw_values, *variables_by_host.values()], action._loader):
         raw_values.pop("p2p_leader", None)
-    if raw_values.get("p2p_force_restart") and "p2p_force_restart" not in _command_line.typed_variables():
-        # In a file, it would restart the cluster in every run.
-        display.warning("p2p_force_restart is ignored, because it only counts if you type it after -e")
-        del raw_values["p2p_force_restart"]
+    # In a file, these would restart the cluster in every run, and confirm every timeout of the leader.
+    for name in ("p2p_force_restart", "p2p_switched_off"):
+        if raw_values.get(name) and name not in _command_line.typed_variables():
+            display.warning(f"{name} is ignored, because it only counts if you type it after -e")
+            del raw_values[name]
     values = {
         name: _added_settings.rendered(name, options[name], value, action._templar.template)
         for name, value in raw_values.items()

@@ -118,11 +118,13 @@ def leader_refusals(
         unchanged[name] = f"{selection if name in survey.inputs.observed else '--limit excludes'} {name}"
     is_edit = survey.file_changes["preferred_leader"] or survey.is_leader_edited
     unlimited = _unmanaged.failover_command(requested) if requested else _catalogue.STABILIZE
+    local_logs, switched_off = survey.inputs.local_logs, [survey.settings["p2p_switched_off"]]
     obstacles = _leader_change.Obstacles(
         unchanged,
         jobs=blocking_jobs(survey.leaders & nodes.keys(), survey, nodes),
         outdated_file=bool(survey.older_file and is_edit and not survey.is_rollback),
-        cut_off=_leader_change.cut_off_leader(survey.observations, survey.inputs.local_logs),
+        cut_off=_leader_change.cut_off_leader(survey.observations, survey.cluster, local_logs, switched_off),
+        running_here=[name for name, log in local_logs.items() if log.is_running],
         excluded=excluded,
         unlimited_command="" if survey.is_rollback else unlimited,
     )

@@ -37,6 +37,7 @@ p2p_lost_after: 86400
 p2p_gone: []
 # The node that becomes the preferred leader. Give it with -e for one run.
 p2p_leader: ""
+p2p_switched_off: ""
 # The voters that are left, for recover.yml.
 p2p_survivors: []
 # Limits of the diagnosis: milliseconds, seconds, used percent (up to 50: least free percent).

@@ -140,6 +140,13 @@ argument_specs:
         type: str
         default: ""
         version_added: 1.4.0
+      p2p_switched_off:
+        description:
+          - The name of a leader whose machine is off. A run only replaces a leader that lets connections time out if you
+            confirm this, because a stalled leader looks the same. It only has an effect with C(-e).
+        type: str
+        default: ""
+        version_added: 1.6.0
       p2p_survivors:
         description: The surviving voters, from which C(recover) builds the new list of voters.
         type: list
@@ -164,9 +171,10 @@ argument_specs:
         default: 85
       p2p_idle_limit:
         description:
-          - With RingRift's orchestrator, a node is reported if every check in this many seconds has found all its
-            ready GPUs idle, or if a job has used no CPU time for that long (C(NO_WORK)). The checks must be at most
-            two hours apart. A limit below an hour also reports waiting work sooner (C(WORK_STUCK)). Set it to V(0)
+          - With RingRift's orchestrator, a worker is reported (C(NO_WORK)) if every check in this many seconds has found
+            its GPUs idle or its requests for work not accepted, if a job has used no CPU time for that long, or if its
+            self-play has written no games for 1.5 times as long. The checks must be at most two hours apart.
+          - A limit below an hour also reports waiting work and a full queue sooner (C(WORK_STUCK)). Set it to V(0)
             while the cluster is idle on purpose.
         type: float
         default: 3600

@@ -16,6 +16,7 @@ from ..._plan import _leader_succession
 from .. import _mac_commands
 from .._leader_log import LeaderLog
 from .._view import ClusterView
+from ..node import _tailscale
 from ..work import _logs
 
 
@@ -58,41 +59,57 @@ def _missing_leader(view: ClusterView) -> list[Finding]:
         finding = _findings.with_hint(finding, "run_starts_leader", leader=name)
     if standby and not _leader_succession.is_likely_standby(standby, view.cluster):
         finding = _findings.with_hint(finding, "worker_as_leader", standby=standby)
-    return [_findings.with_hint(finding, "standby_unknown") if lacks_candidates else finding]
+    if lacks_candidates:
+        finding = _findings.with_hint(finding, "standby_unknown")
+    starts_mac = finding.get("first") in (_mac_commands.START, _mac_commands.RESTART)
+    return [_findings.with_hint(finding, "mac_returns", leader=name) if starts_mac else finding]
 
 
 def _silent_leader(name: str, standby: str | None, witness_count: int, view: ClusterView) -> Finding:
     """Return the finding for a leader that neither responds nor sends heartbeats."""
-    log, is_mac = (
-        view.leader_log if view.checked_leader == name else LeaderLog(),
-        _mac_commands.is_mac(name, view.cluster),
-    )
+    log = view.leader_log if view.checked_leader == name else LeaderLog()
     evidence = [f"near the end of its log: {log.exit_reason}"] if log.exit_reason else []
     evidence += _logs.last_error(log.last_errors)
-    names = {"leader": name, "failover": failover_command(standby)}
-    cause: Cause
-    if _presence.stalled_for(name, view.observed) is not None:
+    cause, failover = _cause_of_silence(name, view), failover_command(standby)
+    if cause == "LEADER_DOWN.stalled":
         # A series of short stalls stops the heartbeats too, so their age is not the length of one stall.
         quiet_for = _presence.quiet_for(name, view.observed)
         heartbeat = "no node has a recent heartbeat from it"
         if quiet_for is not None:
             heartbeat = f"its last heartbeat arrived {quiet_for:.0f} s ago"
-        cause, evidence = (
-            "LEADER_DOWN.stalled",
-            [*evidence, f"{name} accepts connections, but requests time out", heartbeat],
-        )
+        evidence += [f"{name} accepts connections, but requests time out", heartbeat]
     else:
-        cause = "LEADER_DOWN.not_reached" if log.is_active else "LEADER_DOWN.exited"
         evidence.append(f"{name} does not respond, and none of {witness_count} nodes received a heartbeat from it")
+        evidence += _tailscale.last_contact(name, view)
         if name in _presence.reported_leaders(_presence.responding_views(view.observed)):
             evidence.append("the nodes still report it as leader, and none takes over automatically")
-    finding = _findings.make(cause, None, evidence, names)
+    commands: dict[Cause, str] = {
+        "LEADER_DOWN.not_reached": log.search_command(),
+        "LEADER_DOWN.exited": failover if standby or not view.context.scope else _catalogue.DIAGNOSE,
+    }
+    is_mac = _mac_commands.is_mac(name, view.cluster)
+    if is_mac:
+        commands.update({"LEADER_DOWN.exited": _mac_commands.RESTART, "LEADER_DOWN.silent": _mac_commands.START})
+    elif view.is_managed(name):
+        commands["LEADER_DOWN.silent"] = _findings.with_node_names(_catalogue.PING, [name])
+    finding = _findings.make(cause, None, evidence, {"leader": name, "failover": failover}, first=commands.get(cause))
     finding["dead_leader"] = name
-    if cause == "LEADER_DOWN.not_reached":
-        finding["first"] = log.search_command()
-    if cause != "LEADER_DOWN.exited":
-        return _findings.with_hint(finding, "mac_restart", restart=_mac_commands.RESTART) if is_mac else finding
-    return {**finding, "first": names["failover"] if standby or not view.context.scope else _catalogue.DIAGNOSE}
+    can_start = cause in ("LEADER_DOWN.exited", "LEADER_DOWN.silent")
+    return (
+        _findings.with_hint(finding, "mac_restart", restart=_mac_commands.RESTART)
+        if is_mac and not can_start
+        else finding
+    )
+
+
+def _cause_of_silence(name: str, view: ClusterView) -> Cause:
+    local_logs = view.context.local_logs
+    runs_here = local_logs[name].is_running if name in local_logs else None
+    if _presence.has_stopped(name, view.observed, runs_here):
+        return "LEADER_DOWN.exited"
+    if _presence.stalled_for(name, view.observed) is not None:
+        return "LEADER_DOWN.stalled"
+    return "LEADER_DOWN.not_reached" if runs_here else "LEADER_DOWN.silent"
 
 
 def _second_leaders(leader: str, view: ClusterView) -> list[Finding]:

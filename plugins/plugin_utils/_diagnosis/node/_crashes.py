@@ -12,14 +12,14 @@ import statistics
 import typing as t
 
 from ....module_utils._observation.schema import Exit, LastChange, Observation
-from ....module_utils._service.manager import exit_reasons
+from ....module_utils._service.manager import exit_reasons, last_exception
 from ....module_utils._service.service_status import Service
 from ..._base import _text
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from ..._observation import _failure_detector
-from ..._observation._facts import RESTART_SECONDS, process_age, responds
+from ..._observation._facts import RESTART_SECONDS, orchestrator_processes, process_age, responds
 from .. import _commands
 from .._view import NodeView, for_each_node
 
@@ -167,6 +167,10 @@ def last_logged(observation: Observation) -> list[str]:
     # After an exception, the orchestrator still logs its shutdown.
     if exits and exits[-1]["error"] and exits[-1]["time"] >= max([observation["time"] - RESTART_SECONDS, *starts]):
         return [f"last error: {exits[-1]['error']}"]
+    if orchestrator_processes(observation):
+        # The end of the log belongs to the new process.
+        exception = last_exception(observation["service"]["log"])
+        return [f"last error: {exception}"] if exception else []
     log = exit_reasons(observation["service"]["log"])
     return [f"last logged: {line}" for line in log[-1:]]
 
@@ -175,6 +179,14 @@ def cannot_start(observation: Observation) -> bool:
     """Return whether a bug ends every start, so that a process which is starting now won't join."""
     crashes = recent_crashes(observation)
     return not responds(observation) and bool(_loop(observation, crashes) and _bug_at_start(crashes))
+
+
+def is_restarted_by_keeper(observation: Observation) -> bool:
+    """Return whether the keeper is about to start an orchestrator that has just crashed, and is not in a loop."""
+    protection, crashes = observation["protection"], _before(observation["time"], recent_crashes(observation))
+    has_keeper = protection is not None and protection["keeper"] and not observation["maintenance"]
+    has_just_crashed = bool(crashes) and observation["time"] - crashes[-1]["time"] <= RESTART_SECONDS
+    return has_keeper and has_just_crashed and len(crashes) < LOOP_CRASHES
 
 
 def recent_crashes(observation: Observation) -> list[Exit]:

@@ -15,6 +15,7 @@ from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from ..._observation._facts import responds
 from .._view import NodeView, for_each_node
+from . import _crashes
 
 
 @for_each_node
@@ -22,7 +23,8 @@ def find(node: NodeView) -> t.Iterator[Finding]:
     """Report each lock that keeps the orchestrator from starting, or may do so."""
     for lock in node.observation["locks"]:
         evidence, path = [f"{lock['path']}: {lock['reason']}"], lock["path"]
-        if lock["verdict"] == "stale":
+        # Every start by the keeper clears the locks that a crash has left.
+        if lock["verdict"] == "stale" and not _crashes.is_restarted_by_keeper(node.observation):
             yield _findings.make("STALE_LOCK", node.name, evidence, path=path)
         elif lock["verdict"] in ("foreign", "unreadable"):
             cause: Cause = "LOCK_UNDECIDED.while_running" if responds(node.observation) else "LOCK_UNDECIDED.may_block"

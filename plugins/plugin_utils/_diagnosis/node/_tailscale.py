@@ -8,13 +8,16 @@ All functions are pure.
 
 from __future__ import annotations
 
+import re
 import shlex
 import time
 import typing as t
 
 from ....module_utils._node import address as addresses
-from ....module_utils._observation.schema import Observation, TailscaleState
-from ..._findings import _findings
+from ....module_utils._observation.schema import Observation, TailscalePeer, TailscaleState, TailscaleStatus
+from ..._base import _text
+from ..._base._host import Host
+from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from ..._plan._tailscale_addresses import ADDRESS_KEY
@@ -30,7 +33,15 @@ STATES: dict[TailscaleState, tuple[Cause, str]] = {
     ),
     "NeedsMachineAuth": ("OVERLAY_NOT_APPROVED", "tailscaled waits for an admin's approval (NeedsMachineAuth)"),
     "Stopped": ("OVERLAY_STOPPED", "someone ran `tailscale down` (Stopped); run `tailscale up`"),
+    # It only leaves this state once it has reached a peer or a relay server.
+    "Starting": ("OVERLAY_OFFLINE.starting", "tailscaled is in the state Starting"),
+    "NoState": ("OVERLAY_OFFLINE.starting", "tailscaled is in the state NoState"),
 }
+# `tailscale status` has no names for its warnings. These affect connectivity, in old and new versions.
+_BLOCKS_TRAFFIC = re.compile(
+    r"network (is )?down|(not connect to|heard from) .*relay server|listen for incoming UDP"
+    r"|DERP (home|region)|udp4 bind"
+)
 
 
 def _is_unknown(observation: Observation) -> bool:
@@ -50,63 +61,125 @@ def daemon_command(observation: Observation, userspace: bool) -> list[str] | Non
     return ["sh", "-c", f"setsid {daemon} </dev/null >/dev/null 2>&1 &"] if userspace else None
 
 
-def _expiring_key(node: str, observation: Observation) -> list[Finding]:
-    expires = observation["overlay"]["expires"]
-    if expires is None or not 0 < expires - observation["time"] <= EXPIRY_WARNING_SECONDS:
-        return []
-    day = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(expires))
-    return [_findings.make("OVERLAY_KEY_EXPIRING", node, [f"its key expires on {day}"])]
-
-
 @for_each_node
-def find(node: NodeView) -> list[Finding]:
-    """Report why a node is not on Tailscale at the address in the hosts file."""
-    name, observation, host = node.name, node.observation, node.host
-    expected = host["tailscale_address"] if host["overlay"] else None
-    tailscale = observation["overlay"]
+def find(node: NodeView) -> t.Iterator[Finding]:
+    """Report why a node's Tailscale carries no traffic at the address in the hosts file, or soon will not."""
+    observation, tailscale = node.observation, node.observation["overlay"]
+    expected = _expected_address(node.host)
     if not expected or _is_unknown(observation):
-        return []
-    if tailscale["daemon"] and tailscale["expired"]:
-        return [_findings.make("OVERLAY_KEY_EXPIRED", name, ["its key has expired; run `tailscale up --force-reauth`"])]
-    state = tailscale["state"]
-    if tailscale["daemon"] and state and state in STATES:
-        cause, evidence = STATES[state]
-        return [_findings.make(cause, name, [evidence])]
-    if tailscale["daemon"] and tailscale["online"] is False:
-        messages = [f"Tailscale reports: {line}" for line in tailscale["health"]]
-        # Existing connections keep working for a while without the coordination server.
-        cause = "OVERLAY_OFFLINE.still_connected" if node.connected else "OVERLAY_OFFLINE.no_control_server"
-        return [_findings.make(cause, name, messages or ["Tailscale reports that it is offline"])]
-    node_addresses = [str(address).partition("/")[0] for address in observation["addresses"]]
-    if expected in node_addresses or (expected in (tailscale["addresses"]) and tailscale["daemon"]):
-        findings = _expiring_key(name, observation)
-        if tailscale["userspace"] and not host["userspace_tailscale"]:
-            evidence = "tailscaled runs in userspace: set needs_userspace_tailscale: true in the hosts file"
-            findings.append(_findings.make("OVERLAY_DOWN.userspace", name, [evidence]))
-        return findings
-    other_addresses = [
-        address for address in [*node_addresses, *(tailscale["addresses"])] if addresses.is_tailscale(address)
-    ]
-    command = daemon_command(observation, host["userspace_tailscale"])
+        return
+    problem = _problem_of_daemon(node, expected) if tailscale["daemon"] else _missing_daemon(node, expected)
+    if problem:
+        yield problem
+    elif tailscale["daemon"] and tailscale["userspace"] and not node.host["userspace_tailscale"]:
+        yield _findings.make("OVERLAY_DOWN.userspace", node.name, ["tailscaled runs in userspace"])
+    if not problem or problem["severity"] not in _catalogue.SEVERE:
+        yield from _expiring_key(node.name, tailscale, observation["time"])
+
+
+def _expected_address(host: Host) -> str | None:
+    return (host["tailscale_address"] or "").rstrip(".").lower() or None if host["overlay"] else None
+
+
+def _interface_addresses(observation: Observation) -> set[str]:
+    return {address.partition("/")[0] for address in observation["addresses"]}
+
+
+def _missing_daemon(node: NodeView, expected: str) -> Finding | None:
+    if expected in _interface_addresses(node.observation):
+        # Providers use the same range of addresses, and in a container the daemon may run on the host.
+        return None
+    command = daemon_command(node.observation, node.host["userspace_tailscale"])
     if command:
         evidence = f"tailscaled is not running; start it with `{shlex.join(command)}`"
-        return [_findings.make("OVERLAY_DOWN.daemon_stopped", name, [evidence], command=command)]
-    if tailscale["daemon"] and not (state or other_addresses):
-        # The daemon runs, but there is no client to query it.
-        return []
-    cause = "OVERLAY_DOWN.other_address"
-    if other_addresses:
-        evidence = f"its Tailscale address is {other_addresses[0]}, but the hosts file says {expected}"
-    elif not tailscale["installed"]:
-        cause, evidence = (
-            "OVERLAY_DOWN.not_installed",
-            f"the hosts file says {expected}, but Tailscale is not installed",
+        return _findings.make("OVERLAY_DOWN.daemon_stopped", node.name, [evidence], command=command)
+    if node.observation["overlay"]["installed"]:
+        return _findings.make("OVERLAY_DOWN.cannot_start", node.name, ["tailscaled is not running"])
+    evidence = f"the hosts file says {expected}, but Tailscale is not installed"
+    return _findings.make("OVERLAY_DOWN.not_installed", node.name, [evidence])
+
+
+def _problem_of_daemon(node: NodeView, expected: str) -> Finding | None:
+    """Return why a running daemon carries no traffic. Being online only means that it reaches its control server."""
+    tailscale, interfaces = node.observation["overlay"], _interface_addresses(node.observation)
+    state, own = tailscale["state"], tailscale["addresses"]
+    reported = [f"Tailscale reports: {line}" for line in tailscale["health"]]
+    if tailscale["expired"]:
+        return _findings.make(
+            "OVERLAY_KEY_EXPIRED", node.name, ["its key has expired; run `tailscale up --force-reauth`"]
         )
-    elif not tailscale["daemon"]:
-        cause, evidence = "OVERLAY_DOWN.cannot_start", "tailscaled is not running"
-    else:
-        evidence = f"tailscaled has no address (state {state or 'unknown'}); run `tailscale up`"
-    return [_findings.make(cause, name, [evidence])]
+    if state and state in STATES:
+        cause, evidence = STATES[state]
+        return _findings.make(cause, node.name, [evidence, *reported])
+    if tailscale["online"] is False:
+        # Existing connections keep working for a while without the coordination server.
+        cause = "OVERLAY_OFFLINE.still_connected" if node.connected else "OVERLAY_OFFLINE.no_control_server"
+        return _findings.make(cause, node.name, reported or ["Tailscale reports that it is offline"])
+    if not (state or own):
+        # There is no client to query the daemon.
+        return None
+    has_address = (
+        expected in (*own, *interfaces) if addresses.is_ip_address(expected) else tailscale["name"] in (None, expected)
+    )
+    if not has_address:
+        actual = next(iter(own), None) if addresses.is_ip_address(expected) else tailscale["name"]
+        evidence = f"its Tailscale address is {actual or 'not set'}, but the hosts file says {expected}"
+        return _findings.make("OVERLAY_DOWN.other_address", node.name, [evidence, *reported])
+    if own and tailscale["userspace"] is False and interfaces and own[0] not in interfaces:
+        return _findings.make("OVERLAY_OFFLINE.address_lost", node.name, [f"no interface has {own[0]}", *reported])
+    blocking = list(filter(_BLOCKS_TRAFFIC.search, reported))
+    if blocking and not _reaches_peers(node.observation):
+        cause = "OVERLAY_OFFLINE.still_connected" if node.connected else "OVERLAY_OFFLINE.no_traffic"
+        return _findings.make(cause, node.name, dict.fromkeys([*blocking, *reported]))
+    return None
+
+
+def _reaches_peers(observation: Observation) -> bool:
+    """Return whether another orchestrator has responded to the node at a Tailscale address."""
+    responding = (address for address, result in observation["candidates"].items() if result["health"])
+    others = (
+        address for address in responding if observation["candidates"][address]["node_id"] != observation["node_id"]
+    )
+    return any(map(addresses.is_tailscale, others))
+
+
+def _expiring_key(
+    name: str, key: TailscaleStatus | TailscalePeer, now: float, first: str | None = None
+) -> list[Finding]:
+    if key["expires"] is None or not 0 < key["expires"] - now <= EXPIRY_WARNING_SECONDS:
+        return []
+    day = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(key["expires"]))
+    return [_findings.make("OVERLAY_KEY_EXPIRING", name, [f"its key expires on {day}"], first=first)]
+
+
+def _as_peer(name: str, view: ClusterView) -> tuple[TailscalePeer, float] | None:
+    """Return what an observed node's Tailscale knows about a member, and that node's time."""
+    expected = _expected_address(view.cluster["hosts"][name]) if name in view.cluster["hosts"] else None
+    # A node that has lost its control server has outdated records.
+    witnesses = (observation for observation in view.observed.values() if observation["overlay"]["online"])
+    records = ((peer, witness["time"]) for witness in witnesses for peer in witness["overlay"]["peers"])
+    return next((record for record in records if expected in record[0]["addresses"]), None)
+
+
+def check_peers(view: ClusterView) -> t.Iterator[Finding]:
+    """Report the keys of the members that can't be checked over SSH, such as the Mac, from a node's list of peers."""
+    for name in view.members:
+        record = _as_peer(name, view) if name in view.unobserved or not view.is_managed(name) else None
+        if record and record[0]["expired"]:
+            evidence = ["other nodes' Tailscale reports that its key has expired"]
+            yield _findings.make("OVERLAY_KEY_EXPIRED", name, evidence, first=_catalogue.DIAGNOSE)
+        elif record:
+            yield from _expiring_key(name, *record, first=_catalogue.DIAGNOSE)
+
+
+def last_contact(name: str, view: ClusterView) -> list[str]:
+    """Return, as evidence, for how long Tailscale has had no contact with a member."""
+    record = _as_peer(name, view)
+    if record is None or record[0]["last_seen"] is None:
+        return []
+    return [
+        f"Tailscale last had contact with it {_text.format_duration(max(0.0, record[1] - record[0]['last_seen']))} ago"
+    ]
 
 
 def missing_addresses(view: ClusterView) -> t.Iterator[Finding]:

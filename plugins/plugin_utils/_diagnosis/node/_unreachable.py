@@ -17,6 +17,7 @@ from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
 from .._view import ClusterView
+from . import _tailscale
 
 BLOCKED = "something blocks SSH from this machine"
 BLOCKED_REMEDY = (
@@ -34,6 +35,8 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
                 evidence = [failure.message.replace(cause.meaning, BLOCKED, 1)]
                 cause = cause._replace(meaning=BLOCKED, remedy=BLOCKED_REMEDY)
             evidence.append(f"it is connected: its heartbeats reach {_text.join_names(node['seen_by'], 4)}")
+        else:
+            evidence += _tailscale.last_contact(name, view)
         cause_name: Cause = "UNREACHABLE.connected" if node["connected"] else "UNREACHABLE.silent"
         if name in view.context.invalid:
             is_late = NO_RESPONSE_IN_TIME in failure.message

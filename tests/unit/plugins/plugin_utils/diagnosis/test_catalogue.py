@@ -58,3 +58,12 @@ def test_every_rule_is_in_the_table():
     rules = {item for item in functions if inspect.isfunction(item) and re.fullmatch(r"find|check_\w+", item.__name__)}
     takes_view = {rule for rule in rules if list(inspect.signature(rule).parameters) in (["view"], ["node"])}
     assert takes_view - set(RULES) == set()
+
+
+def test_every_entry_is_used():
+    assert [name for name in (*CAUSES, *_advice.OBSTACLES, *_advice.HINTS) if f'"{name}"' not in SOURCE] == []
+
+
+def test_no_decision_reads_prose():
+    text = r"""\[["'](summary|remedy|headline)["']\]"""
+    assert not re.findall(rf"{text}(\.lower\(\))? (?:[=!]=|in |not in )|(?:[=!]=| in) \w+{text}", SOURCE)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import history
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.node import _crashes
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis.node import _crashes, _locks
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _facts, _failure_detector
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step, _screen
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.clusters import apply
@@ -245,6 +245,72 @@ def test_restarts_from_outside_do_not_hide_crashes(cluster):
 def test_a_unit_that_is_restarting_after_a_crash_was_not_stopped(cluster, age, requested, is_stopped):
     seen = crashing(cluster, test_failover.WORKER, [age], requested=requested)
     seen["service"].update(active=False, state="inactive/dead", log=["Released supervisor role"])
-    seen["running"]["pid"], seen["protection"] = None, {"hang_seconds": 180}
+    seen["running"]["pid"], seen["protection"], seen["processes"] = None, {"hang_seconds": 180}, []
     assert _facts.was_stopped(seen) is is_stopped
     assert ("KeyError" in _crashes.last_logged(seen)[0]) is (age == 10)
+
+
+def updated_hours_ago(cluster):
+    """Give all nodes the same change, three hours ago."""
+    for name in (*test_failover.VOTERS, test_failover.WORKER):
+        crashing(cluster, name, [0], changed=10800, uptime=10700)["journal"]["exits"] = []
+
+
+def causes(cluster, name, **inputs):
+    findings = cluster.judge(**inputs)["before"]["findings"]
+    return {item["cause_name"]: item for item in findings if item["node"] == name}
+
+
+def test_one_nodes_loop_does_not_roll_back_a_change_that_the_others_run(cluster):
+    updated_hours_ago(cluster)
+    crashing(cluster, test_failover.WORKER, [160, 90, 20], changed=10800)
+    assert RUN in causes(cluster, test_failover.WORKER)["RESTART_LOOP.crashing"]["evidence"][-1]
+    assert "rollback" not in _next_step.next_step(test_failover.report_of(cluster.judge())).command
+
+
+@pytest.mark.parametrize(("error", "is_blamed"), [("KeyError: 'x'", True), ("OSError: disk I/O error", False)])
+def test_a_change_is_blamed_if_two_nodes_crash_with_it_in_the_same_way(cluster, error, is_blamed):
+    updated_hours_ago(cluster)
+    crashing(cluster, test_failover.WORKER, [160, 90, 20], changed=10800)
+    crashing(cluster, test_failover.OTHER, [900], changed=10800, uptime=890)["journal"]["exits"][0]["error"] = error
+    assert ("RESTART_LOOP.after_change" in causes(cluster, test_failover.WORKER)) is is_blamed
+
+
+def test_nodes_that_got_the_same_code_from_another_run_prove_it_too(cluster):
+    updated_hours_ago(cluster)
+    crashing(cluster, test_failover.WORKER, [160, 90, 20], changed=11000)["written"]["last_change"]["run"] = "trial"
+    assert "RESTART_LOOP.crashing" in causes(cluster, test_failover.WORKER)
+
+
+@pytest.mark.parametrize(("changed", "is_blamed"), [(400, True), (10800, False)])
+def test_nodes_that_were_not_seen_may_have_proved_a_change(cluster, changed, is_blamed):
+    crashing(cluster, test_failover.WORKER, [160, 90, 20], changed=changed)
+    del cluster.observed[test_failover.OTHER]
+    assert ("RESTART_LOOP.after_change" in causes(cluster, test_failover.WORKER)) is is_blamed
+
+
+def test_the_first_crash_after_an_update_is_reported_with_it(cluster):
+    crashing(cluster, test_failover.WORKER, [200], changed=400, uptime=190)
+    finding = causes(cluster, test_failover.WORKER)["CRASH_RECOVERED.after_change"]
+    assert finding["severity"] == "medium"
+    assert any(RUN in line for line in finding["evidence"][:3])
+    assert f"rollback -e p2p_run={RUN}" in finding["remedy"]
+
+
+def test_the_log_of_a_crash_is_read_where_the_node_writes_it(cluster):
+    crashing(cluster, test_failover.WORKER, [200], status=None, uptime=190)["service"]["log_file"] = "/var/log/p2p.log"
+    assert "tail -n 50 /var/log/p2p.log" in causes(cluster, test_failover.WORKER)["CRASH_RECOVERED.once"]["first"]
+
+
+def test_the_last_line_of_a_new_process_is_not_quoted_as_the_reason_for_an_exit(cluster):
+    seen = cluster[test_failover.WORKER]
+    seen["service"]["log"] = ["KeyError: 'elo'", "the orchestrator has exited with 1", "INFO - listening"]
+    assert _crashes.last_logged(seen) == ["last error: KeyError: 'elo'"]
+
+
+@pytest.mark.parametrize(("ages", "is_reported"), [([5], False), ([500], True), ([45, 25, 5], True)])
+def test_a_lock_is_no_cause_while_the_keeper_is_about_to_clear_it(cluster, ages, is_reported):
+    seen = crashing(cluster, test_failover.WORKER, ages)
+    seen.update(processes=[], view=None, health=None, protection={**(seen["protection"] or {}), "keeper": True})
+    seen["locks"] = [{"path": "/r/p2p_supervisor.json", "verdict": "stale", "reason": "its process is gone"}]
+    assert bool(apply(_locks.find, "a", seen)) is is_reported

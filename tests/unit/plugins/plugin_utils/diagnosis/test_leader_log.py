@@ -271,54 +271,6 @@ def test_a_gap_between_requests_is_a_stall(mac, gap, uptime, is_logged, severiti
 
 
 @pytest.mark.parametrize(
-    ("logger", "age", "runs"),
-    [
-        ("asyncio", 0, True),
-        ("aiohttp.access", 5, True),
-        ("p2p_orchestrator", 20, False),
-        ("p2p_orchestrator", -3600, False),
-        ("app.training.train", 0, False),
-    ],
-)
-def test_no_failover_is_advised_while_the_leader_writes_its_log(mac, logger, age, runs):
-    mac.log("Too many open files", age, logger=logger)
-    findings = mac.cluster.mac_died().judge(local_logs=_local_logs.read(str(mac.home)))["before"]["findings"]
-    (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
-    assert down["severity"] == "critical"
-    assert ("is down" in down["headline"], "p2p_leader=" in down["first"]) == (not runs, not runs)
-    if runs:
-        assert "Too many open files" in subprocess.check_output(["sh", "-c", down["first"]], text=True)
-
-
-@pytest.mark.parametrize("change", [{"leader": NEW}, {"preferred": NEW}], ids=["option", "hosts file"])
-@pytest.mark.parametrize(("age", "runs"), [(0, True), (20, False)])
-def test_no_run_replaces_a_leader_that_still_writes_its_log(mac, change, age, runs):
-    mac.log("Too many open files", age, logger="asyncio")
-    run_plan = mac.cluster.mac_died().judge(**change, local_logs=_local_logs.read(str(mac.home)))
-    assert bool(run_plan["waves"]) is not runs
-    assert (f"{MAC} still writes its log" in str(run_plan.get("refusals"))) is runs
-    assert ("launchctl" in str(run_plan["required_step"])) is runs
-
-
-def test_a_log_does_not_qualify_a_node_that_is_cut_off_as_leader(mac):
-    mac.log("Too many open files", 0, logger="asyncio")
-    run_plan = mac.cluster.mac_died().judge(leader=MAC, local_logs=_local_logs.read(str(mac.home)))
-    assert "no node receives its heartbeats" in run_plan["refusals"][0]
-
-
-def test_the_log_of_a_former_leader_does_not_block_its_successor(mac):
-    mac.log("Too many open files", 0, logger="asyncio")
-    run_plan = mac.cluster.mac_died().spread(NEW).judge(NEW, local_logs=_local_logs.read(str(mac.home)))
-    assert [NEW] in run_plan["waves"] and not run_plan.get("refusals")
-
-
-def test_a_reported_leader_is_not_replaced_if_the_nodes_prefer_none(mac):
-    mac.log("Too many open files", 0, logger="asyncio")
-    run_plan = mac.cluster.mac_died().spread(None).judge(leader=NEW, local_logs=_local_logs.read(str(mac.home)))
-    assert not run_plan["waves"] and f"{MAC} still writes its log" in run_plan["refusals"][0]
-
-
-@pytest.mark.parametrize(
     ("intervals", "client", "agent", "is_stalled"),
     [
         ([10, 14, 10] * 3, "127.0.0.1", "Python/3.11 aiohttp/3.13.2", True),

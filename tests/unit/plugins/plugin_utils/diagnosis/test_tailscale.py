@@ -5,7 +5,12 @@
 
 from __future__ import annotations
 
+import json
+import time
+
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import host
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.clusters import (
     NOW,
     cluster,
@@ -13,6 +18,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.
     diagnose,
     observation,
 )
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_failover, test_uncertain_states
 
 
 @pytest.mark.parametrize(
@@ -20,7 +26,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.
     [
         (["100.64.0.9"], {"installed": False}, None),
         ([], {"installed": True, "daemon": True, "state": "Running", "addresses": ["100.64.0.9"]}, None),
-        (["100.64.0.8"], {"installed": True, "daemon": True}, "its Tailscale address is 100.64.0.8"),
+        ([], {"installed": True, "daemon": True, "addresses": ["100.64.0.8"]}, "its Tailscale address is 100.64.0.8"),
         ([], {"installed": True, "daemon": False}, "systemctl enable --now tailscaled"),
         ([], {"installed": True, "daemon": True, "state": "NeedsLogin"}, "tailscale up --auth-key"),
         ([], {"installed": False}, "Tailscale is not installed"),
@@ -64,3 +70,104 @@ def test_a_key_that_expires_within_a_week_is_reported_while_the_node_still_works
     result = diagnose({"gpu1": observation("gpu1", addresses=["100.64.0.9"], overlay=overlay)}, the_cluster=the_cluster)
     assert codes(result, "gpu1") == (["OVERLAY_KEY_EXPIRING"] if reported else [])
     assert result["problems"] == [] and result["work"]["restart"] == []
+
+
+NODE, OWN = "lambda-3", ["100.64.0.4", "fd7a:115c:a1e0::4"]
+NO_RELAY = "Tailscale could not connect to any relay server. Check your Internet connection."
+UPDATE = "An update from version 1.80.0 to 1.82.0 is available."
+
+
+def status(state="Running", health=(), peers=(), tun=True):
+    own = {"TailscaleIPs": OWN, "Online": True, "DNSName": "Lambda-3.example.ts.net."}
+    output = {"TUN": tun, "BackendState": state, "Self": own, "Health": list(health), "Peer": dict(enumerate(peers))}
+    return host.parse_tailscale(json.dumps(output))
+
+
+def judged(overlay, addresses=OWN, entry=f"tailscale_ip: {OWN[0]}", connected=False):
+    """Return the causes about Tailscale with their evidence, and whether the plan restarts the node."""
+    text = f"{healthy.hosts_file(4, voters=3)}    {entry}\n"
+    if "ssh_host" in entry:
+        text = text.replace(f"    ssh_host: {healthy.address(3)}\n", "")
+    observed = healthy.cluster(text)
+    seen = observed[NODE]["observation"]
+    seen.update(overlay=overlay or seen["overlay"], addresses=[healthy.address(3), *addresses])
+    if not connected:
+        healthy.unheard(observed, NODE)
+        seen["view"]["peers"] = {name: {**peer, "moved": False} for name, peer in seen["view"]["peers"].items()}
+    result = healthy.judge_complete(text, list(observed), observed)
+    found = (item for item in result["before"]["findings"] if item["code"].startswith("OVERLAY"))
+    return {item["cause_name"]: item["evidence"] for item in found}, [NODE] in result["waves"]
+
+
+@pytest.mark.parametrize(
+    ("overlay", "addresses", "cause"),
+    [
+        (status("Starting", [UPDATE]), OWN, "starting"),
+        (status("NoState", [UPDATE]), [], "starting"),
+        (status(health=[UPDATE, NO_RELAY]), OWN, "no_traffic"),
+        (status(health=["not connected to home DERP region 4"]), OWN, "no_traffic"),
+        (status(health=[UPDATE]), [], "address_lost"),
+        (status(health=[UPDATE]), OWN[1:], "address_lost"),
+    ],
+)
+def test_a_daemon_that_carries_no_traffic_is_named_and_no_orchestrator_restarts(overlay, addresses, cause):
+    found, restarts = judged(overlay, addresses)
+    assert list(found) == [f"OVERLAY_OFFLINE.{cause}"]
+    assert f"Tailscale reports: {overlay['health'][-1]}" in found[f"OVERLAY_OFFLINE.{cause}"]
+    assert not restarts
+
+
+def test_a_harmless_warning_does_not_blame_tailscale():
+    assert judged(status(health=[UPDATE])) == ({}, True)
+
+
+def test_a_connected_node_without_a_relay_server_is_not_severe():
+    assert list(judged(status(health=[NO_RELAY]), connected=True)[0]) == ["OVERLAY_OFFLINE.still_connected"]
+
+
+def test_a_daemon_in_userspace_has_no_interface():
+    entry = f"tailscale_ip: {OWN[0]}\n    needs_userspace_tailscale: true"
+    assert judged(status(tun=False), [], entry, connected=True)[0] == {}
+
+
+@pytest.mark.parametrize(("name", "causes"), [("lambda-3", []), ("lambda-9", ["OVERLAY_DOWN.other_address"])])
+def test_a_magic_dns_name_is_compared_with_the_nodes_name(name, causes):
+    assert list(judged(status(), entry=f"ssh_host: {name}.example.ts.net", connected=True)[0]) == causes
+
+
+def test_a_providers_address_in_the_same_range_is_not_tailscale():
+    assert list(judged(None, ["100.65.7.9"])[0]) == ["OVERLAY_DOWN.not_installed"]
+
+
+def as_time(seconds):
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(NOW + seconds))
+
+
+def mac_findings(the_cluster, **peer):
+    the_cluster[test_failover.OTHER]["overlay"] = status(peers=[{"TailscaleIPs": ["100.64.0.90"], **peer}])
+    text = test_failover.hosts(test_failover.MAC).replace(
+        f"  {test_failover.MAC}:\n", f"  {test_failover.MAC}:\n    tailscale_ip: 100.64.0.90\n"
+    )
+    return test_uncertain_states.judge(the_cluster.observed, text)["before"]["findings"]
+
+
+@pytest.mark.parametrize(
+    ("peer", "codes"),
+    [
+        ({"KeyExpiry": as_time(3 * 86400), "Online": True}, ["OVERLAY_KEY_EXPIRING"]),
+        ({"KeyExpiry": as_time(30 * 86400), "Online": True}, []),
+        ({"Online": True, "LastSeen": "0001-01-01T00:00:00Z"}, []),
+        ({"KeyExpiry": as_time(-60), "Expired": True}, ["OVERLAY_KEY_EXPIRED"]),
+    ],
+)
+def test_the_macs_key_is_read_from_a_voters_peers(peer, codes):
+    findings = mac_findings(test_failover.Cluster(), **peer)
+    assert [
+        item["code"] for item in findings if item["node"] == test_failover.MAC and "OVERLAY" in item["code"]
+    ] == codes
+
+
+def test_a_silent_leader_comes_with_tailscales_last_contact():
+    findings = mac_findings(test_failover.Cluster().mac_died(refuses=False), LastSeen=as_time(-7200))
+    (down,) = (item for item in findings if item["code"] == "LEADER_DOWN")
+    assert "Tailscale last had contact with it 2 h 0 min ago" in down["evidence"]

@@ -77,14 +77,14 @@ class Cluster:
         test_uncertain_states.follow(self.observed, leader)
         return self
 
-    def mac_died(self, seconds_ago=100.0):
+    def mac_died(self, seconds_ago=100.0, refuses=True):
         for seen in self.all():
-            seen["others"] = {MAC: None}
+            seen.update(others={MAC: None}, not_listening=[MAC] if refuses else [])
             seen["view"]["peers"][MAC] = {"moved": False, "silent": False, "quiet_for": seconds_ago}
         return self
 
     def mac_stalls(self, error="/status of 192.0.2.90:8770: timed out"):
-        self.mac_died(87.0).mac.update(answers=False, error=error, window=15.0)
+        self.mac_died(87.0, refuses=False).mac.update(answers=False, error=error, window=15.0)
         for seen in self.all():
             seen["others"] = {MAC: self.mac}
         return self
@@ -132,6 +132,10 @@ def report_of(judgement):
     return _report.build(judgement["before"], None, {}, run)
 
 
+def proposed_leader(report):
+    return re.search(r"-e p2p_leader=([^`]+)`", _next_step.next_step(report).why)[1]
+
+
 def written(judgement, name):
     return "\n".join(str(item.get("content")) for item in judgement["nodes"][name]["files"])
 
@@ -151,7 +155,7 @@ def test_a_stalled_leader_is_checked_again_and_not_replaced(cluster):
 
 
 def test_a_leader_that_dies_during_the_check_is_not_stalled(cluster):
-    cluster.mac_stalls("/status of 192.0.2.90:8770: [Errno 111] Connection refused")
+    cluster.mac_stalls("/status of 192.0.2.90:8770: [Errno 111] Connection refused")[NEW]["not_listening"] = [MAC]
     assert _headline.lines(report_of(cluster.judge()))[0] == f"The leader {MAC} is down."
     assert cluster.judge(leader=NEW)["waves"] == [[NEW]]
 
@@ -237,13 +241,13 @@ def test_the_only_leader_is_not_taken_away_while_the_mac_is_dead(cluster, source
 
 
 @pytest.mark.parametrize(("seconds", "named"), list(itertools.product([11.0, 100.0, None], [MAC, None])))
-def test_a_dead_mac_is_the_first_line_and_the_failover_is_next(cluster, seconds, named):
+def test_a_dead_mac_is_the_first_line_and_its_start_is_next(cluster, seconds, named):
     judgement = cluster.mac_died(seconds).follow(named).judge()
     report = report_of(judgement)
     assert MAC not in judgement["before"]["state"]["connected_ids"] and not judgement["act"]
     assert _headline.lines(report)[0] == f"The leader {MAC} is down."
-    command, _equals, proposed = _next_step.next_step(report).command.partition("=")
-    assert command == f"{STABILIZE} -e p2p_leader" and proposed in VOTERS
+    assert "launchctl load" in _next_step.next_step(report).command
+    assert proposed_leader(report) in VOTERS
 
 
 @pytest.mark.parametrize("named", [MAC, None])
@@ -268,7 +272,7 @@ def test_the_proposed_leader_is_a_voter_without_jobs_that_runs_may_change(cluste
     for name in VOTERS[2:]:
         cluster[name]["jobs"] = {"training": 1}
     judgement = cluster.mac_died().judge(maintenance={VOTERS[0]: "a new disk"})
-    assert _next_step.next_step(report_of(judgement)).command == f"{STABILIZE} -e p2p_leader={VOTERS[1]}"
+    assert proposed_leader(report_of(judgement)) == VOTERS[1]
 
 
 @pytest.mark.parametrize(("excluded", "proposes"), [(VOTERS, False), ([NEW], False), ([WORKER], True)])
@@ -277,10 +281,7 @@ def test_no_leader_is_proposed_if_the_limit_excludes_a_likely_one(cluster, exclu
     outside = {name: observed.pop(name)["observation"]["view"] for name in excluded}
     judgement = test_uncertain_states.judge(observed, hosts(MAC), outside=outside)
     report = _report.build(judgement["before"], None, {}, {"diagnose_only": True, "limit": ",".join(observed)})
-    failovers = [f"{STABILIZE} -e p2p_leader={name}" for name in VOTERS]
-    step = _next_step.next_step(report)
-    assert step.why.startswith("LEADER_DOWN")
-    assert step.command in (failovers if proposes else ["ansible-playbook ringrift.p2p.diagnose"])
+    assert proposed_leader(report) in (VOTERS if proposes else ["<node>"])
 
 
 @pytest.mark.parametrize("case", ["explained", "no variable", "just began", "third leader", "only leader", "limit"])
@@ -516,8 +517,7 @@ def test_the_standby_coordinator_is_proposed_even_if_it_is_no_voter(cluster):
     text = hosts(MAC).replace(f"  {WORKER}:\n", f"  {WORKER}:\n    standby: true\n")
     text = re.sub(r"standby: true\n((?:    .*\n)*?)    role: .*\n", r"role: standby_coordinator\n\1", text)
     observed = _rare_heartbeats.with_recent_heartbeats(cluster.mac_died().observed, VOTERS)
-    command = _next_step.next_step(report_of(test_uncertain_states.judge(observed, text))).command
-    assert command.endswith(f"p2p_leader={WORKER}")
+    assert proposed_leader(report_of(test_uncertain_states.judge(observed, text))) == WORKER
 
 
 def test_the_healers_are_only_switched_off_on_the_node_that_takes_over(cluster):

@@ -105,3 +105,13 @@ def test_entries_with_swapped_addresses_are_not_renamed(observed):
 def test_a_clone_is_renamed(observed, name):
     named(healthy.unheard(observed, OWN)[OWN], name)
     assert judge(observed)["configure"] == [OWN]
+
+
+@pytest.mark.parametrize(("reason", "severity"), [("", "high"), ("new disk", "info")])
+def test_an_empty_maintenance_file_does_not_hide_a_crash(reason, severity):
+    text = healthy.hosts_file(5, voters=3)
+    observed = healthy.down(healthy.cluster(text), "lambda-3")
+    observed["lambda-3"]["observation"]["maintenance"] = {"reason": reason, "from_setting": False}
+    run_plan = healthy.judge_complete(text, list(observed), observed)
+    assert [item["severity"] for item in run_plan["before"]["findings"] if item["node"] == "lambda-3"] == [severity]
+    assert run_plan["waves"] == []
