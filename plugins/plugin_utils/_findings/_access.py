@@ -54,7 +54,7 @@ CAUSES: dict[Cause, Entry] = {
         "medium",
         "The machine has been unreachable for a long time and is probably terminated",
         "If it is terminated, confirm that with `p2p_gone`, which sets `status: terminated` in the hosts file.",
-        'A run can refuse to retire a voter; see "Retire a machine" in machines.md. If the machine is still rented, '
+        "A run can refuse to retire a voter; see docs/routine.md#retire-a-machine. If the machine is still rented, "
         "see UNREACHABLE.",
         first=f"{STABILIZE} -e p2p_gone=NODE",
     ),

@@ -164,8 +164,8 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The node acts as a second leader or follows the wrong one",
         "`stabilize` restarts the orchestrator when the quorum guard allows it.",
-        'It is also reported for a voter in an old term, and for the coordinator while no node leads. See "Leaders" in '
-        "operating.md.",
+        "It is also reported for a voter in an old term, and for the coordinator while no node leads. See "
+        "docs/reference/hosts-file.md#who-leads.",
         repair="restart",
     ),
     "LEADER_FORCED.flag": Entry(

@@ -71,7 +71,7 @@ CAUSES: dict[Cause, Entry] = {
         "critical",
         "The orchestrator is not running",
         "`stabilize` configures and starts the service.",
-        "Read the end of its log. emergency.md shows where to find it. Runs skip a node whose port is taken, and may "
+        "Read the end of its log (see docs/outages.md#logs). Runs skip a node whose port is taken, and may "
         "skip one whose disk is full.",
         repair="restart",
     ),

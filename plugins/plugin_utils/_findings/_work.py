@@ -31,7 +31,7 @@ CAUSES: dict[Cause, Entry] = {
     "NO_WORK.idle_gpu": Entry(
         "high",
         "A ready GPU gets no work",
-        "Read the end of the node's log for jobs that fail at once. If the GPU is idle on purpose, mute this cause for "
+        "Read the end of the node's log for jobs that fail at once. If the GPU is idle on purpose, mute <cause> for "
         "the node, or set `p2p_idle_limit` to 0.",
         first=SHOW_LOG,
     ),
@@ -111,7 +111,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The node's jobs do not use its GPU",
         "Read the end of the node's log for jobs that fall back to the CPU. If it is meant to run CPU jobs only, mute "
-        "this cause for the node.",
+        "<cause> for the node.",
         first=SHOW_LOG,
     ),
     "NO_WORK.models_missing": Entry(

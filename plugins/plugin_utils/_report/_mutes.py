@@ -50,10 +50,11 @@ def _entry_errors(mute: MuteSetting) -> t.Iterator[str]:
     known, subjects = NameMatcher({*CATALOGUE, *CAUSES}), _subjects(mute)
     key = "code" if mute.get("cause") is None else "cause"
     if not subjects:
-        yield f".{key}: {mute.get(key)!r} is not a finding code, a cause or a list of them. See docs/findings.md."
+        expected = "a finding code, a cause or a list of them"
+        yield f".{key}: {mute.get(key)!r} is not {expected}. See docs/reference/findings.md."
     for name in subjects:
         if not known.match(name).name:
-            hint = _suggestion(known, name) or " docs/findings.md lists them."
+            hint = _suggestion(known, name) or " docs/reference/findings.md lists them."
             yield f".{key}: {name} is not a finding code or a cause.{hint}"
     # An empty list must not silently mute every node.
     if mute.get("node") not in (None, "") and not _split_names(mute.get("node")):

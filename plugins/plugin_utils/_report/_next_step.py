@@ -159,7 +159,7 @@ def _choose_step(report: Report) -> NextStep:
         return NextStep(why, rerun_command({**run, "plan": ""}), True)
     if report["reached"]:
         if not after["leader_agreed"] and not run["rollback"]:
-            why = "Repair the other workers, then the voters (see docs/operating.md)"
+            why = "Repair the other workers, then the voters"
             return NextStep(why, _unlimited_command(run))
         if findings.has("NOT_STARTED"):
             return findings.step_of("NOT_STARTED")

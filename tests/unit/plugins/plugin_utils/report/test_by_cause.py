@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import (
@@ -147,3 +148,8 @@ def test_the_mute_of_a_code_ends_when_a_worse_cause_appears(is_upgrade):
 def test_the_mute_of_a_code_covers_all_its_causes():
     findings = report(FULL, FILLING, muted=["DISK_LOW"])["after"]["findings"]
     assert all("muted" in finding for finding in findings)
+
+
+@pytest.mark.parametrize("cause", [cause for cause, entry in CAUSES.items() if re.search(r"\bmute\b", entry.remedy)])
+def test_a_remedy_advises_muting_its_own_cause(cause):
+    assert re.findall(r"\bmute (\S+)", make(cause)["remedy"]) == [cause]
