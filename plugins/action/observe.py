@@ -10,14 +10,14 @@ import typing as t
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
-from ..plugin_utils._node_files import _direct_call, _packed_code, _paths
+from ..plugin_utils._node_files import _direct_call, _node_code, _paths
 from ..plugin_utils._run import _probe_plan, _task_context
 from ..plugin_utils._run._state import RunState
 from . import node_info
 
 ENTRY_POINT = "_observation.probe_runner"
 # Ansible loads this plugin once, before it forks a process for each node. These then share the packed code.
-_packed_code.packed(ENTRY_POINT)
+_node_code.packed(ENTRY_POINT)
 OPTIONS = {name: {"type": "bool", "default": False} for name in ("updates", "quick")}
 QUICK = {"probes": ["view", "processes", "disk", "gpus", "pause"], "patience": 0, "files": [], "candidates": []}
 
@@ -45,7 +45,7 @@ class ActionModule(node_info.ActionModule):
         # The keeper gets the interpreter of the check, which must not change because a newer Python was discovered.
         shebang = _direct_call.shebang_for(task_vars or {}, system_python_works=True)
         with _direct_call.prepared(self, ENTRY_POINT, arguments, shebang) as call:
-            return super()._query({**call, "saves_bytecode": _direct_call.saves_bytecode(task_vars or {})}, task_vars)
+            return super()._query(call, task_vars)
 
     def options_for(self, task_vars: Variables) -> Arguments:
         _validation, arguments = self.validate_argument_spec(OPTIONS)

@@ -13,7 +13,6 @@ if __name__ == "__main__":
     del sys.path[0]
 
 import base64
-import functools
 import gc
 import importlib
 import json
@@ -29,7 +28,6 @@ class MemoryImporter:
     def __init__(self, sources: "dict[str, str]") -> None:
         """Take `sources`, which maps each path to its source code."""
         self.sources = sources
-        self.compile = functools.partial(compile, mode="exec")
 
     def find_spec(self, name: str, _path: object, _target: object = None) -> "ModuleSpec | None":
         base = name.replace(".", "/")
@@ -49,7 +47,7 @@ class MemoryImporter:
 
     def exec_module(self, module: types.ModuleType) -> None:
         path = module.__spec__.origin  # type: ignore[union-attr]
-        exec(self.compile(self.sources[str(path)], str(path)), vars(module))
+        exec(compile(self.sources[str(path)], str(path), "exec"), vars(module))
 
 
 def main(arguments: "dict[str, object]") -> None:
@@ -60,13 +58,9 @@ def main(arguments: "dict[str, object]") -> None:
     sys.modules["ssl"] = None  # type: ignore[assignment]
     importer = MemoryImporter(json.loads(zlib.decompress(base64.b64decode(str(arguments["code"])))))
     sys.meta_path.insert(0, importer)
-    cache = importlib.import_module("ringrift_node._observation.bytecode").Cache()
-    importer.compile = cache.compile
     entry_point = importlib.import_module(f"ringrift_node.{arguments['entry_point']}")
     sys.stdout.write(json.dumps(entry_point.run(arguments["parameters"], bool(arguments.get("_ansible_check_mode")))))
     sys.stdout.flush()
-    if arguments.get("saves_bytecode") and not arguments.get("_ansible_check_mode"):
-        cache.save()
 
 
 if __name__ == "__main__":

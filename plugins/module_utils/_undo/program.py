@@ -12,14 +12,15 @@ import argparse
 import contextlib
 import os
 import signal
+import socket
 import sys
 import typing as t
 
 from .._generation.entries import GenerationError
 from .._generation.managed_files import STATE_FOLDER
-from .._node import files
-from .._observation import probe_runner
-from .._observation.schema import STARTUP_PROBES
+from .._node import files, secrets
+from .._observation import process, startup_probes
+from .._observation.observed_node import PROBE_TIMEOUT, ObservedNode
 from .._service import job_processes, on_start, options
 from .._service.local_node import NODE_ERRORS, LocalNode, local_node
 from .._service.operation import ServiceParameters
@@ -55,8 +56,8 @@ def main(arguments: t.Sequence[str] | None = None) -> int:
         files.write(COPY, files.read(program, files.DIGEST_LIMIT), 0o700)
         _print(f"If this is interrupted, continue with: {sys.executable} -I {COPY} --now")
         os.execv(sys.executable, [sys.executable, "-I", COPY, "--now"])
-    observation = probe_runner.observe({"node_id": "", "probes": ["service", "start_mechanisms", "processes"]})
-    errors = {name: error for name, error in observation["errors"].items() if name in STARTUP_PROBES}
+    observation = observe_startup()
+    errors = observation["errors"]
     if errors:
         _print(f"Nothing was changed, because it is unknown how the orchestrator runs: {errors}. Try again")
         return 2
@@ -65,6 +66,23 @@ def main(arguments: t.Sequence[str] | None = None) -> int:
     # A lost SSH connection must not kill the program between the stop and the start.
     signal.signal(signal.SIGHUP, lambda _number, _frame: None)
     return undo.apply() if apply else undo.preview()
+
+
+def observe_startup() -> Observation:
+    """Return an observation that only shows how the orchestrator runs."""
+    node = ObservedNode({"node_id": ""})
+    observation = node.observation
+    node.run_with_timeout("daemons", lambda: process.read_daemons(node), None)
+    node.run_with_timeout("processes", lambda: process.read_processes(node), None)
+    timeout = startup_probes.SYSTEMD_TIMEOUT + PROBE_TIMEOUT
+    node.run_with_timeout("starts", lambda: startup_probes.read_startup(node), None, timeout)
+    observation["running"] = node.run_with_timeout("running", lambda: process.running(node), observation["running"])
+    observation["service"] = node.run_with_timeout(
+        "service", lambda: startup_probes.service(node), observation["service"]
+    )
+    observation["hostname"] = socket.gethostname()
+    observation["errors"] = secrets.scrub(node.errors, node.secrets)
+    return observation
 
 
 def parameters_for(observation: Observation) -> ServiceParameters:
@@ -107,7 +125,7 @@ class Undo:
             _print("There is nothing to undo: ringrift.p2p has not changed this node")
             return 0
         orchestrators = local.processes.orchestrators(self._parameters["port"], self._parameters["name"])
-        jobs = job_processes.count_jobs(local.processes.running_jobs([process.pid for process in orchestrators]))
+        jobs = job_processes.count_jobs(local.processes.running_jobs([running.pid for running in orchestrators]))
         lines += [f"{count} {kind}: may be killed when the orchestrator restarts" for kind, count in jobs.items()]
         _print("\n".join(["This is what would change:", *lines]))
         _print("Undo one voter at a time. To do it, add --now")

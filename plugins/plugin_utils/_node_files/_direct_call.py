@@ -21,8 +21,7 @@ from ansible.plugins.action import ActionBase
 
 from ...module_utils._observation import bootstrap
 from .._base._module_action import ActionResult, Arguments, ModuleAction, Variables, documented_keys
-from .._base._outcome import OUTCOME_VARIABLE, NodeOutcome
-from . import _packed_code
+from . import _node_code
 
 # Ansible replaces the first with the configured or discovered interpreter, and leaves the second as it is.
 ANSIBLE_PYTHON, SYSTEM_PYTHON = b"#!/usr/bin/python\n", b"#!/usr/bin/python3\n"
@@ -39,7 +38,7 @@ def prepared(action: ActionBase, entry_point: str, parameters: Arguments, sheban
     with tempfile.TemporaryDirectory(dir=C.DEFAULT_LOCAL_TMP) as folder:
         pathlib.Path(folder, f"{MODULE.rpartition('.')[2]}.py").write_bytes(shebang + PROGRAM)
         action._shared_loader_obj.module_loader.add_directory(folder)
-        yield {"entry_point": entry_point, "code": _packed_code.packed(entry_point), "parameters": dict(parameters)}
+        yield {"entry_point": entry_point, "code": _node_code.packed(entry_point), "parameters": dict(parameters)}
 
 
 def has_configured_python(host_variables: Variables) -> bool:
@@ -52,11 +51,6 @@ def shebang_for(host_variables: Variables, system_python_works: bool) -> bytes:
     """Return the shebang for a node. Its `ansible_python_interpreter` always applies."""
     is_configured = "ansible_python_interpreter" in host_variables
     return SYSTEM_PYTHON if system_python_works and not is_configured else ANSIBLE_PYTHON
-
-
-def saves_bytecode(host_variables: Variables) -> bool:
-    """Return whether a call may keep its compiled code on a node: only if its run has written files there anyway."""
-    return NodeOutcome.from_variable(host_variables.get(OUTCOME_VARIABLE)).has_written_files
 
 
 def _needs_module(options: t.Mapping[str, t.Any], arguments: t.Mapping[str, object]) -> bool:
@@ -87,7 +81,7 @@ class DirectAction(ModuleAction):
     @classmethod
     def preload(cls) -> None:
         """Prepare the calls while Ansible loads a plugin. Otherwise, each node's process of each task repeats that."""
-        _packed_code.packed(cls.ENTRY_POINT)
+        _node_code.packed(cls.ENTRY_POINT)
         documented_keys(cls.__module__.rpartition(".")[2])
 
     def run_module(self, arguments: Arguments, task_vars: Variables | None) -> ActionResult:
@@ -95,11 +89,8 @@ class DirectAction(ModuleAction):
         # The module reports errors in Ansible's usual words.
         if validated.error_messages or _needs_module(self.OPTIONS, arguments):
             return super().run_module(arguments, task_vars)
-        saves = not self._task.delegate_to and saves_bytecode(task_vars or {})
         with prepared(self, self.ENTRY_POINT, validated.validated_parameters, self._shebang(task_vars or {})) as call:
-            result = self._execute_module(
-                module_name=MODULE, module_args={**call, "saves_bytecode": saves}, task_vars=task_vars
-            )
+            result = self._execute_module(module_name=MODULE, module_args=call, task_vars=task_vars)
         return self.filter_result(result)
 
     def _shebang(self, task_vars: Variables) -> bytes:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Package the modules' code as files that run on nodes without Ansible.
+"""Package the modules' code, so that it runs on nodes without Ansible.
 
 The packages consist of the same files that the modules use, so all of them make the same decisions. The same files
 always produce the same bytes.
@@ -9,16 +9,23 @@ always produce the same bytes.
 
 from __future__ import annotations
 
+import base64
 import functools
 import io
+import json
+import posixpath
+import re
 import typing as t
 import zipfile
+import zlib
 from pathlib import Path
 
 PACKAGE = "ringrift_node"
 _MODULE_UTILS = Path(__file__).resolve().parents[2] / "module_utils"
 # The parts of `_node` that the lock guard needs. Changes to the other parts don't change the lock guard.
 _NEEDED_BY_LOCKS = ("__init__", "command", "files", "safe_paths", "procfs", "records", "privileges", "users")
+# Python's parser would delay each run. The unit tests compare the results of both.
+_RELATIVE_IMPORT = re.compile(r"^ *from (\.+)([\w.]*) import (\([^)]*|.*)", re.MULTILINE)
 _MAIN = """# As root: see {0}/{1}/{2}.py.
 from {0}.{1} import {2}
 
@@ -50,7 +57,37 @@ def lock_guard() -> bytes:
 @functools.lru_cache(maxsize=None)
 def undo() -> bytes:
     """Return the zip archive `/etc/ringrift/undo.pyz`, which rolls back without a controller. Raises OSError."""
-    return _archive("_undo", "entry", all_sources(), zipfile.ZIP_DEFLATED)
+    return _archive("_undo", "entry", needed_by("_undo.entry"), zipfile.ZIP_DEFLATED)
+
+
+@functools.lru_cache(maxsize=None)
+def packed(entry_point: str) -> str:
+    """Return the code of a direct call, in the form that `_observation/bootstrap.py` reads. Raises OSError."""
+    sources = {path: content.decode("utf-8") for path, content in needed_by(entry_point).items()}
+    return base64.b64encode(zlib.compress(json.dumps(sources).encode("ascii"))).decode("ascii")
+
+
+def needed_by(entry_point: str) -> dict[str, bytes]:
+    """Return the files of a module, such as `_cluster.lease`, and of all that it may import. Raises OSError."""
+    available = all_sources()
+    needed: dict[str, bytes] = {}
+    pending = [f"{PACKAGE}/{entry_point.replace('.', '/')}.py"]
+    while pending:
+        path = pending.pop()
+        if path in available and path not in needed:
+            needed[path] = available[path]
+            pending += _possible_imports(path, available[path].decode("utf-8"))
+    return dict(sorted(needed.items()))
+
+
+def _possible_imports(path: str, source: str) -> t.Iterator[str]:
+    """Yield the paths that a module may import. Some don't exist, because an imported name need not be a module."""
+    folder = posixpath.dirname(path)
+    yield from (f"{PACKAGE}/__init__.py", f"{folder}/__init__.py")
+    for dots, module, names in _RELATIVE_IMPORT.findall(source):
+        origin = posixpath.normpath(posixpath.join(folder, *[".."] * (len(dots) - 1), *module.split(".")))
+        yield from (f"{origin}.py", f"{origin}/__init__.py")
+        yield from (f"{origin}/{name}.py" for name in re.findall(r"\w+", names))
 
 
 @functools.lru_cache(maxsize=None)

@@ -12,6 +12,7 @@ from unittest import mock
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.managed_files import STATE_FOLDER
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import probe_runner
 from ansible_collections.ringrift.p2p.plugins.module_utils._undo import program
 from ansible_collections.ringrift.p2p.tests.safety.simulated_node import Process, Store
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import BROKEN, RecordedNode
@@ -20,7 +21,7 @@ OBSERVATION = {
     "service": {"manager": "systemd", "control": [], "unit_path": None, "name": "p2p"},
     "hostname": "a",
     "running": {"argv": []},
-    "errors": {"gpus": "timed out"},
+    "errors": {},
 }
 RESTORED = "The node is as it was before ringrift.p2p"
 
@@ -34,12 +35,12 @@ def machine(monkeypatch):
     """Replace everything through which `main` reaches the machine."""
     machine = mock.Mock()
     machine.geteuid.return_value, machine.execv.side_effect = 0, Replaced
-    machine.observe.return_value = OBSERVATION
+    machine.observe_startup.return_value = OBSERVATION
     machine.Undo.return_value.preview.return_value, machine.Undo.return_value.apply.return_value = 10, 11
     machine.path, machine.SIGHUP = program.os.path, signal.SIGHUP
-    for name in ("os", "files", "probe_runner", "signal"):
+    for name in ("os", "files", "signal"):
         monkeypatch.setattr(program, name, machine)
-    for name in ("Undo", "local_node"):
+    for name in ("Undo", "local_node", "observe_startup"):
         monkeypatch.setattr(program, name, getattr(machine, name))
     monkeypatch.setattr(program.sys, "argv", ["/etc/ringrift/undo.pyz"])
     return machine
@@ -78,7 +79,6 @@ def test_it_survives_a_hangup_and_only_changes_the_node_on_request(machine, argu
     assert program.main(arguments) == status and not machine.write.called
     parameters = program.parameters_for(OBSERVATION)
     assert (parameters["node_id"], parameters["voters"], parameters["state_dir"]) == ("a", [], STATE_FOLDER)
-    machine.observe.assert_called_once_with({"node_id": "", "probes": ["service", "start_mechanisms", "processes"]})
     machine.local_node.assert_called_once_with(parameters)
     machine.Undo.assert_called_once_with(parameters, machine.local_node.return_value)
     number, handler = machine.signal.call_args[0]
@@ -86,7 +86,7 @@ def test_it_survives_a_hangup_and_only_changes_the_node_on_request(machine, argu
 
 
 def test_it_changes_nothing_if_the_startup_method_is_unknown(machine, capsys):
-    machine.observe.return_value = {**OBSERVATION, "errors": {"service": "systemctl timed out"}}
+    machine.observe_startup.return_value = {**OBSERVATION, "errors": {"service": "systemctl timed out"}}
     assert program.main([]) == 2 and "systemctl timed out" in capsys.readouterr().out and not machine.Undo.called
 
 
@@ -167,3 +167,15 @@ def test_a_warning_about_the_restored_files_is_printed(undo):
     node, warning = RecordedNode(generations=["first"]), "could not restore a deleted file"
     node.responses["Store.absent"] = lambda check=False: {**Store(node).absent(check), "done": [warning] * (not check)}
     assert warning in undo(node, "apply")[1]
+
+
+def test_it_sees_the_startup_as_a_check_does():
+    own = program.observe_startup()
+    check = probe_runner.observe({"node_id": "", "probes": ["service", "start_mechanisms", "processes"]})
+    assert own["errors"] == {}
+    assert program.parameters_for(own) == program.parameters_for(check)
+
+
+def test_a_failed_probe_of_the_startup_is_an_error(monkeypatch):
+    monkeypatch.setattr(program.startup_probes, "service", mock.Mock(side_effect=OSError("no bus")))
+    assert program.observe_startup()["errors"] == {"service": "OSError: no bus"}

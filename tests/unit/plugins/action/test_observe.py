@@ -13,7 +13,7 @@ import types
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import node_info, observe
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _packed_code
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _node_code
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
@@ -21,7 +21,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import hea
 def program_for(parameters: dict[str, object]) -> str:
     call = {
         "entry_point": observe.ENTRY_POINT,
-        "code": _packed_code.packed(observe.ENTRY_POINT),
+        "code": _node_code.packed(observe.ENTRY_POINT),
         "parameters": parameters,
     }
     return _direct_call.PROGRAM.decode().replace("<<INCLUDE_ANSIBLE_MODULE_JSON_ARGS>>", json.dumps(call))

@@ -23,8 +23,7 @@ from ansible_collections.ringrift.p2p.plugins.action import (
     stale_locks,
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster.lease import identity
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OUTCOME_VARIABLE, NodeOutcome
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _packed_code
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _direct_call, _node_code
 
 
 def called(entry_point, code, parameters, **others):
@@ -47,13 +46,13 @@ def test_check_mode_reaches_the_entry_point(tmp_path, check_mode):
         "time_to_live": 60,
         "wait": 1,
     }
-    result = called(entry_point, _packed_code.packed(entry_point), parameters, _ansible_check_mode=check_mode)
+    result = called(entry_point, _node_code.packed(entry_point), parameters, _ansible_check_mode=check_mode)
     assert result["held"] and lease.exists() is not check_mode
 
 
 def test_code_can_read_the_source_of_its_own_package():
     source = "import pkgutil\ndef run(*_): return pkgutil.get_data(__package__, 'other.py').decode()"
-    sources = {**_packed_code.sources("entry"), "ringrift_node/entry.py": source, "ringrift_node/other.py": "x = 1"}
+    sources = {"ringrift_node/__init__.py": "", "ringrift_node/entry.py": source, "ringrift_node/other.py": "x = 1"}
     assert called("entry", base64.b64encode(zlib.compress(json.dumps(sources).encode())).decode(), {}) == "x = 1"
 
 
@@ -104,7 +103,7 @@ def test_a_direct_call_writes_files_and_reports_a_refusal(tmp_path):
         arguments = {"files": [{"path": path, "content": '"""$x\u00e9"""'}], "state_dir": str(tmp_path / "state")}
         parameters = ArgumentSpecValidator(node_config.ActionModule.OPTIONS).validate(arguments).validated_parameters
         entry_point = node_config.ActionModule.ENTRY_POINT
-        return called(entry_point, _packed_code.packed(entry_point), parameters)
+        return called(entry_point, _node_code.packed(entry_point), parameters)
 
     assert configure(str(tmp_path / "start"))["changed"]
     assert (tmp_path / "start").read_text(encoding="utf-8") == '"""$x\u00e9"""'
@@ -141,21 +140,3 @@ def test_a_check_does_not_override_the_interpreter_in_the_configuration(monkeypa
     variables = {"inventory_hostname": "a", "p2p_begun": {"scope": ["a"]}}
     result = object.__new__(observe.ActionModule).run(task_vars=variables)
     assert ("ansible_facts" in result) is skips_discovery
-
-
-@pytest.mark.parametrize(
-    ("files", "delegate", "saves"),
-    [
-        ({"changed": True}, None, True),
-        ({"changed": False}, None, False),
-        ({"changed": True, "failed": True}, None, False),
-        ({"changed": True}, "voter", False),
-    ],
-)
-def test_compiled_code_only_stays_on_a_node_whose_files_the_run_has_written(files, delegate, saves):
-    action, calls = object.__new__(stale_locks.ActionModule), []
-    action._task = types.SimpleNamespace(action="ringrift.p2p.stale_locks", delegate_to=delegate)
-    action._shared_loader_obj = types.SimpleNamespace(module_loader=types.SimpleNamespace(add_directory=str))
-    action._execute_module = lambda module_args, **_others: calls.append(module_args) or {}
-    action.run_module({"coordination_dir": "/data"}, {OUTCOME_VARIABLE: NodeOutcome(files=files).to_variable()})
-    assert [call["saves_bytecode"] for call in calls] == [saves]

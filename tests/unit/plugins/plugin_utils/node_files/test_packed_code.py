@@ -7,20 +7,13 @@ from __future__ import annotations
 
 import ast
 import importlib.util
+import io
+import zipfile
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code, _packed_code
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
 
 SOURCES = _node_code.all_sources()
-
-
-def statements(source):
-    """Return the syntax tree with empty docstrings, and the line of each statement."""
-    tree = ast.parse(source)
-    for node in ast.walk(tree):
-        if isinstance(node, (ast.Module, ast.ClassDef, ast.FunctionDef)) and ast.get_docstring(node):
-            node.body[0].value.value = ""
-    return ast.dump(tree), [node.lineno for node in ast.walk(tree) if isinstance(node, ast.stmt)]
 
 
 def imported_paths(path):
@@ -31,16 +24,6 @@ def imported_paths(path):
             origin = importlib.util.resolve_name("." * node.level + (node.module or ""), package).replace(".", "/")
             candidates = [f"{origin}.py", f"{origin}/__init__.py", *(f"{origin}/{name.name}.py" for name in node.names)]
             yield from SOURCES.keys() & candidates
-
-
-def test_every_module_keeps_its_statements_and_their_lines():
-    changed = [
-        path
-        for path, source in SOURCES.items()
-        if statements(_packed_code.without_documentation(source.decode())) != statements(source)
-    ]
-    assert "ringrift_node/_observation/probe_runner.py" in SOURCES
-    assert changed == []
 
 
 @pytest.mark.parametrize(
@@ -57,10 +40,11 @@ def test_every_module_keeps_its_statements_and_their_lines():
         "_service.locks_request",
         "_service.watch_request",
         "_release.checkout_request",
+        "_undo.entry",
     ],
 )
 def test_everything_that_a_sent_module_imports_is_sent(entry_point):
-    sent = _packed_code.sources(entry_point)
+    sent = _node_code.needed_by(entry_point)
     assert f"ringrift_node/{entry_point.replace('.', '/')}.py" in sent
     assert {imported for path in sent for imported in imported_paths(path)} <= sent.keys()
 
@@ -68,29 +52,10 @@ def test_everything_that_a_sent_module_imports_is_sent(entry_point):
 def test_modules_that_no_probe_imports_are_not_sent():
     unneeded = {"ringrift_node/_undo/program.py", "ringrift_node/_generation/store.py"}
     assert unneeded <= SOURCES.keys()
-    assert unneeded.isdisjoint(_packed_code.sources("_observation.probe_runner"))
+    assert unneeded.isdisjoint(_node_code.needed_by("_observation.probe_runner"))
 
 
-@pytest.mark.parametrize(
-    ("source", "expected"),
-    [
-        ('# header\n"""One.\n\nTwo."""\nx = 1  # it\'s one\n', '\n""\n\n\nx = 1  \n'),
-        ('def f():\n    """Say "a" # b."""\n', 'def f():\n    ""\n'),
-        ('class A:\n    r"""Match \\d."""\n', 'class A:\n    r""\n'),
-    ],
-)
-def test_comments_and_docstrings_are_removed(source, expected):
-    assert _packed_code.without_documentation(source) == expected
-
-
-@pytest.mark.parametrize(
-    "source",
-    [
-        'SCRIPT = """#!/bin/sh\n# a comment of the script\n"""\n',
-        'NAMES = frozenset(\n    """a b""".split()\n)\n',
-        "PATTERN = '#.*'\n",
-        'QUOTE = "\\"#"\n',
-    ],
-)
-def test_other_strings_are_kept(source):
-    assert _packed_code.without_documentation(source) == source
+def test_the_undo_program_only_contains_what_it_imports():
+    members = set(zipfile.ZipFile(io.BytesIO(_node_code.undo())).namelist())
+    assert members == {"__main__.py", *_node_code.needed_by("_undo.entry")}
+    assert "ringrift_node/_observation/gpus.py" in SOURCES.keys() - members
