@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compute the desired state of a node: its files, its service and its releases.
 
-This module is pure, except that it reads the collection's roles.
+This module is pure, except that it reads the collection's roles. `_installs`, `_refusals`, `_pending` and `_migrations`
+draw the conclusions from a desired state.
 """
 
 from __future__ import annotations
@@ -19,39 +20,30 @@ from ...module_utils._locks.content import CLAIM, ORCHESTRATOR_LOCK
 from ...module_utils._node import firewall, hosts_digest
 from ...module_utils._node import secrets as _secrets
 from ...module_utils._node.command import SERVICE_NAME
-from ...module_utils._observation import process
-from ...module_utils._observation.schema import STARTUP_PROBES, Observation
+from ...module_utils._observation.schema import Observation
 from ...module_utils._service import job_processes
 from ...module_utils._service.operation import ServiceControl
 from ...module_utils._starts import managed_options
 from .._base._node_plan import NodePlan
-from .._hosts_file import _host_entry
 from .._observation._facts import file_digest, file_mode, has_file
 from . import (
-    _adoption,
     _bundle,
     _drop_in,
     _earlier_release,
     _firewall,
+    _installs,
+    _migrations,
     _operator_settings,
     _original_command,
     _original_startup,
     _paths,
+    _refusals,
     _rendering,
-    _saved_command,
     _source_tree,
 )
 from ._node_settings import DEFAULT_PYTHON, keeps_unit
 from ._source_tree import PackedRelease
-from ._types import (
-    CheckoutArguments,
-    Generation,
-    LockArguments,
-    NodeSettings,
-    ProcessDependencies,
-    ReleaseArguments,
-    StartOptions,
-)
+from ._types import Generation, NodeSettings, ProcessDependencies, ReleaseArguments, StartOptions
 
 ON_START_HOOK = f"if [ -x {_paths.ON_START} ]; then\n    {_paths.ON_START} || true\nfi\n"
 # The prefix of each generation's identity, with systemd and in containers. It has to change whenever
@@ -165,20 +157,7 @@ class DesiredNode:
         )
         return {name: value for name, value in variables.items() if name not in self.secret_environment}
 
-    # --- the firewall ---
-
-    def missing_firewall(self) -> _firewall.InactiveFirewall | None:
-        """Return why the requested firewall is not active."""
-        return _firewall.why_inactive(self.settings, self.observation, self.generation["generation"])
-
-    def _has_rejected_firewall_rules(self) -> bool:
-        """Return whether the node has inactive rules from an earlier release. nft 1.1.2 rejects some of those."""
-        if not self.has_firewall or self.observation["firewall"]:
-            return False
-        rules = next(entry for entry in self._rendered() if entry["path"] == firewall.RULES_FILE)
-        return file_digest(self.observation, firewall.RULES_FILE) != _rendering.digest_of(rules)
-
-    # --- the service, releases and locks, for the modules that work on the node ---
+    # --- what differs between the kinds of node ---
 
     def service(self) -> ServiceControl:
         """Return how the service is controlled."""
@@ -192,99 +171,11 @@ class DesiredNode:
 
     def releases_to_install(self) -> list[ReleaseArguments]:
         """Return the arguments of `orchestrator_release` for each release that the node lacks."""
-        settings, deployment = self.settings, self.deployment
-        if self.files_are_current or not deployment or self.software["release"] == deployment["release"]:
-            return []
-        return [
-            {
-                "root": settings["path"],
-                "release": deployment["release"],
-                "bundle": deployment["path"],
-                "sha256": deployment["sha256"],
-                "launcher": False,
-                "owner": settings["user"],
-                "shared": list(settings["shared_paths"]),
-                "interpreter": settings["python"],
-                "requirements": list(settings["requirements_files"]),
-                "import_folders": self.software["imports"]["folders"],
-                "user_base": self.software["imports"]["user_base"],
-            }
-        ]
-
-    def checkout_update(self) -> CheckoutArguments | None:
-        """Return the arguments of `orchestrator_checkout`, or None if the checkout is not updated."""
-        if not (self.code_update and self.update_due):
-            return None
-        return {
-            "path": self.settings["path"],
-            "revision": self.code_update["revision"],
-            "reference": self.code_update["reference"],
-            "interpreter": self.settings["python"],
-            "requirements": list(self.settings["requirements_files"]),
-            "import_folders": self.software["imports"]["folders"],
-            "user_base": self.software["imports"]["user_base"],
-        }
-
-    def stale_locks(self) -> LockArguments | None:
-        """Return the arguments of `stale_locks`, or None if no lock is stale."""
-        if not any(lock["verdict"] == "stale" for lock in self.observation["locks"]):
-            return None
-        settings = self.settings
-        arguments: LockArguments = {
-            "coordination_dir": f"{settings['path']}/data/coordination",
-            "logs_dir": f"{settings['path']}/logs",
-            "port": int(settings["port"]),
-            "quarantine_dir": _paths.QUARANTINE,
-        }
-        if settings["stale_lock_paths"]:
-            arguments["paths"] = list(settings["stale_lock_paths"])
-        return arguments
-
-    # --- reasons to skip the node ---
+        return _installs.missing_releases(self)
 
     def refusals(self) -> list[str]:
         """Return why the node is skipped, one sentence for each reason."""
-        path_error = _host_entry.validate_path(self.settings["path"])
-        reasons = [f"its path {path_error}"] if path_error else []
-        errors = self.observation["errors"]
-        failed_probes = "; ".join(f"{probe}: {errors[probe]}" for probe in STARTUP_PROBES if probe in errors)
-        if failed_probes:
-            reasons.append(
-                f"it is unknown how its orchestrator runs, because a probe failed ({failed_probes}); run again"
-            )
-        has_secrets = bool(self.settings["cluster_token"] or self.secret_environment)
-        if reason := _adoption.refusal(self.settings, self.observation, has_secrets):
-            reasons.append(reason)
-        if self.update_refusal:
-            reasons.append(f"its code can't be updated: {self.update_refusal}")
-        if reason := self._local_changes_refusal():
-            reasons.append(reason)
-        return reasons
-
-    def _local_changes_refusal(self) -> str | None:
-        """Return a refusal if a deployment would replace code that was, or may have been, changed on the node."""
-        if not self.deployment or self.settings["local_changes"] != "report":
-            return None
-        release = self.deployment["release"]
-        if self.software["release"] == release and self.current_folder == self.current:
-            return None
-        alternatives = (
-            "or deploy anyway with orchestrator_local_changes=leave, or keep the node's code with "
-            "orchestrator_source=present"
-        )
-        if self.software["dirty"]:
-            changed = ", ".join(self.software["changes"])
-            return (
-                f"tracked files below {self.current_folder} are changed on the node ({changed}), and {release} would "
-                f"run without these changes: commit them to the deployed source, {alternatives}"
-            )
-        error = self.observation["errors"].get("orchestrator")
-        if error and self.software["dirty"] is None:
-            return (
-                f"it is unknown whether files below {self.current_folder} are changed on the node, because a probe "
-                f"failed ({error}): run again, {alternatives}"
-            )
-        return None
+        return _refusals.common(self)
 
     # --- files ---
 
@@ -306,7 +197,8 @@ class DesiredNode:
         """Return the secrets that all nodes share, keyed by path."""
         return {_paths.TOKEN: self.settings["cluster_token"]}
 
-    def _rendered(self) -> list[FileEntry]:
+    def rendered(self) -> list[FileEntry]:
+        """Return the files that are made from templates."""
         return _rendering.files(self._layout(), self.observation)
 
     def _layout(self) -> _rendering.Layout:
@@ -410,7 +302,7 @@ class DesiredNode:
         generation = written["generation"]
         if not generation or self.rewrite or self.update_due or self._files_changed(written["files"]):
             return False
-        if self._has_rejected_firewall_rules():
+        if _migrations.has_rejected_firewall_rules(self):
             return False
         is_current = generation.startswith(self.identity_prefix)
         if is_current and not self.embedded and not has_file(self.observation, original_command.PATH):
@@ -441,76 +333,6 @@ class DesiredNode:
             int(file_mode(self.observation, path) or "0", 8) & ~int(mode, 8) for path, mode in self._modes().items()
         )
 
-    def files_to_correct(self) -> list[str]:
-        """Return the files that an earlier release wrote incorrectly. They are rewritten even if others are kept."""
-        written = self.observation["written"]["files"]
-        removed = not self.systemd and _paths.SUPERVISORCTL in written and written[_paths.SUPERVISORCTL] is None
-        wrong_command = not self.embedded and _saved_command.needs_correction(self.observation)
-        return [original_command.PATH] * wrong_command + [_paths.SUPERVISORCTL] * removed
-
-    def awaits_restart(self) -> bool:
-        """Return whether a run of one of the first releases has written a unit that has never been started.
-
-        Such a run always restarted the node next, so it must have been killed before that. Later releases also write
-        files that can wait for the next start. Their generations have a prefix.
-        """
-        written = self.observation["written"]
-        generation, files = written["generation"], written["files"]
-        next_start = self.observation["next_start"]
-        return bool(
-            generation
-            and "-" not in generation
-            and self.observation["running"]["pid"]
-            and files.get(_paths.UNIT)
-            and next_start["location"] == _paths.UNIT
-            and all(file_digest(self.observation, path) == sha256 for path, sha256 in files.items())
-        )
-
-    def requested_changes(self) -> list[str]:
-        """Return the requested changes that the node lacks. They are a reason to change even a connected node."""
-        changes = ["update"] if self.update_due else []
-        if self.deployment and self.deployment["release"] != self.software["release"]:
-            changes.append("source")
-        generation = self.observation["running"]["generation"]
-        if generation is None:
-            # Nodes with another token would not admit those that get this one.
-            token = process.fingerprint((self.settings["cluster_token"] or "").partition("\n")[0])
-            lacks_token = self.embedded and token not in (None, self.observation["token"]["fingerprint"])
-            changes += ["restart"] * self.awaits_restart()
-            return changes + self.settings["unmet"] + ["cluster_token"] * lacks_token
-        changes += ["corrections"] if self.files_to_correct() else []
-        # The managed files started it, and their identity covers everything that the process depends on.
-        return changes + (["settings"] if generation != self.generation["generation"] else [])
-
-    def lacks_healer_switches(self) -> bool:
-        """Return whether the node's managed files don't switch the remote healers off yet, although they should."""
-        written = self.observation["written"]
-        switches = self.environment().keys() & _original_command.HEALER_SWITCHES
-        lacks_any = any(not written["environment"].get(name) for name in switches)
-        return bool(written["generation"]) and not self.settings["remote_healers"] and lacks_any
-
-    def files_may_wait(self) -> bool:
-        """Return whether new files can be written while the old process keeps running, for its next start.
-
-        They can't if something other than the service would start it, or if the code changes, because jobs use it too.
-        """
-        running, service = self.observation["running"], self.observation["service"]
-        belongs_to_service = any(
-            candidate["pid"] == running["pid"] and candidate["service"] for candidate in self.observation["processes"]
-        )
-        has_managed_startup = service["manager"] == "systemd" or bool(running["generation"])
-        return belongs_to_service and has_managed_startup and not (self.update_due or self.deployment)
-
-    def is_applied(self) -> bool:
-        """Return whether the node already has everything that affects its process."""
-        target = self.generation["target"]
-        has_release = self.software["release"] == target["release"] and not self.update_due
-        return has_release and all(
-            file_digest(self.observation, path) == sha256
-            for path, sha256 in target["files"].items()
-            if path in _paths.MANAGED and path != firewall.MEMBERS_FILE
-        )
-
     def rewritten(self, plan: NodePlan) -> DesiredNode:
         """Return a copy with this plan that writes all files, for a node that is restarted anyway."""
         return dataclasses.replace(self, plan={**plan, "coordinator": self.plan["coordinator"]}, rewrite=True)
@@ -524,7 +346,7 @@ class DesiredNode:
         a setting can't be written.
         """
         settings, files_are_current = self.settings, self.files_are_current
-        rendered, secrets, links = self._rendered(), self.secrets(), self._links()
+        rendered, secrets, links = self.rendered(), self.secrets(), self._links()
         release = self.release(files_are_current)
         generation = (self.observation["written"]["generation"] if files_are_current else None) or self._identity(
             release
@@ -535,7 +357,11 @@ class DesiredNode:
                 entry["content"] = f"{entry['content']}{labels}RINGRIFT_P2P_GENERATION={generation}\n"
         managed_paths = {entry["path"] for entry in [*rendered, *links, *secrets]}
         if files_are_current:
-            rendered, secrets, links = [entry for entry in rendered if entry["path"] in self.files_to_correct()], [], []
+            rendered, secrets, links = (
+                [entry for entry in rendered if entry["path"] in _migrations.files_to_correct(self)],
+                [],
+                [],
+            )
         hosts_path = f"{settings['path']}/config/distributed_hosts.yaml"
         hosts_file: FileEntry = {
             "path": hosts_path,
@@ -547,7 +373,7 @@ class DesiredNode:
         members = [_rendering.firewall_members(self.allowed).copy()] if self.has_firewall else []
         files = [*rendered, hosts_file, *members]
         digests = self._digests([*files, *secrets])
-        if original_command.PATH in self.files_to_correct():
+        if original_command.PATH in _migrations.files_to_correct(self):
             # Its digest never leaves the node, so any value reports it as different.
             digests[original_command.PATH] = "corrected"
         startup_edits, remove = _original_startup.disable_other_startups(
@@ -569,7 +395,7 @@ class DesiredNode:
                 *links,
                 *startup_edits,
                 *self._seed_edits(),
-                *self._node_name_edit(),
+                *_migrations.node_name_edit(self),
             ],
             "secrets": [entry["path"] for entry in secrets],
             "remove": remove + ([] if files_are_current else unneeded),
@@ -581,13 +407,6 @@ class DesiredNode:
                 "revision": self.code_update["revision"] if self.code_update else None,
             },
         }
-
-    def _node_name_edit(self) -> list[FileEntry]:
-        """Return the edit that restores the node's name for RingRift's watchdogs, if an earlier release removed it."""
-        written = self.observation["written"]["files"]
-        if self.files_are_current or self.systemd or self.embedded or _paths.NODE_CONF not in written:
-            return []
-        return [{"path": _paths.NODE_CONF, "at_end": f"NODE_ID={self.name}\n"}]
 
     def _checkout_entries(self) -> list[FileEntry]:
         update = self.code_update

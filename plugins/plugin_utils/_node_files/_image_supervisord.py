@@ -78,8 +78,8 @@ class ImageNode(_desired_state.DesiredNode):
             )
         return reasons
 
-    def _rendered(self) -> list[FileEntry]:
-        return [entry for entry in super()._rendered() if not (self.uses_program and entry["path"] == _paths.ON_START)]
+    def rendered(self) -> list[FileEntry]:
+        return [entry for entry in super().rendered() if not (self.uses_program and entry["path"] == _paths.ON_START)]
 
     @functools.cached_property
     def generation(self) -> Generation:

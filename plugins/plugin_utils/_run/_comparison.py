@@ -11,6 +11,7 @@ from .._diagnosis import _diagnosis
 from .._diagnosis._types import Diagnosis, DiagnosisContext, NodeTarget
 from .._diagnosis.cluster import _voters
 from .._hosts_file import _gpu_roles
+from .._node_files import _pending
 from .._observation import _facts
 from .._plan import _leader_succession
 from . import _pause
@@ -25,9 +26,9 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
     protected = desired.protected_by_restart if survey.settings["p2p_protect_by_restart"] else ()
     targets: dict[str, NodeTarget] = {}
     for name, node in nodes.items():
-        requested = node.requested_changes() + _requested_by_file(name, survey, desired)
+        requested = _pending.requested_changes(node) + _requested_by_file(name, survey, desired)
         requested += ["protection"] * (name in protected)
-        targets[name] = {**node.generation["target"], "asked": requested, "keeps_files": node.files_may_wait()}
+        targets[name] = {**node.generation["target"], "asked": requested, "keeps_files": _pending.files_may_wait(node)}
     context = DiagnosisContext(
         scope=survey.scope,
         targets=targets,
@@ -39,7 +40,7 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         disable_rivals=any(node.settings["disable_rivals"] for node in nodes.values()),
         reset_leader=any(node.settings["reset_leader"] for node in nodes.values()),
         token_given=any(node.settings["cluster_token"] for node in nodes.values()),
-        unfiltered={name: node.missing_firewall() for name, node in nodes.items()},
+        unfiltered={name: _pending.missing_firewall(node) for name, node in nodes.items()},
         maintenance=survey.in_maintenance,
         bare=desired.not_installed,
         older_hosts_file=survey.older_file,
@@ -84,4 +85,4 @@ def _may_dial_old_voter_address(name: str, survey: Survey, desired: DesiredClust
     node, hosts_file = desired.nodes[name], survey.observations[name]["hosts_file"]
     differs = node.generation["target"]["files"].get(hosts_file["path"] or "") not in (None, hosts_file["sha256"])
     voter_is_missing = name in survey.voters and not set(survey.voters) <= set(survey.working)
-    return voter_is_missing and differs and node.embedded and node.files_may_wait() and not survey.older_file
+    return voter_is_missing and differs and node.embedded and _pending.files_may_wait(node) and not survey.older_file

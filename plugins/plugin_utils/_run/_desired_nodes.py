@@ -19,6 +19,7 @@ from .._node_files import (
     _node_kinds,
     _node_settings,
     _original_startup,
+    _pending,
     _requested_options,
 )
 from .._node_files._source_tree import PackedRelease
@@ -96,7 +97,7 @@ def desired_nodes(
             node_class, kept = _node_kinds.class_for(settings, observation), node_plan["kept"]
             node_args = (observation, settings["hosts_content"] or hosts_content, release)
             node = node_class(name, settings, {**node_plan, **kept} if kept else node_plan, *node_args)
-            if kept and not node.is_applied():
+            if kept and not _pending.is_applied(node):
                 # Its files are written for another reason, so they get the planned lists, too.
                 node = node_class(name, settings, node_plan, *node_args)
             refusals = node.refusals()

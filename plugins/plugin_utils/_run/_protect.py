@@ -12,7 +12,7 @@ from .._base._settings import Settings
 from .._diagnosis._types import Diagnosis, DiagnosisSummary
 from .._diagnosis.node import _protection
 from .._findings._catalogue import Code
-from .._node_files import _desired_state, _paths, _rendering
+from .._node_files import _desired_state, _paths, _pending, _rendering
 from .._observation._facts import file_digest
 from ._node_work import WorkPlan
 
@@ -29,7 +29,7 @@ def is_only_goal(settings: Settings) -> bool:
 
 def why_unprotectable(node: _desired_state.DesiredNode) -> str | None:
     """Return why a node can't be protected without a restart. `node` has all its files rewritten."""
-    requested = node.requested_changes()
+    requested = _pending.requested_changes(node)
     if node.embedded:
         return "it runs the embedded orchestrator"
     if not node.has_keeper:
@@ -65,7 +65,7 @@ def needs_protection(node: _desired_state.DesiredNode, findings: t.Container[Cod
     # A keeper that is only left in maintenance needs no new files.
     is_unprotected = "UNPROTECTED" in findings and not _protection.is_protected(node.observation)
     lacks_keeper = requested and (is_unprotected or is_outdated)
-    return has_other_limit or lacks_keeper or node.lacks_healer_switches()
+    return has_other_limit or lacks_keeper or _pending.lacks_healer_switches(node)
 
 
 def _can_be_updated(node: _desired_state.DesiredNode) -> bool:

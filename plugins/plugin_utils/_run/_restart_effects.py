@@ -13,7 +13,7 @@ from ...module_utils._node import firewall
 from ...module_utils._observation.schema import Observation
 from ...module_utils._service import job_processes, survival
 from ...module_utils._starts.environment_files import is_true
-from .._node_files import _desired_state, _paths, _rendering
+from .._node_files import _desired_state, _paths, _pending, _rendering
 from .._observation._facts import has_file
 
 # These requests only finish the work of an earlier release, and change no setting.
@@ -67,7 +67,7 @@ def untested(node: _desired_state.DesiredNode, replaces_working_process: bool) -
         is_new = generation != in_use
     else:
         is_new = bool(running["pid"]) and (
-            replaces_working_process or bool({*node.requested_changes()} - _NO_NEW_SETTINGS)
+            replaces_working_process or bool({*_pending.requested_changes(node)} - _NO_NEW_SETTINGS)
         )
     changes_code = _changes_code(node)
     if not (is_new or changes_code):

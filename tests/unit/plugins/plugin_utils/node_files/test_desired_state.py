@@ -619,7 +619,7 @@ def test_secret_variables_are_in_a_separate_file_and_override_others(tmp_path):
 
 def test_other_comments_and_modes_do_not_change_the_generation(monkeypatch):
     first = made("voter", CASES["voter"])["generation"]
-    rendered_ = _desired_state.DesiredNode._rendered
+    rendered_ = _desired_state.DesiredNode.rendered
 
     def changed(node):
         return [
@@ -627,7 +627,7 @@ def test_other_comments_and_modes_do_not_change_the_generation(monkeypatch):
             for item in rendered_(node)
         ]
 
-    monkeypatch.setattr(_desired_state.DesiredNode, "_rendered", changed)
+    monkeypatch.setattr(_desired_state.DesiredNode, "rendered", changed)
     monkeypatch.setattr(_rendering._node_code, "lock_guard", lambda: b"other source")
     _rendering.lock_guard.cache_clear()
     again = made("voter", CASES["voter"])

@@ -14,6 +14,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _setting
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import (
     _desired_state,
     _paths,
+    _pending,
     _rendering,
     _role_options,
 )
@@ -271,12 +272,12 @@ def moved_container(saved, port=None, corrected=False, environment=None):
 
 def test_a_saved_command_with_harmless_managed_options_is_corrected_without_a_restart():
     before, result = moved_container([])
-    assert result["generation"] == before and result["node"].requested_changes() == ["corrections"]
+    assert result["generation"] == before and _pending.requested_changes(result["node"]) == ["corrections"]
     assert {original_command.PATH, _paths.SUPERVISORCTL} <= {*wanted.files(result)} & {
         *result["wanted"]["target"]["files"]
     }
     assert _paths.START not in wanted.files(result)
-    assert moved_container([], corrected=True)[1]["node"].requested_changes() == []
+    assert _pending.requested_changes(moved_container([], corrected=True)[1]["node"]) == []
 
 
 def test_a_saved_argument_that_is_no_longer_desired_causes_one_restart():

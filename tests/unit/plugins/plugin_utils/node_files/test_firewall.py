@@ -12,7 +12,12 @@ import sys
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import firewall
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _firewall, _node_kinds, _node_settings
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import (
+    _firewall,
+    _node_kinds,
+    _node_settings,
+    _pending,
+)
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.node_files.test_desired_state import (
     HOSTS_FILE,
@@ -66,9 +71,11 @@ def test_overlapping_networks_are_merged():
 
 def test_there_is_no_firewall_if_a_members_address_is_unknown():
     hidden = made({**HOSTS, **HIDDEN})
-    assert "would block behind" in hidden.missing_firewall().reason and firewall.RULES_FILE not in written(hidden)
+    assert "would block behind" in _pending.missing_firewall(hidden).reason and firewall.RULES_FILE not in written(
+        hidden
+    )
     known = made({**HOSTS, **HIDDEN}, ["198.51.100.0/24"])
-    assert known.missing_firewall() is None and "198.51.100.0/24" in written(known)[firewall.MEMBERS_FILE]
+    assert _pending.missing_firewall(known) is None and "198.51.100.0/24" in written(known)[firewall.MEMBERS_FILE]
 
 
 def test_an_invalid_firewall_source_is_refused():
@@ -98,14 +105,14 @@ def test_the_firewall_is_removed_with_its_setting():
     ],
 )
 def test_a_missing_firewall_has_a_reason(seen, why):
-    message = getattr(made(**seen).missing_firewall(), "reason", None)
+    message = getattr(_pending.missing_firewall(made(**seen)), "reason", None)
     assert message is None if why is None else why in message
 
 
 def test_removed_firewall_rules_are_reported():
     running = {"pid": 7, "generation": made().generation["generation"]}
-    assert "were removed" in made(running=running).missing_firewall().reason
-    assert made(running=running, firewall=True).missing_firewall() is None
+    assert "were removed" in _pending.missing_firewall(made(running=running)).reason
+    assert _pending.missing_firewall(made(running=running, firewall=True)) is None
 
 
 def test_a_new_firewall_only_stays_if_all_nodes_are_connected():
@@ -129,7 +136,7 @@ def test_rules_of_an_earlier_release_are_replaced_if_nft_rejects_them(active, st
     }
     desired = made(firewall=active, **seen)
     assert desired.files_are_current is stay
-    assert desired.requested_changes() == []
+    assert _pending.requested_changes(desired) == []
 
 
 def test_the_port_comes_first_in_each_rule():
