@@ -174,8 +174,6 @@ class ActionModule(_task_context.RunAction):
             "awaited": awaited,
             "min_connected": min(1, len(awaited)) if state.rolls_back else len(awaited),
             "wait": waits and _finalize.may_have_unsettled_cluster(state),
-            "stable_before": _finalize.observed_stability(state, awaited, time.time()),
-            "heartbeats_before": _finalize.observed_heartbeats(state, awaited, time.time()),
             "followers": followers,
             "candidates": _finalize.raft_candidates(state, followers),
             "sampler": [state.plan["asked"]] if followers else [],

@@ -159,17 +159,6 @@ candidates:
   type: dict
   returned: with O(what=end)
   version_added: 1.5.0
-stable_before:
-  description: How many seconds of the stable period the last restart has already observed.
-  type: float
-  returned: with O(what=end)
-  version_added: 1.5.0
-heartbeats_before:
-  description: The nodes whose new heartbeats the last restart has already seen.
-  type: list
-  elements: str
-  returned: with O(what=end)
-  version_added: 1.5.0
 sampler:
   description: The node that samples the cluster while the followers adopt their leader, if there are any.
   type: list

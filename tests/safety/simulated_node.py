@@ -277,7 +277,7 @@ class Web(Part):
     def _responds(self, name):
         return self.node.serving is not None if name == NAME else name not in self.node.peers_down
 
-    def sample_round(self, endpoints, timeout, now, uncached):
+    def sample_round(self, endpoints, timeout, now):
         self.node.sleep(0.01)
         failed = {"time": self.node.time, "status": None, "error": "connection refused"}
         nodes = {

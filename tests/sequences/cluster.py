@@ -358,7 +358,7 @@ class Cluster:
         return 200, body, None, self.now
 
     def _network(self):
-        def sample_round(endpoints, timeout, now=None, uncached=()):
+        def sample_round(endpoints, timeout, now=None):
             return {"time": self.now, "nodes": {name: http.sample_node(endpoints[name], timeout) for name in endpoints}}
 
         return [

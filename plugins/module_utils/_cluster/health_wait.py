@@ -55,44 +55,19 @@ def remaining_timeout(parameters: t.Mapping[str, t.Any]) -> float:
     return float(min(timeout, max(timeout - spent, 2 * parameters["stable_for"])))
 
 
-def _slow_nodes(sampled: SampleRound, started: float) -> set[str]:
-    """Return the nodes whose response was late or had an error."""
-    return {
-        name
-        for name, sample in sampled["nodes"].items()
-        if sample.get("error") or sample["time"] - started > http.SLOW_RESPONSE_SECONDS
-    }
-
-
-def _with_former_leader(sampled: SampleRound, leader: str | None) -> list[str]:
-    """Return the nodes that report another leader than the required one, if one is required."""
-    reported = {name: reduce_sample(sample)["leader_id"] for name, sample in sampled["nodes"].items()}
-    return [name for name, other in reported.items() if leader and other not in (None, leader)]
-
-
-def run(parameters: t.Mapping[str, t.Any], _check_mode: bool, during_resets: bool = False) -> dict[str, object]:
-    """Return the result of the module `cluster_health`.
-
-    With `during_resets`, the followers are being reset, so a cached status with a former leader is probably outdated.
-    """
+def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, object]:
+    """Return the result of the module `cluster_health`."""
     endpoints = http.with_port(parameters["endpoints"], parameters["port"])
     watch = watch_of(parameters)
     end = time.monotonic() + parameters["timeout"]
     rounds: list[SampleRound] = []
-    outdated = parameters["voters"] if during_resets else []
-    # A busy node responds quickly from its cache, so a later fast response does not show that it has recovered.
-    slow: set[str] = set()
     while True:
         started = time.monotonic()
-        sampled = http.sample_round(endpoints, parameters["request_timeout"], time.monotonic, outdated)
+        sampled = http.sample_round(endpoints, parameters["request_timeout"], time.monotonic)
         sampled["nodes"] = {name: reduce_sample(sample) for name, sample in sampled["nodes"].items()}
         if not rounds:
             resume(watch, parameters, sampled)
         rounds.append(sampled)
-        may_bypass_cache = during_resets and sampled["time"] - rounds[0]["time"] < http.UNCACHED_SECONDS
-        slow |= _slow_nodes(sampled, started)
-        candidates = _with_former_leader(sampled, parameters["leader"]) if may_bypass_cache else []
-        outdated = [name for name in candidates if name not in slow]
         state = check_stability(watch.add(sampled), parameters["stable_for"])
         now = time.monotonic()
         pause = max(0.0, started + parameters["interval"] - now)

@@ -35,9 +35,6 @@ MAXIMUM_BODY = 4 * 1024 * 1024
 _BUFFER_SIZE = 256 * 1024
 # The sample is usable without this query, and must not get old while it waits.
 _LEADER_QUERY_TIMEOUT = 0.5
-# RingRift's orchestrator caches its status, because computing it can block a busy node. So a wait only bypasses the
-# cache for a while, and not after a slow response.
-UNCACHED_SECONDS, SLOW_RESPONSE_SECONDS = 20.0, 0.25
 # An event loop is woken at most this many times, with this many seconds in between.
 _WAKE_COUNT, _WAKE_INTERVAL = 30, 0.1
 _JSON_HEADERS = {"Accept": "application/json"}
@@ -343,18 +340,15 @@ def identify(address: str, timeout: float, is_upstream: bool) -> tuple[ConnectRe
     return connection, connect_seconds, body, error
 
 
-def sample_node(
-    addresses: t.Sequence[str], timeout: float, now: t.Callable[[], float] = time.monotonic, uncached: bool = False
-) -> RawSample:
+def sample_node(addresses: t.Sequence[str], timeout: float, now: t.Callable[[], float] = time.monotonic) -> RawSample:
     """Take one sample of a node, and try its `addresses` in order.
 
     `/status` has everything that a view needs, so `/health` is only requested if `/status` returns an error, or if it
     may be outdated: RingRift's orchestrator caches it for 5 s, which prolongs a follower's short gaps without a leader.
-    `uncached` bypasses that cache, which costs the orchestrator as much as the first request.
     """
     errors = []
     for address in addresses:
-        code, status, error, clock = _get(address, "/status?no_cache=true" if uncached else "/status", timeout)
+        code, status, error, clock = _get(address, "/status", timeout)
         if error is None:
             sample: RawSample = {"time": now(), "clock": clock, "status": status, "health": None, "error": None}
             facts = reduce_sample(sample)
@@ -374,12 +368,10 @@ def sample_node(
     return {"time": now(), "clock": None, "status": None, "health": None, "error": message}
 
 
-def sample_round(
-    endpoints: Endpoints, timeout: float, now: t.Callable[[], float] = time.monotonic, uncached: t.Collection[str] = ()
-) -> SampleRound:
-    """Sample all nodes in parallel. Those in `uncached` must compute a new status."""
+def sample_round(endpoints: Endpoints, timeout: float, now: t.Callable[[], float] = time.monotonic) -> SampleRound:
+    """Sample all nodes in parallel."""
     from concurrent.futures import ThreadPoolExecutor  # Imported here, because observing a node does not need it.
 
     with ThreadPoolExecutor(32) as pool:
-        responses = pool.map(lambda name: sample_node(endpoints[name], timeout, now, name in uncached), endpoints)
+        responses = pool.map(lambda name: sample_node(endpoints[name], timeout, now), endpoints)
         return {"time": now(), "nodes": dict(zip(endpoints, responses))}

@@ -27,8 +27,6 @@ QUEUE_TIMEOUT = 10.0
 RETRY_INTERVAL = 0.5
 # A brief watch usually ends with its second sample, which it takes after this many seconds.
 BRIEF_INTERVAL = 0.25
-# RingRift's orchestrator caches its status for 5 s, so a shorter wait than this bypasses the cache when it ends.
-CACHE_BYPASS_LIMIT = 10.0
 # A node that accepts connections only counts as unresponsive after this many failed samples in a row.
 MIN_FAILED_SAMPLES = 3
 # A node stops watching the cluster once it has received heartbeats from this many watchers.
@@ -314,7 +312,6 @@ def sample_view(
     """
     started = time.monotonic()
     interval = sample_interval(watch.duration)
-    is_short_wait = watch.duration < min(watch.window, CACHE_BYPASS_LIMIT)
     samples: list[Sample] = []
     status: Json = {}
     loops: self_report.Loops | None = None
@@ -326,10 +323,7 @@ def sample_view(
         if samples and samples[-1]["answers"] and samples[-1]["lag_ms"] is None:
             stalls.measure(SAMPLE_TIMEOUT)
         stalls.requested()
-        is_ending = queried_at + interval / 2 >= started + watch.duration
-        # A request that has timed out still fills the cache, and another uncached one would prolong a stall.
-        uncached = is_short_wait and is_ending and not failures_in_a_row
-        response = http.sample_node([node_address], SAMPLE_TIMEOUT, uncached=uncached)
+        response = http.sample_node([node_address], SAMPLE_TIMEOUT)
         status = response.get("status") or status
         loops = self_report.loops_of(status) or loops
         sample = views.reduce_sample(response)

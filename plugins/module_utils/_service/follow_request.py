@@ -48,4 +48,4 @@ def _sample_cluster(options: t.Mapping[str, t.Any] | None) -> object:
         return []
     time.sleep(SAMPLING_DELAY)
     options = {**options, "timeout": min(options["timeout"], MAX_SAMPLING_SECONDS)}
-    return health_wait.run(options, False, during_resets=True)["rounds"]
+    return health_wait.run(options, False)["rounds"]

@@ -16,8 +16,6 @@ from .operation import ServiceParameters, ServiceResult, StepFailure
 RESET_MESSAGE = "cleared the forced-leader flag"
 # For this many seconds, the voters must respond to every query and keep one leader. Heartbeats get the whole window.
 STEADY_SECONDS = 10.0
-# A cached status hides new heartbeats. The cache is not bypassed within CACHE_SECONDS of a slow or missing response.
-CACHE_SECONDS, UNCACHED_INTERVAL = 5.0, 0.5
 
 
 class Web(t.Protocol):
@@ -37,9 +35,7 @@ class Web(t.Protocol):
     def keep_awake(self, address: str) -> None:
         """Wake an event loop repeatedly, in the background."""
 
-    def sample_round(
-        self, endpoints: http.Endpoints, timeout: float, now: t.Callable[[], float], uncached: t.Collection[str]
-    ) -> SampleRound:
+    def sample_round(self, endpoints: http.Endpoints, timeout: float, now: t.Callable[[], float]) -> SampleRound:
         """Query each node once."""
 
 
@@ -74,8 +70,6 @@ class Voters:
         self._watch = self._new_watch()
         # The time of the oldest response on which the guard's verdict rests.
         self._oldest_response_at = 0.0
-        # For each node that has been queried, the time from which its cache may be bypassed.
-        self._rested_at: dict[str, float] = {}
 
     def use_host(self, host: str) -> None:
         """Query this node's orchestrator at the host on which it listens."""
@@ -100,22 +94,9 @@ class Voters:
         voters = [name for names in self.voter_lists for name in names]
         return ClusterMonitor(voters, voters, window=self.parameters["window"], heartbeats_before=heartbeats_before)
 
-    def _uncached(self, awaited_for: float) -> list[str]:
-        """Return the nodes whose cache is bypassed, if a new heartbeat could have ended a wait for so many seconds."""
-        rested = [name for name, moment in self._rested_at.items() if moment <= self.clock.now()]
-        return [name for name in rested if name != self.node] if 0 < awaited_for <= http.UNCACHED_SECONDS else []
-
-    def _interval(self, uncached: t.Collection[str]) -> float:
-        """Return the seconds between two rounds. They follow faster while each can bring news."""
-        return min(self.parameters["interval"], UNCACHED_INTERVAL) if uncached else self.parameters["interval"]
-
-    def _query(self, watch: ClusterMonitor, endpoints: http.Endpoints, uncached: t.Collection[str] = ()) -> SampleRound:
+    def _query(self, watch: ClusterMonitor, endpoints: http.Endpoints) -> SampleRound:
         """Query every node once, and add the responses to `watch`."""
-        began = self.clock.now()
-        latest = self.web.sample_round(endpoints, self.parameters["request_timeout"], self.clock.now, uncached)
-        for name, sample in latest["nodes"].items():
-            is_slow = sample.get("error") or sample["time"] - began > http.SLOW_RESPONSE_SECONDS
-            self._rested_at[name] = sample["time"] + CACHE_SECONDS if is_slow else self._rested_at.get(name, began)
+        latest = self.web.sample_round(endpoints, self.parameters["request_timeout"], self.clock.now)
         watch.add(latest)
         return latest
 
@@ -174,8 +155,7 @@ class Voters:
         start, endpoints = self.clock.now(), self.endpoints
         while True:
             began = self.clock.now()
-            uncached = self._uncached(began - start + parameters["interval"] - 0.9 * self.steady_seconds)
-            latest = self._query(self._watch, endpoints, uncached)
+            latest = self._query(self._watch, endpoints)
             views = self._watch.views(self.steady_seconds)
             verdict = guard.may_stop_jointly(
                 self.node,
@@ -189,7 +169,7 @@ class Voters:
             response_times = [latest["nodes"][name]["time"] for name in verdict["alive"] if name in latest["nodes"]]
             self._oldest_response_at = min(response_times, default=began)
             recent = self.response_age() <= parameters["guard_age"]
-            pause = 0.0 if verdict["allowed"] else max(0.0, began + self._interval(uncached) - self.clock.now())
+            pause = 0.0 if verdict["allowed"] else max(0.0, began + parameters["interval"] - self.clock.now())
             if (verdict["allowed"] and recent) or self.clock.now() + pause - start > timeout:
                 return verdict, recent
             # An unresponsive node delays the round, so the other responses get too old. Once they allow the stop, query
@@ -262,7 +242,7 @@ class Voters:
         seen_by_guard = self._watch.heartbeat_senders() - {self.node}
         watch = self._new_watch(seen_by_guard)
         while True:
-            self._query(watch, self.endpoints, self._uncached(self.clock.now() - began) if watch.samples else ())
+            self._query(watch, self.endpoints)
             verdict = guard.check_joined(
                 self.node,
                 watch.views_for_rejoin(self.node),
@@ -284,4 +264,4 @@ class Voters:
                     f"{verdict['reason']}.",
                 )
             before_retry()
-            self.clock.sleep(self._interval(self._uncached(self.clock.now() - began)))
+            self.clock.sleep(parameters["interval"])

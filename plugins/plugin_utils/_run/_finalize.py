@@ -17,8 +17,6 @@ from .._report._run_types import RunPlan
 from . import _soak, _waves
 from ._state import RunState
 
-# The samples of the last restart only count if verification begins within this many seconds.
-MAX_RESTART_AGE = 5.0
 # What remains wrong if a step at the end of a run fails.
 CLEANUP_PROBLEMS: dict[StepName, str] = {
     "withdrawn": "its unused new files could not be rolled back",
@@ -68,44 +66,6 @@ def _may_change_roles(state: RunState) -> bool:
     run_plan = state.plan
     changes_roles = run_plan["moves_leader"] or run_plan["leader_needs"] or run_plan["former_voters"]
     return bool(run_plan["is_degraded"] or changes_roles or state.rolls_back or run_plan.get("recovering"))
-
-
-def _voter_just_restarted(state: RunState, awaited: t.Collection[str], now: float) -> str | None:
-    """Return the voter whose restart has just watched the same nodes and leader as the final wait will, if any."""
-    names = state.last_wave["nodes"] if state.last_wave else []
-    only_voters = {*names, *awaited} <= set(state.plan["voters"])
-    if len(names) != 1 or not only_voters or _may_change_roles(state) or _waves.failed_nodes(state):
-        return None
-    process, restart = state.outcome(names[0]).process, state.outcome(names[0]).restart
-    if not process or restart.get("leader") != state.plan["leader"]:
-        return None
-    is_recent = now - process["running_since"] - (restart.get("joined_after") or 0.0) <= MAX_RESTART_AGE
-    return names[0] if is_recent else None
-
-
-def observed_stability(state: RunState, awaited: t.Collection[str], now: float) -> float:
-    """Return how many seconds of the stable period the last restart has just observed while its node rejoined.
-
-    At least half of the period remains for the wait.
-    """
-    name = _voter_just_restarted(state, awaited, now)
-    seconds = state.outcome(name).restart.get("stable_for") if name else None
-    return min(seconds or 0.0, state.setup["settings"]["p2p_stable_for"] / 2)
-
-
-def observed_heartbeats(state: RunState, awaited: t.Collection[str], now: float) -> list[str]:
-    """Return the nodes whose new heartbeats the last restart has just seen, so that the wait needs no further one.
-
-    The heartbeat with which a node rejoins does not show that it keeps sending them. So the restarted voter is only
-    listed if its restart has seen a later one from another voter that this run has restarted.
-    """
-    name = _voter_just_restarted(state, awaited, now)
-    if name is None:
-        return []
-    senders = state.outcome(name).restart.get("heartbeats_from") or []
-    others = [sender for sender in senders if sender != name]
-    is_proven = any(other in state.plan["voters"] and state.outcome(other).process for other in others)
-    return senders if is_proven else others
 
 
 def leader_unresolved(state: RunState) -> bool:

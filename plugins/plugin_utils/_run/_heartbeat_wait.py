@@ -5,10 +5,8 @@
 
 from __future__ import annotations
 
-import math
 import typing as t
 
-from ...module_utils._cluster.heartbeats import RECENT_HEARTBEAT_SECONDS
 from ...module_utils._cluster.view import LEADER_STABLE_SECONDS, View
 from .._base._task_results import ObserveResult, observation_of
 from .._diagnosis import _cluster_state
@@ -24,8 +22,6 @@ MAX_QUERIED_NODES = 32
 # them. Nodes send a heartbeat every 10 to 15 s.
 QUORUM_WAIT_SECONDS = 60.0
 SHORT_WAIT_SECONDS = 20.0
-# The wait for a node that refuses connections, even if its heartbeats are already overdue.
-MIN_WAIT_SECONDS = 6.0
 # The minimum wait if several nodes claim to lead: long enough to confirm that they do, plus one more response.
 SPLIT_BRAIN_WAIT_SECONDS = LEADER_STABLE_SECONDS + 5.0
 
@@ -122,9 +118,6 @@ def plan_wait(
     if only_diagnoses and set(expected) <= set(_joining_nodes(observed, setup["settings"]["p2p_join_grace"])):
         timeout = min(timeout, SHORT_WAIT_SECONDS)
     cluster = _inputs.read_cluster(text, source, setup["settings"])
-    if awaited and not to_query:
-        addresses = _inputs.endpoints(awaited, cluster)
-        timeout = min(timeout, max(_until_dead(name, addresses.get(name, ()), observed, views) for name in awaited))
     if len(claimed_leaders(views)) > 1 and not leaders_known:
         timeout = max(timeout, SPLIT_BRAIN_WAIT_SECONDS)
     return {
@@ -147,30 +140,6 @@ def queue_readers(observed: t.Mapping[str, ObserveResult]) -> list[str]:
         if any(view and view["role"] == "leader" and other in reports for other, view in observation["others"].items()):
             readers.append(name)
     return readers
-
-
-def _until_dead(
-    name: str, addresses: t.Collection[str], observed: t.Mapping[str, ObserveResult], views: t.Mapping[str, View | None]
-) -> float:
-    """Return the seconds until a node whose machine refuses connections has also missed two heartbeats.
-
-    The result is infinite for any other node: it may just be out of reach, with rare heartbeats. That includes a node
-    with an address at which all attempts have timed out, because a router may be what refuses at another one.
-    """
-    attempts = [
-        (address, attempt)
-        for observation in _inputs.observations(observed).values()
-        for address, attempt in observation["candidates"].items()
-        if address in addresses
-    ]
-    errors = [(address, attempt["refused"], attempt["error"] or "") for address, attempt in attempts]
-    refusing = {address for address, refused, error in errors if refused and "Connection refused" in error}
-    timed_out = {address for address, _refused, error in errors if "timed out" in error}
-    if not refusing or timed_out - refusing or any(attempt["tcp"] for _address, attempt in attempts):
-        return math.inf
-    peers = [view["peers"][name] for view in _cluster_state.responses_by_node(views).values() if name in view["peers"]]
-    quiet_for = min((peer["quiet_for"] for peer in peers if peer["quiet_for"] is not None), default=0.0)
-    return max(MIN_WAIT_SECONDS, RECENT_HEARTBEAT_SECONDS - quiet_for)
 
 
 def _wait_condition(

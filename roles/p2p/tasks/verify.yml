@@ -48,8 +48,6 @@
 - name: Wait until the cluster is healthy
   ringrift.p2p.cluster_health:
     <<: *health
-    stable_before: "{{ p2p_end.stable_before }}"
-    heartbeats_before: "{{ p2p_end.heartbeats_before }}"
     earlier_rounds: "{{ hostvars[__p2p_judged.asked].__p2p_followed.rounds | default([]) }}"
   delegate_to: "{{ __p2p_judged.asked }}"
   become: true

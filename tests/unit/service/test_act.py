@@ -69,7 +69,7 @@ class World(simulated.Processes, simulated.Manager):
             "peers": peers,
         }
 
-    def sample_round(self, endpoints, timeout, now, uncached):
+    def sample_round(self, endpoints, timeout, now):
         self.asked.append(sorted(endpoints))
         nodes = {name: {"time": self.time + 0.01, "status": self.body(name)} for name in endpoints}
         silent = (self.down | self.hung) & set(endpoints)

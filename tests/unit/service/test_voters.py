@@ -22,7 +22,6 @@ class Cluster:
         self.refusing, self.hanging, self.unseen = set(refusing), set(hanging), set()
         self.voter_list, self.forced = names, False
         self.rounds, self.requests, self.events = [], [], {}
-        self.uncached = []
         self.on_post = lambda: (200, {}, None)
 
     def voters(self, expected=(), **changes):
@@ -54,9 +53,8 @@ class Cluster:
             "peers": {peer: {"last_heartbeat": self.time} for peer in sorted(seen)},
         }
 
-    def sample_round(self, endpoints, timeout, now, uncached):
+    def sample_round(self, endpoints, timeout, now):
         assert timeout == 3 and now() == self.time
-        self.uncached.append("".join(sorted(uncached)))
         self.rounds.append((self.elapsed, "".join(sorted(endpoints))))
         nodes = {name: {"time": self.time, "status": self.body(name)} for name in endpoints}
         for name in (self.refusing | self.hanging) & set(endpoints):
@@ -402,24 +400,3 @@ def test_a_heartbeat_from_before_the_restart_is_no_rejoin():
 def test_the_guard_still_needs_every_voter_to_report_the_leader():
     step, message = failure_of(ClusterWithGap("c").voters().check_guard)
     assert step == "guard" and "do not agree on one leader" in message
-
-
-def test_the_cache_is_only_bypassed_for_a_while_and_on_other_nodes_that_respond_quickly():
-    cluster = Cluster(FIVE, refusing="e")
-    cluster.unseen = {"a"}
-    sample = cluster.sample_round
-
-    def slow_once(*arguments):
-        latest = sample(*arguments)
-        latest["nodes"]["d"]["time"] += len(cluster.rounds) == 2
-        return latest
-
-    cluster.sample_round = slow_once
-    assert failure_of(cluster.voters(join_timeout=30.0).wait_until_joined, lambda: None)[0] == "join"
-    assert cluster.uncached[:14] == ["", "bcd", *["bc"] * 11, "bcd"] and cluster.uncached[-1] == ""
-
-
-def test_the_guard_only_bypasses_the_cache_at_the_end_of_its_steady_period():
-    cluster = Cluster()
-    cluster.voters(window=180.0, interval=1.0).check_guard()
-    assert cluster.elapsed == 9 and cluster.uncached == [*[""] * 9, "bc"]

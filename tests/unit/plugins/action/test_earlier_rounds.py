@@ -131,25 +131,22 @@ def clock(monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("adopted_at", "delay", "uncached_at", "ends_at"),
-    [(0, 0, [1], 11), (6, 0, [1, 5, 9], 19), (6, 1, [1], 20), (30, 0, [1, 5, 9, 13, 17, 21], 43)],
+    ("adopted_at", "delay", "ends_at"),
+    [(0, 0, 11), (6, 0, 19), (6, 1, 20), (30, 0, 43)],
     ids=["reset at once", "former leader passed back", "slow nodes", "former leader stays"],
 )
-def test_during_resets_the_wait_bypasses_outdated_caches_and_ends_with_the_stable_period(
-    monkeypatch, clock, adopted_at, delay, uncached_at, ends_at
-):
+def test_during_resets_the_wait_ends_with_the_stable_period(monkeypatch, clock, adopted_at, delay, ends_at):
     queries = []
 
-    def sample(_endpoints, _timeout, _now, uncached):
-        queries.append((clock.now, "".join(uncached)))
+    def sample(_endpoints, _timeout, _now):
+        queries.append(clock.now)
         clock.sleep(delay)
         return upstream_round(clock.now, "a" if clock.now > adopted_at else "b")
 
     monkeypatch.setattr(cluster_health.health_wait.http, "sample_round", sample)
     health = cluster_health.validate({**OPTIONS, "interval": 4, "leader": "a"})[0]
     follow_request.run({"leader": None, "port": 1, "token_file": "", "health": health}, False)
-    assert [query for query in queries if query[1]] == [(second, "ab") for second in uncached_at]
-    assert queries[-1][0] == ends_at
+    assert queries[-1] == ends_at
 
 
 @pytest.mark.parametrize(("timeout", "sampled", "remaining"), [(180, 0, 180), (180, 60, 120), (60, 60, 20), (5, 5, 5)])
@@ -165,24 +162,3 @@ def test_earlier_rounds_count_towards_the_timeout(monkeypatch, clock, timeout, s
     result = action.run_module({**OPTIONS, "timeout": timeout, "earlier_rounds": earlier}, {})
     assert (result["reached"], clock.now) == (False, remaining)
     assert "can't be read" in action.run_module({**OPTIONS, "earlier_rounds": [{"time": "late"}]}, {})["msg"]
-
-
-@pytest.mark.parametrize(
-    ("leader", "delay", "error"),
-    [("a", 1, None), ("a", 0, "HTTP 500"), (None, 0, None)],
-    ids=["only the cache is fast", "only the cache works", "no leader is required"],
-)
-def test_the_cache_is_not_bypassed_again_where_that_is_costly_or_useless(monkeypatch, clock, leader, delay, error):
-    bypassed = []
-
-    def sample(_endpoints, _timeout, _now, uncached):
-        bypassed.extend(uncached)
-        clock.sleep(delay if uncached else 0)
-        sampled = upstream_round(clock.now, "b")
-        for name in uncached:
-            sampled["nodes"][name]["error"] = error
-        return sampled
-
-    monkeypatch.setattr(cluster_health.health_wait.http, "sample_round", sample)
-    cluster_health.health_wait.run(cluster_health.validate({**OPTIONS, "leader": leader})[0], False, during_resets=True)
-    assert bypassed == ["a", "b"]

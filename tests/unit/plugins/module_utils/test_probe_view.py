@@ -81,38 +81,6 @@ def test_only_the_second_sample_of_a_brief_watch_is_early(monkeypatch, brief, ex
 
 
 @pytest.mark.parametrize(
-    ("window", "max_seconds", "bypasses"), [(180.0, 1.0, True), (1.0, None, False), (0, 1.0, False)]
-)
-def test_only_the_end_of_a_short_wait_bypasses_the_cache(window, max_seconds, bypasses):
-    paths = []
-
-    def respond(request):
-        paths.append(request.path)
-        return 200, {"node_id": "a"}
-
-    with web.serving(respond) as server:
-        probe.sample_view(server.address, probe.ObserverWatch("a", ["a", "b"], window, max_seconds=max_seconds))
-    uncached = [path.endswith("no_cache=true") for path in paths if path.startswith("/status")]
-    assert (uncached[0], uncached[-1]) == (False, bypasses)
-
-
-def test_a_request_that_has_timed_out_is_repeated_without_bypassing_the_cache(monkeypatch):
-    delays, requests = [], []
-
-    def respond_only_from_the_cache(_addresses, timeout, uncached):
-        requests.append(uncached)
-        delays.append(timeout if uncached else 0.0)
-        return {"time": sum(delays), **({"error": "timed out"} if uncached else {"status": {"node_id": "a"}})}
-
-    monkeypatch.setattr(probe, "time", types.SimpleNamespace(monotonic=lambda: sum(delays), sleep=delays.append))
-    monkeypatch.setattr(probe.http, "sample_node", respond_only_from_the_cache)
-    monkeypatch.setattr(probe.http, "loop_delay", lambda *_arguments: 0.0)
-    monkeypatch.setattr(probe.http, "get_json", lambda *_arguments: (None, None, "timed out"))
-    probe.sample_view("127.0.0.1:1", probe.ObserverWatch("a", ["a", "b"], 180.0, max_seconds=1.0))
-    assert requests == [False, False, True, False]
-
-
-@pytest.mark.parametrize(
     ("waits", "is_stall"),
     [({}, True), ({7: 2.0}, False), ({7: 1.0, 8: 1.0}, False), ({8: 1.0, 9: 1.0, 10: 1.0}, True)],
     ids=["blocked", "main thread", "main thread and holder of the lock", "other threads at the same time"],
@@ -163,7 +131,7 @@ def test_a_stall_that_began_before_the_check_is_measured_on_another_node(monkeyp
 def test_a_node_that_accepts_no_connection_does_not_prolong_the_check(monkeypatch, accepts, options, seconds):
     delays = []
 
-    def time_out(_addresses, timeout, uncached):
+    def time_out(_addresses, timeout):
         delays.append(timeout)
         return {"time": sum(delays), "error": "timed out"}
 

@@ -556,11 +556,8 @@ def test_a_failover_does_not_call_a_dead_leader_a_disagreement(cluster):
     assert [item["summary"] for item in findings if item["code"] == "LEADER_DISAGREEMENT"] == ["No node acts as leader"]
 
 
-@pytest.mark.parametrize(
-    ("error", "age", "seconds"),
-    [("Connection refused", 14.0, 16.0), ("Connection refused", 40.0, 6.0), ("No route to host", 14.0, None)],
-)
-def test_a_mac_that_refuses_connections_is_awaited_until_it_has_missed_two_heartbeats(cluster, error, age, seconds):
+@pytest.mark.parametrize(("error", "age"), [("Connection refused", 14.0), ("No route to host", 14.0)])
+def test_a_mac_that_does_not_respond_is_awaited_for_its_next_heartbeat(cluster, error, age):
     text, settings = hosts(MAC).encode(), {**healthy.SETTINGS, "p2p_window": 180}
     setup = {**_probe_plan.plan_probes(text, "hosts.yaml", settings, list(cluster.observed)), "settings": settings}
     for seen in cluster.mac_died(age).all():
@@ -568,18 +565,7 @@ def test_a_mac_that_refuses_connections_is_awaited_until_it_has_missed_two_heart
         seen["candidates"].update(dict.fromkeys(setup["others"][MAC], attempt))
     views = {name: item["observation"]["view"] for name, item in cluster.observed.items()}
     wait = _heartbeat_wait.plan_wait(text, "hosts.yaml", setup, cluster.observed, views, [MAC])
-    assert wait["patience"] == (seconds or _heartbeat_wait.SHORT_WAIT_SECONDS)
-
-
-@pytest.mark.parametrize(("refused_elsewhere", "seconds"), [(False, float("inf")), (True, 16.0)])
-def test_a_refusal_does_not_shorten_the_wait_if_another_address_only_times_out(cluster, refused_elsewhere, seconds):
-    public, tailscale = "192.0.2.90:8770", "100.64.0.90:8770"
-    refusal = {"tcp": False, "refused": True, "health": False, "error": "Connection refused"}
-    timeout = {**refusal, "refused": False, "error": "timed out"}
-    for number, seen in enumerate(cluster.mac_died(14.0).all()):
-        seen["candidates"] = {public: refusal, tailscale: refusal if refused_elsewhere and not number else timeout}
-    views = {name: item["observation"]["view"] for name, item in cluster.observed.items()}
-    assert _heartbeat_wait._until_dead(MAC, [public, tailscale], cluster.observed, views) == seconds
+    assert wait["patience"] == _heartbeat_wait.SHORT_WAIT_SECONDS
 
 
 @pytest.mark.parametrize(("named", "is_brief"), [([], True), ([VOTERS[1]], False)], ids=["no leader", "another one"])

@@ -316,54 +316,6 @@ def test_only_a_run_that_may_have_unsettled_the_cluster_waits_for_it(observed, n
     assert _finalize.may_have_unsettled_cluster(state) is waits
 
 
-@pytest.mark.parametrize(
-    ("plan", "wave", "seconds_ago", "expected"),
-    [
-        ({}, ["vultr-1"], 2, 4.0),
-        ({}, ["vultr-1"], 6, 0.0),
-        ({}, ["vultr-1", "nebius-6"], 2, 0.0),
-        ({}, [], 2, 0.0),
-        ({"voters": ["hetzner-0"]}, ["vultr-1"], 2, 0.0),
-        ({"leader": "another"}, ["vultr-1"], 2, 0.0),
-        ({"moves_leader": True}, ["vultr-1"], 2, 0.0),
-        ({"former_voters": ["vultr-1"]}, ["vultr-1"], 2, 0.0),
-    ],
-)
-def test_only_a_restart_that_has_just_ended_begins_the_stable_period(observed, plan, wave, seconds_ago, expected):
-    observed["vultr-1"]["observation"]["running"]["generation"] = "another"
-    restarted = acts.restarted(joined_after=5.0, stable_for=4.0, leader="hetzner-0")
-    state = acts.state({**judge(observed), "leader": "hetzner-0", **plan}, {"vultr-1": restarted})
-    state.last_wave = {"nodes": wave, "rolled": [["vultr-1"]]}
-    state.outcome("vultr-1").process = {"running_since": 95.0}
-    assert _finalize.observed_stability(state, ["vultr-1"], 100.0 + seconds_ago) == expected
-    assert _finalize.observed_stability(state, ["vultr-1", "nebius-6"], 100.0) == 0.0
-    state.outcome("vultr-1").restart["stable_for"] = 60.0
-    assert _finalize.observed_stability(state, ["vultr-1"], 100.0 + seconds_ago) == (5.0 if expected else 0.0)
-
-
-@pytest.mark.parametrize(
-    ("earlier", "voters", "now", "expected"),
-    [
-        (True, ["nebius-6", "vultr-1"], 102.0, ["nebius-6", "vultr-1"]),
-        (False, ["nebius-6", "vultr-1"], 102.0, ["nebius-6"]),
-        (True, ["vultr-1"], 102.0, ["nebius-6"]),
-        (True, ["nebius-6", "vultr-1"], 106.0, []),
-    ],
-    ids=["after another voter", "the only restart", "after a worker", "too long ago"],
-)
-def test_a_restarted_voter_must_send_another_heartbeat_unless_an_earlier_one_has(
-    observed, earlier, voters, now, expected
-):
-    for name in ("nebius-6", "vultr-1"):
-        observed[name]["observation"]["running"]["generation"] = "another"
-    restarted = acts.restarted(joined_after=5.0, heartbeats_from=["nebius-6", "vultr-1"], leader="hetzner-0")
-    state = acts.state({**judge(observed), "leader": "hetzner-0", "voters": voters}, {"vultr-1": restarted})
-    state.last_wave = {"nodes": ["vultr-1"], "rolled": [["vultr-1"]]}
-    state.outcome("vultr-1").process = {"running_since": 95.0}
-    state.outcome("nebius-6").process = {"running_since": 70.0} if earlier else None
-    assert _finalize.observed_heartbeats(state, ["vultr-1"], now) == expected
-
-
 def test_a_wrong_setting_is_reported_once_for_all_nodes(observed):
     def given(*_arguments):
         return {}, ["orchestrator_port is 0: give 1 to 65535"]
