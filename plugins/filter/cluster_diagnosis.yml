@@ -13,7 +13,7 @@ DOCUMENTATION:
   author:
     - RingRift P2P contributors (@ringrift)
   description:
-    - Compares the cluster's file, the plan and the observations. C(docs/findings.md) lists the codes of the findings.
+    - Compares the cluster's file, the plan and the observations. C(docs/reference/findings.md) lists the codes.
   positional: plan, observations, settings
   options:
     _input:

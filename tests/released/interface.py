@@ -122,7 +122,7 @@ def _role(role: Path) -> Iterator[str]:
 
 def commands(root: Path) -> set[str]:
     """The commands in the manuals, with the placeholders that readers replace."""
-    pages = [root / "README.md", *root.glob("docs/*.md"), *root.glob("roles/*/README.md")]
+    pages = [root / "README.md", *root.glob("docs/**/*.md"), *root.glob("roles/*/README.md")]
     found = {match.group() for page in pages for match in COMMAND.finditer(page.read_text(encoding="utf-8"))}
     # Lines of a run's output name what a command does.
     return {re.split(r" (?:repairs|makes) ", command)[0].rstrip(".,") for command in found}

@@ -321,7 +321,7 @@ class Cluster:
             (voters.Clock, "now", staticmethod(now)),
             (voters.Clock, "sleep", staticmethod(self.sleep)),
             (TrialStore.__init__, "__defaults__", (now, None)),
-            (http.sample_node, "__defaults__", (now, False)),
+            (http.sample_node, "__defaults__", (now,)),
             # The collection syncs every file and folder that it writes, which is when they get their time.
             (os, "fsync", lambda descriptor: os.utime(descriptor, (self.now, self.now))),
             (os, "stat", stat),

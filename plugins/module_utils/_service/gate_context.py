@@ -29,7 +29,7 @@ class Progress:
     """What the operation has found and done so far. The fallback continues from here."""
 
     service_was_active: bool = False
-    orchestrator_responded: bool = False
+    has_responded: bool = False
     # How the previous orchestrator was started.
     previous: launch.Launch | None = None
     has_sent_sigterm: bool = False

@@ -54,7 +54,7 @@ class Stop:
         way.prepare(node)
         began = node.clock.now()
         node.result["touched"] = True
-        if node.progress.orchestrator_responded:
+        if node.progress.has_responded:
             node.web.keep_awake(node.voters.own_address)
         for pid in unmanaged_pids:
             node.progress.has_sent_sigterm = True

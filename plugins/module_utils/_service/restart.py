@@ -92,8 +92,8 @@ class Restart:
         state, orchestrators, before = node.inspect()
         self.result["before"] = self.result["after"] = before
         node.progress.service_was_active = state.active
-        node.progress.orchestrator_responded = node.voters.health()[0] is not None
-        is_running = bool(orchestrators) or node.progress.orchestrator_responded
+        node.progress.has_responded = node.voters.health()[0] is not None
+        is_running = bool(orchestrators) or node.progress.has_responded
         stops, starts = plan_stop_and_start(
             parameters["state"], is_running or state.active, before["generation"], parameters["expected_generation"]
         )

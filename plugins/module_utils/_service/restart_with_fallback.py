@@ -217,12 +217,7 @@ class RestartWithFallback:
     def _launch_previous_command(self) -> None:
         """Start the command of the orchestrator that was stopped. This needs neither a service manager nor files."""
         local, previous = self._local, self._node.progress.previous
-        if (
-            previous is None
-            or not self._node.progress.orchestrator_responded
-            or self._responds()
-            or self._in_maintenance()
-        ):
+        if previous is None or not self._node.progress.has_responded or self._responds() or self._in_maintenance():
             return
         try:
             supervisors = self._node.retrying(lambda: local.watchdogs.restore(only_supervisors=True))[0]

@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The failure detector, which defines what counts as proof that a node or an address has failed.
 
-A busy cluster responds late, so a missing response proves nothing. `docs/design.md` lists the evidence that each action
-needs. All decisions use the functions here, and none counts failed probes or compares times by itself. All functions
-are pure.
+A busy cluster responds late, so a missing response proves nothing. `docs/dev/design.md` lists the evidence that each
+action needs. All decisions use the functions here, and none counts failed probes or compares times by itself. All
+functions are pure.
 """
 
 from __future__ import annotations

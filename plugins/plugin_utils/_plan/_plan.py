@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plan the cluster: its seeds, relays and coordinator, and the corrections of the hosts file.
 
-`docs/seeds.md` explains how seeds and relays are chosen. `_types.ClusterPlan` describes the result. All functions are
-pure.
+`docs/dev/seeds.md` explains how seeds and relays are chosen. `_types.ClusterPlan` describes the result. All functions
+are pure.
 """
 
 from __future__ import annotations

@@ -142,7 +142,7 @@ class SeedPlan:
         return self._choose(node, skip_away=True) or chosen
 
     def _choose(self, node: str | None, skip_away: bool = False) -> list[Seed]:
-        """Choose seeds by the rules in `docs/seeds.md`. `skip_away` leaves out machines that are briefly away."""
+        """Choose seeds by the rules in `docs/dev/seeds.md`. `skip_away` leaves out machines that are briefly away."""
         chosen: list[Seed] = []
 
         def add(seeds: t.Iterable[Seed], allow_second_address: bool = False) -> None:

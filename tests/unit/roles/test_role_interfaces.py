@@ -83,7 +83,7 @@ def test_every_setting_in_the_documentation_exists():
         for name in load(role, "meta/argument_specs.yml")["argument_specs"]["main"]["options"]
     }
     shown = re.compile(r"(?:`|-e [\"']?)((?:p2p|orchestrator)_[a-z_]+)[:=]")
-    places = [*(root / "plugins" / "plugin_utils").rglob("*.py"), *(root / "docs").glob("*.md"), root / "README.md"]
+    places = [*(root / "plugins" / "plugin_utils").rglob("*.py"), *(root / "docs").rglob("*.md"), root / "README.md"]
     found = {(name, path.name) for path in places for name in shown.findall(path.read_text(encoding="utf-8"))}
     assert len(found) > 20
     assert not {(name, place) for name, place in found if name not in known and name not in IN_HOSTS_FILE}

@@ -121,12 +121,12 @@ def test_a_name_that_is_not_found_in_time_is_no_answer(monkeypatch):
 
 def test_a_refused_connection_is_an_error_text():
     assert _http.get_json("127.0.0.1:1", "/health", 1)[:2] == (None, None)
-    opened, problem, refused = _http.try_connect("127.0.0.1:1", 1)
-    assert not opened and "127.0.0.1:1" in problem and refused
+    opened, problem, refused, lacks_route = _http.try_connect("127.0.0.1:1", 1)
+    assert not opened and "127.0.0.1:1" in problem and refused and not lacks_route
 
 
 def test_tcp_tells_an_open_port(server):
-    assert _http.try_connect(server.address, 60) == (True, None, False)
+    assert _http.try_connect(server.address, 60) == (True, None, False, False)
 
 
 def test_addresses_of_a_node_are_tried_in_order(server):

@@ -53,7 +53,7 @@ def test_ansible_doc_shows_every_module():
 @pytest.mark.slow
 def test_the_setup_without_a_checkout_works(tmp_path):
     """Its ansible.cfg and inventory file, beside the example's hosts file."""
-    text = (ROOT / "docs" / "installing.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs" / "reference" / "ansible.md").read_text(encoding="utf-8")
     (tmp_path / "ansible.cfg").write_text(re.search(r"```ini\n(.*?)```\n", text, re.DOTALL).group(1))
     plugin = re.search(r"echo '(.*?)' > cluster.p2p.yml", text).group(1)
     (tmp_path / "cluster.p2p.yml").write_text(f"{plugin}\n")

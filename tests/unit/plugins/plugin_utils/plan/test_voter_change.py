@@ -153,7 +153,7 @@ def test_references_to_a_removed_machine_are_reported(observed):
     judgement = [
         line for item in judge(observed, text, settings=pinned)["before"]["findings"] for line in item["evidence"]
     ]
-    found = [item["summary"] for item in judge(observed, text)["before"]["findings"]]
+    found = [line for item in judge(observed, text)["before"]["findings"] for line in item["evidence"]]
     assert any("192.0.0.5:8770" in line and "not in the cluster" in line for line in judgement)
     assert any("coordinator 'hetzner-4'" in line for line in found)
 

@@ -99,6 +99,7 @@ def test_a_leader_that_is_down_does_not_wait_for_the_workers(observed):
 
 def test_the_proposed_failover_needs_no_restart_of_a_voter(observed):
     observed = gone(observed, LEADER)
+    observed[VOTER]["observation"]["not_listening"] = [LEADER]
     playbook, _option, standby = command(judge(observed, TEXT)).partition(" -e p2p_leader=")
     assert playbook == STABILIZE and standby not in VOTERS
     assert judge(observed, TEXT, settings={"p2p_leader": standby})["waves"] == [[standby]]
@@ -121,7 +122,7 @@ def test_workers_still_restart(observed):
 
 def test_a_dead_leader_is_no_sign_that_raft_elects(observed):
     observed[THIRD]["observation"]["orchestrator"].update(engines={"pysyncobj": "0.3.17"}, modes={"raft": "true"})
-    judgement = judge(gone(observed, LEADER), TEXT, settings={"p2p_leader": WORKER})
+    judgement = judge(gone(observed, LEADER), TEXT, settings={"p2p_leader": WORKER, "p2p_switched_off": LEADER})
     assert ("RAFT_ELECTS", THIRD) not in codes(judgement) and test_failover.waits(judgement)
 
 
@@ -203,4 +204,4 @@ def test_a_check_does_not_wait_for_a_voter_whose_code_cannot_start(observed, err
     assert _heartbeat_wait.awaited_nodes(setup, observed, views, setup["expected"]) == awaited
     for label, state in (("UNKNOWN", lambda: observed), ("DOWN", lambda: unseen(observed, VOTER))):
         screen = _screen.report_lines(test_failover.report_of(judge(state(), TEXT)))
-        assert [label, VOTER, "RESTART_LOOP"] in [line.split() for line in screen]
+        assert [label, VOTER, "RESTART_LOOP.crashing"] in [line.split() for line in screen]

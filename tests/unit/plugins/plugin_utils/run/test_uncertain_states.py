@@ -126,7 +126,9 @@ def test_a_leader_that_is_gone_is_replaced_by_a_living_voter(observed, first):
     observed[LEADER]["observation"]["coordinator_environment"] = []
     observed[first]["observation"]["coordinator_environment"] = switch
     follow(observed, first)
-    ((new,),) = judge(without_ssh(unseen(observed, first), first))["waves"]
+    silent_leader = without_ssh(unseen(observed, first), first)
+    assert judge(silent_leader)["waves"] == [], "a timeout does not prove that it has stopped"
+    ((new,),) = judge(silent_leader, settings={"p2p_switched_off": first})["waves"]
     assert new in VOTERS and new != first
 
 
@@ -176,7 +178,9 @@ def test_without_any_leader_the_unknown_preferred_leader_is_the_cause(observed):
     observed[LEADER]["observation"]["coordinator_environment"] = []
     follow(observed, None)
     judgement = judge(observed, text=f"preferred_leader: my-mac\n{TEXT}")
-    assert judgement["touched"] == [] and command(judgement).startswith(f"{STABILIZE} -e p2p_leader=")
+    assert judgement["touched"] == []
+    (finding,) = [item for item in judgement["before"]["findings"] if item["code"] == "LEADER_DOWN"]
+    assert f"{STABILIZE} -e p2p_leader=" in finding["remedy"] and "-e p2p_switched_off=my-mac" in finding["remedy"]
 
 
 # --- voters ---
