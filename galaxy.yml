@@ -17,10 +17,11 @@ tags:
   - linux
   - p2p
 dependencies: {}
-repository: https://github.com/ringrift/ringrift.p2p
-documentation: https://github.com/ringrift/ringrift.p2p/tree/main/docs
-homepage: https://github.com/ringrift/ringrift.p2p
-issues: https://github.com/ringrift/ringrift.p2p/issues
+# The collection has no public address. These use a domain that is reserved for examples.
+repository: https://example.com/ringrift.p2p
+documentation: https://example.com/ringrift.p2p/tree/main/docs
+homepage: https://example.com/ringrift.p2p
+issues: https://example.com/ringrift.p2p/issues
 # Only what runs is built: meta, plugins, roles and playbooks, with the licence, the change log and the documentation.
 build_ignore:
   - '.*'

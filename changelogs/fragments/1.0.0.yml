@@ -3,5 +3,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 release_summary: >-
-  First release. It turns one ``distributed_hosts.yaml`` into a cluster that is up, agrees on one leader and stays so, and
-  says plainly what was wrong, what it changed and what it could not change.
+  The first release. It diagnoses and repairs a cluster that ``distributed_hosts.yaml`` describes.

@@ -40,7 +40,7 @@ def pages(root: Path = ROOT) -> list[Path]:
         "README.md",
         "SECURITY.md",
         "CONTRIBUTING.md",
-        "docs/*.md",
+        "docs/**/*.md",
         "roles/*/README.md",
         "molecule/lab/README.md",
     )

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""docs/settings.md, made of the roles' `meta/argument_specs.yml` and the documentation of the modules."""
+"""Write the reference of settings from the roles' `meta/argument_specs.yml`."""
 
 from __future__ import annotations
 
@@ -19,17 +19,24 @@ HEAD = """\
 
 # Settings
 
-Set these variables on the command line (`-e p2p_window=10`), in `group_vars` or `host_vars`, or in a play. A misspelt
-`p2p_*` or `orchestrator_*` name, or an invalid value, stops the run before it changes anything. Durations are in
-seconds, except `p2p_lag_limit_ms`, and can also be written as `90s`, `3m` or `1h30m`. Quote a value that contains
-spaces: `-e 'p2p_paused="moving the rack"'`. The settings of a run have one value for all hosts, except
-`p2p_maintenance`.
+Pass a setting with `-e`, or put it into `inventory/group_vars/p2p.yml` to keep it. A misspelt name or an invalid value
+stops the run before it changes anything. Durations are in seconds, and can also be written as `90s`, `3m` or `1h30m`.
 
-A setting that is marked *Since* is newer than your own variables may be. So a name that resembles it, or a value that
-does not fit it, normally only causes a warning, and is ignored. Both are still errors if you type them after `-e` for a
-playbook of the collection, because nothing else could read them. A name only counts as misspelt if that setting is not
-set, and the value would be valid for it and differ from its default. Otherwise, it causes a warning.
+Most operators only need the first table. `ansible-doc -t role ringrift.p2p.p2p ringrift.p2p.orchestrator` has the
+details of the others.
 """
+EVERYDAY = (
+    "p2p_busy",
+    "orchestrator_update",
+    "orchestrator_revision",
+    "p2p_leader",
+    "p2p_gone",
+    "p2p_maintenance",
+    "p2p_muted_findings",
+    "p2p_idle_limit",
+    "p2p_heartbeat_url",
+    "orchestrator_cluster_token",
+)
 # The chapters, with the beginnings of the settings in each; the first that fits decides.
 GROUPS = {
     "p2p": {
@@ -64,8 +71,10 @@ def _row(name: str, option: dict[str, Any]) -> str:
     default = option.get("default")
     shown = "" if default in (None, "", [], {}) else f"`{default if isinstance(default, str) else json.dumps(default)}`"
     choices = f" One of {', '.join(f'`{choice}`' for choice in option['choices'])}." if "choices" in option else ""
-    since = f" *Since {option['version_added']}.*" if "version_added" in option else ""
-    return f"| `{name}` | {shown} | {plain(option['description'])}{choices}{since} |"
+    description = option["description"]
+    if isinstance(description, list) and name not in EVERYDAY:
+        description = description[0]
+    return f"| `{name}` | {shown} | {plain(description)}{choices} |"
 
 
 def _options(role: str) -> dict[str, dict[str, Any]]:
@@ -79,7 +88,8 @@ def _table(options: dict[str, dict[str, Any]]) -> list[str]:
 
 
 def _groups(role: str) -> list[str]:
-    left, lines = _options(role), []
+    left = {name: option for name, option in _options(role).items() if name not in EVERYDAY}
+    lines = []
     for title, pattern in GROUPS[role].items():
         chosen = {name: option for name, option in left.items() if re.match(pattern, name)}
         left = {name: option for name, option in left.items() if name not in chosen}
@@ -89,32 +99,10 @@ def _groups(role: str) -> list[str]:
     return lines
 
 
-def _modules() -> list[str]:
-    lines = ["| Module | What it does |", "|---|---|"]
-    for path in sorted((ROOT / "plugins" / "modules").glob("*.py")):
-        text = path.read_text(encoding="utf-8").partition('DOCUMENTATION = r"""')[2].partition('"""')[0]
-        lines.append(f"| `{path.stem}` | {plain(yaml.safe_load(text)['short_description'])} |")
-    return lines
-
-
 def page() -> str:
-    """The text of docs/settings.md."""
-    providers = [path.parent.parent.name for path in sorted((ROOT / "roles").glob("*/meta/argument_specs.yml"))]
-    lines = ["## Settings of a run", "", *_groups("p2p"), "## Settings of a node", "", *_groups("orchestrator")]
-    lines += [
-        "## Provider defaults",
-        "",
-        "These apply if the settings above, the node and the hosts file give no value.",
-        "",
-    ]
-    lines += _table(
-        {name: option for role in providers if role not in GROUPS for name, option in _options(role).items()}
-    )
-    lines += [
-        "## Modules",
-        "",
-        "`ansible-doc ringrift.p2p.<module>` shows a module's options and when to use it.",
-        "",
-        *_modules(),
-    ]
-    return HEAD + "\n" + "\n".join(lines) + "\n"
+    """Return the text of the page. The providers' roles have their own variables in their READMEs."""
+    options = {**_options("p2p"), **_options("orchestrator")}
+    lines = ["## The ten that matter", "", *_table({name: options[name] for name in EVERYDAY})]
+    lines += ["## Other settings of a run", "", *_groups("p2p")]
+    lines += ["## Other settings of a node", "", *_groups("orchestrator")]
+    return HEAD + "\n" + "\n".join(lines)

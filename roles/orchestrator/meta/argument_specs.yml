@@ -17,10 +17,10 @@ argument_specs:
       orchestrator_source:
         description:
           - Which orchestrator runs. V(embedded) is this collection's own, and V(present) the one that is already
-            installed. By default, a node keeps the one that it has. A node without one gets V(present) if the run finds
-            RingRift's software on any node, otherwise V(embedded).
-          - With V(present), a node without an orchestrator is skipped.
-          - V(git) and V(local) install your own orchestrator as a release, from a repository or from the controller.
+            installed. V(git) and V(local) deploy yours from a repository or from the controller. By default, a node
+            keeps the one that it has.
+          - A node without an orchestrator is skipped if the run finds RingRift's software on any node. Otherwise, it
+            gets the embedded one.
         type: str
         choices: [embedded, present, git, local]
       orchestrator_repository:
@@ -86,8 +86,8 @@ argument_specs:
       orchestrator_provider:
         description:
           - Defaults for the nodes of a provider, with the keys C(user), C(path) and C(on_start_hooks). They override
-            the variables of the provider's role.
-          - Deprecated. Use the variables of the provider's role, such as C(lambda_user).
+            the variables of the provider's role. This setting is deprecated; use those variables, such as
+            C(lambda_user).
         type: dict
       orchestrator_user:
         description:
@@ -140,8 +140,9 @@ argument_specs:
       orchestrator_consensus:
         description:
           - How the nodes of RingRift's software choose their leader (E(RINGRIFT_CONSENSUS_MODE)). Use the same value
-            for all nodes. By default, the run doesn't change it. If PySyncObj is installed, Raft elects a leader in
-            every mode, so a run normally disables Raft on enough voters to prevent a second leader.
+            for all nodes. By default, the run doesn't change it.
+          - If PySyncObj is installed, Raft elects a leader in every mode, so a run disables Raft on enough voters to
+            prevent a second leader.
         type: str
         choices: [bully, hybrid, raft]
       orchestrator_reset_leader:
@@ -202,9 +203,9 @@ argument_specs:
       orchestrator_firewall:
         description:
           - Whether only the cluster's members and your Tailscale network may reach the HTTP port, and the embedded
-            orchestrator's election port. The run restarts the orchestrator for it, and rolls back if the node doesn't
-            rejoin. Other ports are not affected. It needs systemd, nftables, and a public IP address for each member or
-            O(orchestrator_firewall_sources). Otherwise, the run reports C(FIREWALL_MISSING).
+            orchestrator's election port. It needs systemd and nftables, and the run restarts the orchestrator for it.
+          - Each member needs a public IP address, or must be covered by O(orchestrator_firewall_sources). Otherwise,
+            the run reports C(FIREWALL_MISSING). Other ports are not affected.
           - New rules expire after half an hour if the run can't confirm that the running nodes are connected.
         type: bool
         default: false
@@ -218,10 +219,10 @@ argument_specs:
       orchestrator_stop_seconds:
         description:
           - How many seconds a stop may take before systemd or supervisord kills the process. The default is 20 for the
-            embedded orchestrator, and otherwise 100, unless the node keeps its own unit. A run itself kills the process
-            after this time or 100 seconds, whichever is longer. The keeper kills an orchestrator with jobs at once, so
-            that it can't stop them. RingRift's orchestrator needs over 120 seconds to stop while it is still starting.
-            Unless this setting allows that much, a run may kill it early.
+            embedded orchestrator, and otherwise 100, unless the node keeps its own unit.
+          - A run itself kills the process after this time or 100 seconds, whichever is longer. The keeper kills an
+            orchestrator with jobs at once, so that it can't stop them. RingRift's orchestrator needs over 120 seconds
+            to stop while it is still starting. Unless this setting allows that much, a run may kill it early.
         type: int
       orchestrator_watchdog_seconds:
         description: systemd restarts the embedded orchestrator if it doesn't respond for this many seconds.
@@ -231,9 +232,9 @@ argument_specs:
         description:
           - The keeper kills and restarts an orchestrator that has not responded at all for this many seconds, and keeps
             its trainings alive if it has started that orchestrator. Overload and up to five minutes of startup don't
-            count, and each restart doubles the limit, up to an hour.
-          - V(0) switches this off. So does the file C(/etc/ringrift/maintenance), but while it exists on the node, the
-            service also starts no orchestrator.
+            count, and each restart doubles the limit, up to an hour. V(0) switches this off.
+          - So does the file C(/etc/ringrift/maintenance), but while it exists on the node, the service also starts no
+            orchestrator.
         type: raw
         default: 180
         version_added: 1.4.0
@@ -262,8 +263,8 @@ argument_specs:
       orchestrator_disable_rivals:
         description:
           - Whether watchdogs, the other programs that start or kill the orchestrator, stay disabled until a rollback.
-            Disabling them can cause a restart. By default, they are only paused during a run that repairs the node. A
-            user's systemd unit, or a watchdog that jobs depend on, can remain active. The supervisor of a node that is
-            restarted is replaced either way.
+            Disabling them can cause a restart. By default, they are only paused during a run that repairs the node.
+          - A user's systemd unit, or a watchdog that jobs depend on, can remain active. The supervisor of a node that
+            is restarted is replaced either way.
         type: bool
         default: false

@@ -16,8 +16,8 @@ argument_specs:
         description:
           - >-
             Name patterns of hosts by provider. Use it if the names of your hosts don't begin with the name of their
-            provider, for example C({hetzner: ["gpu-*"]}). The inventory's groups and SSH users only follow it if you
-            set it with C(-e) or in C(group_vars/all) beside the inventory.
+            provider, for example C({hetzner: ["gpu-*"]}). Set it in C(group_vars/all) beside the inventory, or with
+            C(-e), so that the inventory's groups and SSH users follow it.
         type: dict
         default: {}
       p2p_pinned_seeds:
@@ -34,8 +34,9 @@ argument_specs:
       p2p_seeds_minimum:
         description:
           - Unless its files are rewritten anyway, a connected node keeps its seeds while this many of them, at two
-            providers, are usable (one provider with V(1)). New seeds are written only if at least two are available, or
-            one with V(1) or in a cluster of two. Otherwise, C(stabilize) fails.
+            providers, are usable.
+          - With V(1), one provider is enough. New seeds are written only if at least two are available, or one with V(1)
+            or in a cluster of two. Otherwise, C(stabilize) fails.
         type: int
         default: 3
       p2p_gpu_role:
@@ -107,7 +108,7 @@ argument_specs:
             O(p2p_busy_wait) for them, and then skips the node. V(leave) skips it at once. V(restart) restarts it
             anyway.
           - V(keep_trainings) gives up the self-play games in progress, and treats all other jobs like V(wait). GPU
-            workers run self-play nearly all the time, so repairs and updates need it. Added in version 1.6.0.
+            workers run self-play nearly all the time, so repairs and updates need it.
         type: str
         choices: [wait, keep_trainings, leave, restart]
         default: wait
@@ -127,15 +128,15 @@ argument_specs:
       p2p_gone:
         description:
           - The names of machines that no longer exist, or patterns such as V(vast-3*). C(stabilize) marks them as
-            terminated in the hosts file, and removes them from the voters. It fails if it sees a heartbeat from one, or
-            refuses that change of voters. C(recover) only uses it to confirm lost voters, and also tries SSH.
+            terminated in the hosts file, and removes them from the voters. It refuses if one still sends heartbeats.
+            C(recover) takes the lost voters from it.
         type: list
         elements: str
         default: []
       p2p_leader:
         description:
           - The node that should lead RingRift's orchestrators. The run writes it to C(preferred_leader) in the hosts
-            file and moves leadership there, or refuses if it can't do that safely.
+            file and moves leadership there, or refuses if that would leave two leaders or none.
           - It only has an effect with C(-e). Anywhere else, it is ignored with a warning.
         type: str
         default: ""
@@ -155,8 +156,8 @@ argument_specs:
       p2p_lag_limit_ms:
         description:
           - A single stall of a node's event loop only counts towards C(LOOP_BLOCKED) if it lasts more milliseconds than
-            this. For RingRift's orchestrator, it must also last 2500 ms. Other evidence, such as a loop that computes
-            most of the time, counts regardless of this limit.
+            this. For RingRift's orchestrator, it must also last 2500 ms.
+          - Other evidence, such as a loop that computes most of the time, counts regardless of this limit.
         type: float
         default: 1000
       p2p_clock_limit:
@@ -308,10 +309,9 @@ argument_specs:
       p2p_run:
         description:
           - The ID of the run that C(bundle) packs or C(rollback) undoes. By default, C(bundle) packs the newest run,
-            and C(rollback) undoes the newest one that changed files or disabled watchdogs and has not been rolled back.
-            With C(-l), that is decided for each node.
+            and C(rollback) undoes the newest one that changed nodes. With V(0), it undoes all runs.
           - With an ID, C(rollback) also undoes later runs on that run's nodes, or on all nodes if this controller has
-            no report of its changes. With V(0), it undoes all runs.
+            no report of its changes. Without an ID, C(-l) makes it undo the last run of each selected node.
         type: str
         default: ""
       p2p_mask_addresses:

@@ -29,13 +29,12 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import hea
 pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).resolve().parents[3]
-PAGES = (
-    "README.md",
-    "SECURITY.md",
-    "docs/protection.md",
-    "docs/setup.md",
-    *(f"docs/{name}.md" for name in "emergency operating machines orchestrator undo updating reports watching".split()),
-)
+# The findings come from the catalogue below, and the measurements need a lab.
+PAGES = [
+    ROOT / "README.md",
+    ROOT / "SECURITY.md",
+    *(path for path in sorted(ROOT.glob("docs/**/*.md")) if path.name not in ("findings.md", "measured.md")),
+]
 # The nodes in their order, the voters first; the last ones are those of a provider.
 NAMES = ("A", "B", "C", "D", "E", "NODE", "vast-6", "lambda-7")
 LOOKING = ("diagnose", "plan", "bundle", "status")
@@ -94,7 +93,7 @@ AGAIN = [
 
 def printed() -> list[str]:
     """All of them, each once."""
-    found = [command for page in PAGES for command in commands((ROOT / page).read_text("utf-8"))]
+    found = [command for page in PAGES for command in commands(page.read_text("utf-8"))]
     findings = [
         text for entry in _catalogue.CAUSES.values() for text in (entry.first, entry.remedy, entry.if_unresolved)
     ]
@@ -165,7 +164,7 @@ def given(tmp_path_factory):
             "VAULT": str(folder / "vault.yml"),
             "ID": "latest",
             # The simulated nodes have their own inventory.
-            "-i .work/lab/inventory/p2p.yml": "",
+            "-i cluster.p2p.yml": "",
             "playbooks": str(ROOT / "playbooks"),
             # The reader's own address.
             "p2p_notify=true": f"p2p_notify={server.address}",

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _mac_commands
 from ansible_collections.ringrift.p2p.tests.pages import make, sample_report
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -31,6 +32,13 @@ def anchors(text: str) -> set[str]:
     return {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in titles}
 
 
+def resolves(folder: Path, link: str) -> bool:
+    """Return whether the file of a relative link exists, and has the link's anchor."""
+    place, _hash, anchor = link.partition("#")
+    target = folder / place
+    return target.exists() and (not anchor or anchor in anchors(target.read_text(encoding="utf-8")))
+
+
 @pytest.mark.parametrize("name", make.PAGES)
 def test_generated_pages_are_those_of_the_code_as_it_is(name):
     assert (ROOT / "docs" / name).read_text(encoding="utf-8") == make.PAGES[name](), "run `make docs`"
@@ -40,12 +48,25 @@ def test_generated_pages_are_those_of_the_code_as_it_is(name):
 def test_links_lead_somewhere(name):
     text = (ROOT / name).read_text(encoding="utf-8")
     for link in re.findall(r"\]\(([^)\s]+)\)", re.sub(r"`[^`\n]*`", "", text)):
-        place, _hash, anchor = link.partition("#")
-        if "://" in link:
-            continue
-        target = (ROOT / name).parent / place if place else ROOT / name
-        assert target.exists(), link
-        assert not anchor or anchor in anchors(target.read_text(encoding="utf-8")), link
+        target = Path(name).name + link if link.startswith("#") else link
+        assert "://" in link or resolves((ROOT / name).parent, target), link
+
+
+def test_links_in_the_code_lead_somewhere():
+    """Messages name a page by its path in the collection, or by its file name alone."""
+    code = [name for name in FILES if name.startswith(("plugins/", "roles/", "playbooks/")) and name not in PAGES]
+    links = set()
+    for path in filter(Path.is_file, (ROOT / name for name in code)):
+        text = path.read_text(encoding="utf-8")
+        links.update(re.findall(r"(?<![\w/])docs/[\w/.-]*\w(?:#[\w-]+)?", text))
+        links.update(f"docs/{name}" for name in re.findall(r"(?<= )(?!report\.)[a-z-]+\.md\b", text))
+    assert "docs/reference/findings.md" in links
+    assert not [link for link in sorted(links) if not resolves(ROOT, link)]
+
+
+@pytest.mark.parametrize("page", ["findings", "operating", "orchestrator", "protection", "reports"])
+def test_pages_that_earlier_releases_print_still_exist(page):
+    assert resolves(ROOT, f"docs/{page}.md")
 
 
 def test_links_of_the_archive_end_in_it():
@@ -81,9 +102,17 @@ def test_the_sample_report_shows_the_causes_that_the_readme_lists():
     assert (report["after"]["connected"], report["after"]["expected"]) == (13, 22)
 
 
-def test_the_error_messages_that_the_emergency_page_explains_exist():
-    table = (ROOT / "docs" / "emergency.md").read_text(encoding="utf-8").partition("## Error messages")[2]
-    first_cells = re.findall(r"^\| (`.*?) \|", table, re.MULTILINE)
-    messages = re.findall(r"`([^`]+)`", " ".join(first_cells))
-    code = "\n".join(path.read_text(encoding="utf-8") for path in (ROOT / "plugins").rglob("*.py"))
-    assert len(messages) > 5 and not [message for message in messages if message not in code]
+def test_the_command_that_starts_the_mac_does_what_the_printed_one_does(tmp_path):
+    agents = tmp_path / "Library" / "LaunchAgents"
+    agents.mkdir(parents=True)
+    for name in ("com.ringrift.p2p.plist", "com.ringrift.resilience.plist", "com.ringrift.other.plist"):
+        (agents / name).touch()
+    (tmp_path / "launchctl").write_text('#!/bin/sh\necho "$@"\n')
+    (tmp_path / "launchctl").chmod(0o755)
+    environment = {"HOME": str(tmp_path), "PATH": f"{tmp_path}:/usr/bin:/bin"}
+    (documented,) = re.findall(r"^sh -c .*launchctl.*$", (ROOT / "docs/outages.md").read_text("utf-8"), re.MULTILINE)
+    calls = [
+        subprocess.run(["bash", "-c", command], env=environment, capture_output=True, text=True, check=True).stdout
+        for command in (documented, _mac_commands.RESTART)
+    ]
+    assert calls[0] == calls[1] != ""

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import signal
 import subprocess
@@ -17,8 +18,10 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _unfinished_runs
 from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
 
+INSTRUCTIONS = (fake_nodes.ROOT / "docs" / "assistant.md").read_text(encoding="utf-8")
 # `set -m` gives the run its own process group. macOS has no `setsid`.
-BACKGROUND = """bash -c 'set -m; (nohup {command}; echo "exit status $?") >run.log 2>&1 </dev/null &'"""
+(DOCUMENTED,) = re.findall(r"^bash -c .*nohup.*$", INSTRUCTIONS, re.MULTILINE)
+BACKGROUND = re.sub(r"ansible-playbook [^;]+", "{command}", DOCUMENTED).replace("~/p2p-run.log", "run.log")
 
 
 def start_shell(nodes, template):
