@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Bring a node's maintenance file in line with `p2p_maintenance`, and discard a generation that an earlier run staged.
+"""Decide where to adjust a maintenance file to `p2p_maintenance`, and where to discard a staged generation. Pure.
 
 Neither is a repair, so both also reach nodes on which the run has no other work.
 """
@@ -13,14 +13,12 @@ import typing as t
 from .._node_files import _paths
 from .._observation._facts import Observations, has_file
 from .._report._run_types import Housekeeping
-from ._modules import maintenance, node_config
-from ._node_steps import NodeSteps, StepFailed
 
 
 def plan(
     observations: Observations, in_maintenance: t.Mapping[str, str], keep_staged: t.Container[str]
 ) -> dict[str, Housekeeping]:
-    """Return the housekeeping of each node that needs any. Pure.
+    """Return the housekeeping of each node that needs any.
 
     `in_maintenance` has the reason for each node that is in maintenance. The run decides anew about the staged
     generations of the nodes in `keep_staged`.
@@ -44,34 +42,10 @@ def plan(
 
 
 def with_maintenance_files(from_settings: t.Mapping[str, str], observations: Observations) -> dict[str, str]:
-    """Return the reason for each node in maintenance, including those with an operator's file. Pure."""
+    """Return the reason for each node in maintenance, including those with an operator's file."""
     reasons = {}
     for name, observation in observations.items():
         current = observation["maintenance"]
         if current and not current["from_setting"]:
             reasons[name] = current["reason"] or "its maintenance file exists"
     return {**reasons, **from_settings}
-
-
-class NodeHousekeeping(NodeSteps):
-    """The housekeeping of one node."""
-
-    tasks = Housekeeping()
-
-    def run(self) -> None:
-        """Do the housekeeping."""
-        try:
-            self.keep_house()
-        except StepFailed as error:
-            self.record_failure(error.result, "repaired")
-
-    def keep_house(self) -> None:
-        """Run the planned tasks. Raises StepFailed."""
-        tasks = self.tasks
-        if "begin_maintenance" in tasks:
-            reason = tasks["begin_maintenance"]
-            self.run_step("maintenance", maintenance({"maintenance": "present", "reason": reason}))
-        if "discard" in tasks:
-            self.run_step("discarded", node_config({"state": "withdrawn", "generation": tasks["discard"]}))
-        if "end_maintenance" in tasks:
-            self.run_step("maintenance", maintenance({"maintenance": "absent"}))

@@ -17,11 +17,6 @@ from .._observation._facts import file_digest
 from ._node_work import WorkPlan
 
 
-def as_only_goal(settings: Settings) -> Settings:
-    """Return the settings for the playbook `protect`: it protects, and chooses no repair."""
-    return {**settings, "p2p_protect": True, "p2p_protect_by_restart": False, "p2p_tags": []}
-
-
 def is_only_goal(settings: Settings) -> bool:
     """Return whether a run protects nodes and does nothing else."""
     return settings["p2p_protect"] and settings.get("p2p_tags") == []

@@ -32,7 +32,7 @@ from .._node_files import _role_options
 from .._report import _alerts, _mutes, _notify, _plan_file, _report_files, _webhook
 from .._report._run_types import RunPlan, RunSetup
 from .._report._types import SavedPlan
-from . import _added_settings, _command_line, _inputs, _pause, _protect, _tags
+from . import _added_settings, _command_line, _inputs, _pause, _tags
 from ._state import RunState
 
 display = Display()
@@ -130,7 +130,7 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
         if protects or run_settings["p2p_leader"] or any(task_vars.get(name) for name in _WHOLE_CLUSTER_RUNS):
             errors.append("Tags only select repairs in a plain stabilize run. Remove them, and use -l to select nodes.")
     if protects:
-        run_settings = _protect.as_only_goal(run_settings)
+        run_settings = _tags.for_protect(run_settings)
         if run_settings["p2p_leader"]:
             errors.append("protect cannot change the leader. Run stabilize with p2p_leader.")
         if run_settings["p2p_gone"]:

@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _housekeeping
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _housekeeping, _keep_house
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts, test_protect
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_nodes_with_original_startup as own
@@ -68,7 +68,7 @@ def test_a_staged_generation_that_is_no_longer_desired_is_discarded(observed, wo
 
 def test_housekeeping_is_recorded_in_the_outcome_and_a_failure_fails_the_node():
     node = acts.Node({"orchestrator_watch": {"done": ["ended"]}, "node_config withdrawn": {"failed": True, "msg": "x"}})
-    steps = _housekeeping.NodeHousekeeping({}, node, False)
+    steps = _keep_house.NodeHousekeeping({}, node, False)
     steps.tasks = {"begin_maintenance": "disk", "discard": "4-old"}
     steps.run()
     assert node.given == [{"maintenance": "present", "reason": "disk"}, {"state": "withdrawn", "generation": "4-old"}]
