@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # From bare nodes to a cluster: the least that can elect (three voters with systemd), and a rented container without it.
+# Then its secrets are rotated, and its ports are closed to strangers.
 provisioner:
   env:
     LAB_NODES: hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 vast-30274241

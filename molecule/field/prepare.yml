@@ -35,7 +35,7 @@
         content: "{{ {'p2p_busy': 'restart', 'p2p_batch': 100, 'p2p_stable_for': 3} | to_nice_yaml(explicit_start=true) }}"
         mode: "0644"
 
-- name: Go through docs/operating.md up to the voters
+- name: Repair the providers up to the voters
   hosts: localhost
   connection: local
   gather_facts: false

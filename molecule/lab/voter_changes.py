@@ -104,22 +104,12 @@ class Cluster:
         assert {name for name in before if after[name] != before[name]} == {name for name in before if name in voting}
         for listed in (former, voters):
             seen = self.watch.since(began, listed)
-            self._note(former, listed, seen)
             assert seen["seconds_without_majority"] == 0, (listed, seen["losses"])
             assert seen["seconds_with_two_leaders"] == 0 and not seen["terms_with_two_leaders"], seen
         # Of the field's, who was not restarted counts by the list of its start.
         for name, view in lab.views([name for name in before if not FIELD or name in voters], 2, 1).items():
             assert sorted(view["voter_node_ids"]) == sorted(voters), name
             assert view["leader_id"] in voters, name
-
-    @staticmethod
-    def _note(former, listed, seen):
-        """A row for tests/pages/figures/voters.json, in `.work/voters.md`."""
-        what = "field's" if FIELD else "embedded"
-        by = f"{len(listed)} {'before' if listed is former else 'after'}"
-        counted = (f"{seen[name]:g} s" for name in ("seconds", "seconds_without_majority", "seconds_without_leader"))
-        with open(os.path.join(inventory.ROOT, ".work", "voters.md"), "a", encoding="utf-8") as stream:
-            stream.write(f"| {what} | {by} | {' | '.join(counted)} |\n")
 
     def recover(self):
         """All voters but two go for ever, which recover.yml is told only after it has asked.
@@ -132,9 +122,8 @@ class Cluster:
         survivors, ended = f"p2p_survivors={first},{second}", f"p2p_gone={','.join(gone)}"
         code, output = self.run("recover", "-e", survivors)
         assert code != 0 and ended in output, output[-6000:]
-        if not FIELD:
-            assert f"{gone[-1]} has no entry" in " ".join(output.split()), output[-6000:]
-            inventory.add(gone[-1])
+        assert f"{gone[-1]} has no entry" in " ".join(output.split()), output[-6000:]
+        inventory.add(gone[-1])
         code, output = self.run("recover", "-e", survivors, "-e", ended)
         assert code == 0 and "quorum=3/3" in output, output[-6000:]
         code, output = self.run("stabilize")

@@ -2,24 +2,20 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Every earlier release has set up a part of the cluster (see history.py), and two runs were killed. Today's release finishes those runs, corrects a saved
-# command, and changes nothing else. Trainings survive the first restart. A rollback brings back what the operator had before the first release.
+# The latest release repairs and protects a cluster, mostly under systemd. Today's code then restarts nothing, and can undo those runs.
+# The scenario `releases` does the same for all earlier releases.
 provisioner:
   env:
     LAB_STATE: field
-    LAB_NODES: >-
-      hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb hetzner-cpu3 vultr-a100-40gb nebius-h100-3 nebius-h100-1 nebius-l40s-1
-      vast-30274241 vast-30274242 vast-29128352 vast-29129151 lambda-gh200-1 lambda-gh200-2 lambda-gh200-5 lambda-gh200-3
-    LAB_FIELD_JOBS: lambda-gh200-1:training=1
+    LAB_NODES: hetzner-cpu1 nebius-backbone-1 vultr-a100-20gb nebius-h100-1 lambda-gh200-5 vast-30274241
+    LAB_FIELD_KIND: ""
     LAB_FIELD_COORDINATORS: hetzner-cpu1
-    LAB_FIELD_SCALE: "0.05"
-    # Nodes don't take each other's hosts file, so that each has what a release or the operator has written.
+    LAB_FIELD_JOBS: nebius-h100-1:training=1
+    # Nodes don't take each other's hosts file, so that each has what a run or the operator has written.
     LAB_FIELD_NEWER_SECONDS: "1000000"
 scenario:
   test_sequence:
     - destroy
-    - syntax
     - create
-    - prepare
     - verify
     - destroy

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The field's voters read their list when they start: here they are replaced, and recovered, by restarts under the guard.
+# The field's voters read their list when they start: here one is replaced, by restarts under the guard.
 provisioner:
   env:
     LAB_STATE: field

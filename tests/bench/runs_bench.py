@@ -45,7 +45,7 @@ def main() -> None:
         run("protect", "protect")
         containers.docker("kill", containers.PREFIX + LEADER)
         run("diagnosis with a dead leader", "diagnose")
-        run("failover", "stabilize", f"--extra-vars=p2p_leader={STANDBY}")
+        run("failover", "stabilize", f"--extra-vars=p2p_leader={STANDBY} p2p_switched_off={LEADER}")
     finally:
         subprocess.run([*LAB, "down"], check=False, stdout=subprocess.DEVNULL)
 

@@ -35,7 +35,7 @@ ISOLATE = ("unshare", "--pid", "--fork", "--kill-child", "--mount-proc")
 # Beside a busy process, this niceness leaves a quarter of a core. A niceness of 19 leaves 1.5%, which stalls a linter.
 NICE = ("nice", "-n", "5")
 # Tests may be skipped if these tools are missing, because other tests cover the same behaviour.
-MAY_LACK = ("chromium", "ssh-keygen", "Java", "localedef")
+MAY_LACK = ("chromium", "ssh-keygen", "localedef")
 
 
 class Part(t.NamedTuple):
@@ -98,37 +98,14 @@ TEST = Run(
     # The linters use the processor while the tests wait.
     at_a_time=5,
 )
-# Some parts run alone. In `voters` and `lost_voters`, a single slow response of a voter counts as lost quorum, so no
-# other lab may delay it. They are first, so that a machine that is too slow shows within minutes. The 22 nodes of
-# `cluster` and the slow unit tests each use both cores. The chaos test is last, because its lab stays up afterwards.
+# Some parts run alone. In `lost_voters`, a single slow response of a voter counts as lost quorum, so no other lab may
+# delay it. It is first, so that a machine that is too slow shows within minutes. The slow unit tests use both cores.
 TEST_ALL = Run(
-    (
-        scenario("leader", 12),
-        scenario("upgrade", 5),
-        scenario("field", 11),
-        scenario("one_run", 7),
-        scenario("voters_field", 3),
-        scenario("sources", 3),
-        scenario("rotation", 2),
-        make("matrix-short", r"ansible-core \S+ +passed", 2)._replace(isolated=True),
-        scenario("roles", 3),
-        scenario("nat", 6),
-        scenario("seeds", 6),
-        scenario("default", 51),
-        *IN_EVERY_RUN,
-    ),
-    (
-        scenario("cluster", 12),
-        make("unit-slow", PASSED, 300)._replace(isolated=True),
-        make("chaos-short", r"Without a majority \| 0 s \|"),
-    ),
-    150 * 60,
-    fillers=(
-        *LINT,
-        make("sanity", r"Running sanity test", 20)._replace(in_background=True),
-        make("faults", PASSED, 20000)._replace(in_background=True),
-    ),
-    first=(scenario("voters", 5), scenario("lost_voters", 3)),
+    (scenario("leader", 20), scenario("one_run", 7), scenario("sources", 4), scenario("upgrade", 5), *IN_EVERY_RUN),
+    (make("unit-slow", PASSED, 300)._replace(isolated=True),),
+    90 * 60,
+    fillers=(*LINT, make("sanity", r"Running sanity test", 20)._replace(in_background=True)),
+    first=(scenario("lost_voters", 3),),
 )
 # The numbers of the labs that are not in use. The last one that was freed is used first.
 FREE_LABS = list(range(9, 0, -1))

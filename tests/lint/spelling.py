@@ -129,7 +129,7 @@ def check_options(checker: t.Any) -> None:
 def word_counts() -> collections.Counter[str]:
     """Return how often each word occurs in the collection's code and manual."""
     patterns = ("plugins/**/*.py", "plugins/**/*.j2", "roles/**/*.py", "roles/**/*.yml", "roles/**/*.j2")
-    paths = [path for pattern in (*patterns, "playbooks/*.yml", "docs/*.md") for path in ROOT.glob(pattern)]
+    paths = [path for pattern in (*patterns, "playbooks/*.yml", "docs/**/*.md") for path in ROOT.glob(pattern)]
     return collections.Counter(word for path in paths for word in re.findall(r"\w+", path.read_text("utf-8")))
 
 

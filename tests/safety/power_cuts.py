@@ -87,6 +87,7 @@ def start_playbook(name, **variables):
         "p2p_pinned_seeds": [],
         "p2p_window": 10,
         "p2p_stable_for": 2,
+        "p2p_soak": 5,
         "p2p_evidence": False,
         "p2p_answer_limit": 300,
         "p2p_lease_path": str(WORK / "inventory" / "restart.lease"),

@@ -34,6 +34,7 @@ RAFT_LEADER, STANDBY = max(VOTERS), "hetzner-cpu1"
 STABILIZE = "ansible-playbook playbooks/stabilize.yml"
 DIAGNOSE = "ansible-playbook playbooks/diagnose.yml"
 ROLLBACK = "ansible-playbook playbooks/rollback.yml"
+MAC_IS_OFF = f"-e p2p_switched_off={MAC}"
 AGENTS = "/root/Library/LaunchAgents"
 ORCHESTRATOR = r"python3? scripts/p2p_orchestrator\.py "
 
@@ -213,12 +214,12 @@ def test_a_hung_voter_that_recovers_during_the_run_is_not_restarted():
         ) as process:
             for line in process.stdout:
                 output += line
-                if not planned and re.search(rf"wave \d.* {voter}", line):
+                if not planned and re.search(r"plan +(re)?start 1 node", line):
                     planned = True
                     send_signal(voter, "CONT")
     finally:
         send_signal(voter, "CONT")
-    assert planned and process.returncode == 0, output[-8000:]
+    assert planned and voter in output and process.returncode == 0, output[-8000:]
     assert not restarted(before), output[-8000:]
 
 
@@ -226,9 +227,9 @@ def test_a_dead_mac_is_the_first_line_and_its_start_is_next():
     kill_mac()
     done = run(DIAGNOSE)
     assert not done.report["after"]["nodes"][MAC]["connected"]
-    assert f"The leader {MAC} is down." in done.said, done.said[-8000:]
-    assert "launchctl load" in done.next, done.said[-8000:]
-    assert f"p2p_leader={STANDBY}" in done.said, done.said[-8000:]
+    assert f"The leader {MAC} is down, or no node reaches it." in done.said, done.said[-8000:]
+    assert "launchctl load" in done.step, done.said[-8000:]
+    assert f"p2p_leader={STANDBY} {MAC_IS_OFF}" in done.said, done.said[-8000:]
 
 
 def test_a_run_repairs_the_rest_and_does_not_wait_for_the_dead_mac():
@@ -237,15 +238,19 @@ def test_a_run_repairs_the_rest_and_does_not_wait_for_the_dead_mac():
     assert done.status != 0 and done.report["after"]["nodes"][LOCKED]["connected"], done.said[-8000:]
     assert done.said.index("will not wait") < done.said.index("restarting 1 of 1"), done.said[-8000:]
     assert done.seconds < inventory.FIELD_SETTINGS["p2p_timeout"] / 2, done.said[-8000:]
-    assert "launchctl load" in done.next
+    assert "launchctl load" in done.step
+
+
+def test_failover_is_refused_until_the_operator_confirms_that_the_silent_mac_is_off():
+    assert MAC_IS_OFF in assert_refused(f"{STABILIZE} -e p2p_leader={STANDBY}", "a timeout does not prove").said
 
 
 def test_failover_restarts_only_the_new_leader():
     before, hosts_file = pids(), inventory.hosts_file()
-    preview = run(f"{STABILIZE} -e p2p_leader={STANDBY} --check --diff")
+    preview = run(f"{STABILIZE} -e p2p_leader={STANDBY} {MAC_IS_OFF} --check --diff")
     assert f"+preferred_leader: {STANDBY}" in preview.said, preview.said[-8000:]
     assert not restarted(before) and inventory.hosts_file() == hosts_file
-    assert_leads(run(f"{STABILIZE} -e p2p_leader={STANDBY}"), STANDBY)
+    assert_leads(run(f"{STABILIZE} -e p2p_leader={STANDBY} {MAC_IS_OFF}"), STANDBY)
     assert restarted(before) == {STANDBY}
     assert inventory.hosts_file() == hosts_file.replace(f"preferred_leader: {MAC}", f"preferred_leader: {STANDBY}")
     assert_unchanged_by_another_run(STANDBY)
@@ -292,7 +297,7 @@ def test_editing_the_preferred_leader_by_hand_works_as_well():
     kill_mac()
     new, before = "nebius-backbone-1", pids()
     edit_leader(MAC, new)
-    assert_leads(run(STABILIZE), new)
+    assert_leads(run(f"{STABILIZE} {MAC_IS_OFF}"), new)
     assert restarted(before) == {new}
 
 

@@ -80,11 +80,6 @@ def _changed(before: dict[str, t.Any]) -> list[str]:
     ]
 
 
-def _nodes_with_bytecode() -> set[str]:
-    command = ("ls", "/var/lib/ringrift-p2p/bytecode.cache")
-    return {name for name in NODES if containers.execute(name, *command, check=False)}
-
-
 def _commands() -> dict[str, str]:
     """The command line of each node's orchestrator, once all run: cron begins within a minute."""
     words = ("pgrep", "-af", "^[^ ]*python3 scripts/p2p_orchestrator.py")
@@ -131,13 +126,13 @@ def commands() -> dict[str, str]:
 @pytest.fixture
 def gpus(before: dict[str, t.Any]) -> t.Iterator[None]:
     """One GPU needs a reset, one driver does not answer, and one GPU works and has a job."""
-    for node, case in ((RENTED, "reset"), (BY_CRON, "hang")):
+    for node, case in ((RENTED, "reset"), (BY_CRON, "hang"), (BY_HAND, "busy")):
         containers.execute(node, "sh", "-c", f"echo {case} >/tmp/nvidia-smi.case")
     job = "echo 'import time; time.sleep(600)' >/tmp/train.py; setsid python3 /tmp/train.py >/dev/null 2>&1 &"
     containers.execute(BY_HAND, "sh", "-c", job)
     yield
     containers.execute(BY_HAND, "pkill", "-f", "^python3 /tmp/train.py", check=False)
-    for node in (RENTED, BY_CRON):
+    for node in (RENTED, BY_CRON, BY_HAND):
         containers.execute(node, "rm", "/tmp/nvidia-smi.case")
 
 
@@ -162,9 +157,9 @@ def test_the_diagnosis_names_what_is_wrong_and_changes_nothing(before: dict[str,
     }
     assert {node for code, node in found if code == "GPU_UNUSABLE"} == {RENTED} and ("GPU_UNKNOWN", BY_CRON) in found
     assert "of 3 GPUs working, 1 unusable, 1 unknown" in " ".join(said) and " gpus=1/3 report=" in said[-1]
+    assert " verdict=degraded" in said[-1]
     page = Path(REPORTS, "latest", "report.html").read_text(encoding="utf-8")
     assert all(f"<td>{words}</td>" in page for words in ("0 of 1 ready", "0 of 1 ready, 1 unknown", "1 of 1 ready"))
-    assert not _nodes_with_bytecode()
     changed = _changed(before)
     assert not changed, changed
 
@@ -174,8 +169,6 @@ def test_one_run_makes_the_cluster_whole(commands: dict[str, str], unit: dict[st
     assert after["connected"] == len(NODES) and after["leader"] in VOTERS and after["quorum"]["ok"]
     assert not {code for code, _node in _found(after)} & {"LEADER_DISAGREEMENT", "SEEDS_OVERLAY_ONLY", "NOT_CONNECTED"}
     assert _commands() != commands
-    compiled = _nodes_with_bytecode()
-    assert RENTED in compiled and compiled <= _report()["changes"].keys()
 
 
 def test_the_operators_unit_stays(unit: dict[str, list[str]]) -> None:

@@ -1,193 +1,94 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An upgrade changes nothing on nodes that earlier releases have set up, and loses nothing that they have kept."""
+"""An upgrade from the latest release restarts nothing. The tests build on each other."""
 
 from __future__ import annotations
 
-import json
 import os
 import re
-import subprocess
 import sys
+import time
 from pathlib import Path
 
-sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+import pytest
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "releases"))
 
 import history
-from history import MOVED, PROTECTED_LATER, STOPPED, UNDER_SUPERVISORD, WATCHED, WITH_KEEPER, WITH_TRAINING, WRITTEN
 
 # isort: split
 import containers
-import topology
+import lab
+from typed import run
 
 import inventory
 
-LAB = [sys.executable, os.environ["LAB"]]
-PROJECT = os.environ["MOLECULE_PROJECT_DIRECTORY"]
-FOLDER = os.environ["MOLECULE_EPHEMERAL_DIRECTORY"]
 NODES = os.environ["LAB_NODES"].split()
-CRON = "/etc/cron.d/ringrift-watchdog"
-# Whatever starts, restarts or names an orchestrator, and the hosts file.
-OPERATORS = re.compile(
-    r"^(/etc/(systemd/system|ringrift|default|cron\.d)/|/var/spool/cron/|/root/onstart\.sh$|.*/distributed_hosts\.yaml$)"
-)
+LATEST = history.RELEASES[-1]
+# The release puts these under its keeper and systemd. It protects the other systemd nodes with a watcher.
+KEPT_VOTER, KEPT_WORKER = "nebius-backbone-1", "lambda-gh200-5"
+WATCHED_WORKER = "nebius-h100-1"
+ORCHESTRATOR, TRAINING = r"^\S*python3? scripts/p2p_orchestrator\.py ", r"ringrift-training_jobs$"
 
 
-def _playbook(name, *words):
-    """What a run said that ended well."""
-    command = ["ansible-playbook", f"{PROJECT}/playbooks/{name}", f"--inventory={inventory.FOLDER}/p2p.yml", *words]
-    done = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout[-6000:]
-    return done.stdout
-
-
-def _snapshot(name):
-    path = f"{FOLDER}/{name}.json"
-    if not os.path.exists(path):
-        subprocess.run([*LAB, "snapshot", path], check=True, capture_output=True)
-    with open(path, encoding="utf-8") as stream:
-        return json.load(stream)
-
-
-def _differing(before, after, pattern):
-    """{node: files} that are not the same in two snapshots."""
-    found = {
-        node: sorted(path for path in {*old["files"], *after[node]["files"]} if pattern.match(path))
-        for node, old in before.items()
-    }
+def processes(snapshot, pattern):
+    """Return the PID and start time of each node's matching processes."""
     return {
-        node: changed
-        for node, paths in found.items()
-        if (changed := [path for path in paths if before[node]["files"].get(path) != after[node]["files"].get(path)])
+        node: {key for key, line in taken["processes"].items() if re.search(pattern, line)}
+        for node, taken in snapshot.items()
     }
 
 
-def _running(taken):
-    return {key for key, line in taken["processes"].items() if "p2p_orchestrator.py" in line}
-
-
-def _trainings(snapshot):
-    """Return the PID and start time of each node's trainings."""
+def operators_files(snapshot):
     return {
-        node: {key for key, line in snapshot[node]["processes"].items() if line.endswith("ringrift-training_jobs")}
-        for node in WITH_TRAINING
+        (node, path): content
+        for node, taken in snapshot.items()
+        for path, content in taken["files"].items()
+        if history.OPERATORS.match(path)
     }
 
 
-def _keep_jobs(output):
-    """Return the nodes whose jobs survive a restart, according to the report of the run with this output."""
-    report = json.loads(Path(PROJECT, re.findall(r" report=(\S+)", output)[-1], "report.json").read_text())
-    return {name for name, node in report["after"]["nodes"].items() if node.get("keeps_jobs")}
+@pytest.fixture(scope="module")
+def original():
+    # Until then, a disconnected node is reported as starting.
+    time.sleep(inventory.JOIN_GRACE)
+    return lab.snapshot()
 
 
-def _command_line(node):
-    """The words of the orchestrator's command line."""
-    return containers.execute(node, "pgrep", "-af", "[p]2p_orchestrator.py", check=False).split()
+@pytest.fixture(scope="module")
+def released(original):
+    """Return the snapshot of the nodes after the release's `stabilize` and `protect`."""
+    settings = {node: {} for node in NODES}
+    settings[KEPT_VOTER] = {"orchestrator_environment": {"RINGRIFT_LOG_LEVEL": "debug"}}
+    settings[KEPT_WORKER] = history.TRAINING_SETTINGS
+    history.play(history.Run(LATEST, settings))
+    history.play(history.Run(LATEST, settings, playbook="protect"))
+    return lab.snapshot()
 
 
-def _supervisorctl(node, action):
-    """The output of the command that the manual of 30be9b4 printed."""
-    command = f"python3 -I /etc/ringrift/supervisorctl -c /etc/ringrift/supervisord.conf {action}"
-    return containers.execute(node, *command.split(), check=False)
+def test_the_release_has_set_the_cluster_up_under_systemd(released):
+    for node in (KEPT_VOTER, KEPT_WORKER):
+        start = containers.execute(node, "systemctl", "show", "--property=ExecStart", "ringrift-p2p")
+        assert "/etc/ringrift/keeper" in start
+    assert all(processes(released, ORCHESTRATOR).values())
+    assert {node for node, found in processes(released, TRAINING).items() if found} == {KEPT_WORKER, WATCHED_WORKER}
 
 
-def _assert_runs_with_current_settings_only(node, port):
-    words = _command_line(node)
-    assert [word for word in words if word.startswith("--advertise-port")] == [f"--advertise-port={port}"], words
-    assert "--skip-port-check" not in words and words.count("--training-only") == words.count("--peers") == 1, words
-    assert history.SECRET not in containers.execute(node, "cat", f"/proc/{words[0]}/environ", "/etc/ringrift/command")
-    assert " RUNNING " in _supervisorctl(node, "status")
+@pytest.mark.parametrize("playbook", ["diagnose", "stabilize", "protect"])
+def test_a_run_of_today_restarts_nothing(released, playbook):
+    done = run(f"ansible-playbook ringrift.p2p.{playbook}")
+    assert done.status == 0, done.said[-8000:]
+    assert done.report["after"]["connected"] == len(NODES), done.said[-8000:]
+    # `protect` may bring the files of the protection up to date.
+    assert playbook == "protect" or not done.report["changes"], done.said[-8000:]
+    now = lab.snapshot()
+    assert processes(now, ORCHESTRATOR) == processes(released, ORCHESTRATOR), done.said[-8000:]
+    assert processes(now, TRAINING) == processes(released, TRAINING), done.said[-8000:]
 
 
-def test_the_first_run_of_today_only_finishes_what_earlier_runs_left():
-    before = _snapshot("set-up")
-    assert "--skip-port-check" in _command_line(MOVED) and not _supervisorctl(MOVED, "status")
-    _playbook("stabilize.yml")
-    after = _snapshot("mended")
-    assert all(map(_running, after.values()))
-    same = {node for node, taken in before.items() if _running(taken) == _running(after[node])}
-    assert same == {*NODES} - {WRITTEN, STOPPED, MOVED}
-    assert {*_differing(before, after, re.compile("/(etc|var/lib/ringrift-p2p)/"))} == {WRITTEN, STOPPED, MOVED}
-    # The voter runs again as before that run.
-    assert not _differing({STOPPED: _snapshot("before")[STOPPED]}, after, OPERATORS)
-    _assert_runs_with_current_settings_only(MOVED, 40001)
-
-
-def test_the_next_run_changes_nothing():
-    assert " changed=0 " in _playbook("stabilize.yml")
-    before, after = _snapshot("mended"), _snapshot("upgraded")
-    assert all(_running(taken) == _running(after[node]) for node, taken in before.items())
-    assert not _differing(before, after, re.compile("/(etc|var/lib/ringrift-p2p)/"))
-
-
-def test_the_upgrade_keeps_all_trainings_and_the_watcher():
-    trainings = _trainings(_snapshot("set-up"))
-    assert all(trainings.values()) and _trainings(_snapshot("upgraded")) == trainings
-    assert _keep_jobs(_playbook("diagnose.yml")) >= {*WITH_KEEPER}
-    assert any("--watch" in line for line in _snapshot("upgraded")[WATCHED]["processes"].values())
-
-
-def test_protect_does_not_take_away_an_earlier_keepers_protection_of_jobs():
-    assert PROTECTED_LATER in _keep_jobs(_playbook("protect.yml", f"--limit={PROTECTED_LATER}"))
-    assert _running(_snapshot("protected")[PROTECTED_LATER]) == _running(_snapshot("upgraded")[PROTECTED_LATER])
-
-
-def test_trainings_survive_the_first_restart_after_the_upgrade():
-    """A node whose restart would kill its training is skipped. Under the keeper of any release, it is restarted."""
-    for node in WITH_TRAINING:
-        inventory.set_variables(node, orchestrator_extra_args=["--training-only", "--no-zombie-check", "--supervised"])
-    _playbook("stabilize.yml", f"--limit={','.join(WITH_TRAINING)}", "--extra-vars=p2p_busy=leave")
-    before, after = _snapshot("upgraded"), _snapshot("restarted")
-    assert _trainings(after) == _trainings(_snapshot("set-up"))
-    for node in WITH_KEEPER:
-        assert _running(after[node]).isdisjoint(_running(before[node])) and "--supervised" in _command_line(node), node
-
-
-def test_changed_settings_reach_a_container_under_supervisord_in_one_run():
-    history.set_public_port(UNDER_SUPERVISORD, 40002)
-    inventory.set_variables(UNDER_SUPERVISORD, **history.LATER_SETTINGS)
-    _playbook("stabilize.yml", f"--limit={UNDER_SUPERVISORD}")
-    _assert_runs_with_current_settings_only(UNDER_SUPERVISORD, 40002)
-    assert " changed=0 " in _playbook("stabilize.yml", f"--limit={UNDER_SUPERVISORD}")
-
-
-def test_supervisorctl_stops_and_starts_a_container_that_has_moved_to_the_keeper():
-    assert _supervisorctl(MOVED, "shutdown") == "Shut down\n" and not _command_line(MOVED)
-    assert _supervisorctl(MOVED, "start") == "ringrift-p2p: started\n" and _command_line(MOVED)
-
-
-def test_a_rollback_brings_back_what_the_operator_had():
-    assert _differing(_snapshot("before"), _snapshot("upgraded"), re.compile(CRON))
-    for node, trainings in _trainings(_snapshot("before-rollback")).items():
-        containers.execute(node, "kill", *(key.partition("@")[0] for key in trainings))
-    written_again = {WRITTEN, MOVED, UNDER_SUPERVISORD, *WITH_TRAINING}
-    _playbook("rollback.yml", f"--limit={','.join({*NODES} - written_again)}")
-    _playbook("rollback.yml", f"--limit={','.join(written_again)}", "--extra-vars=p2p_run=0")
-    assert not _differing(_snapshot("before"), _snapshot("rolled-back"), OPERATORS)
-
-
-def _hosts_file_path(node):
-    return f"{topology.nodes(topology.load())[node].path}/config/distributed_hosts.yaml"
-
-
-def test_a_rollback_also_restores_a_hosts_file_that_a_node_got_by_gossip():
-    """The cluster is in its original state again. This begins a history of its own, without edits by hand."""
-    protected, untouched = "nebius-h100-1", "hetzner-cpu3"
-    on_controller = Path(inventory.FOLDER, "distributed_hosts.yaml")
-    original = containers.execute(untouched, "cat", _hosts_file_path(untouched))
-    on_controller.write_text(original, encoding="utf-8")
-    for node in NODES:
-        inventory.set_variables(node, orchestrator_extra_args=None, orchestrator_environment=None)
-    reports = f"--extra-vars=p2p_reports_directory={FOLDER}/gossip"
-
-    history.play(history.Run("4a573d14", {PROTECTED_LATER: {}}), reports)
-    corrected = on_controller.read_text(encoding="utf-8")
-    assert corrected != original
-    for node in (protected, untouched):
-        containers.execute(node, "sh", "-c", 'printf %s "$1" >"$0"', _hosts_file_path(node), corrected)
-    _playbook("protect.yml", f"--limit={protected}", reports)
-    _playbook("rollback.yml", "--extra-vars=p2p_run=0", reports)
-
-    assert on_controller.read_text(encoding="utf-8") == original
-    assert [node for node in NODES if containers.execute(node, "cat", _hosts_file_path(node)) != original] == []
+def test_a_rollback_undoes_the_runs_of_the_release(original, released):
+    assert operators_files(released) != operators_files(original)
+    done = run("ansible-playbook ringrift.p2p.rollback -e p2p_run=0 -e p2p_busy=restart")
+    assert done.status == 0, done.said[-8000:]
+    assert operators_files(lab.snapshot()) == operators_files(original)

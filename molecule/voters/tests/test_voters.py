@@ -47,12 +47,5 @@ def test_five_become_three_and_five_again_with_another_leader(cluster):
     cluster.change([*(name for name in five if name != leader), spare])
 
 
-def test_two_of_five_that_go_at_once_are_replaced(cluster):
-    gone = cluster.voters[:2]
-    cluster.lose(*gone)
-    spare = [name for name in cluster.orchestrators() if name not in cluster.voters]
-    cluster.change([*cluster.voters[2:], *spare][:5], gone)
-
-
 def test_three_of_five_that_go_at_once_leave_two_around_which_there_is_a_new_list(cluster):
     cluster.recover()

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Voters of the field's software go for ever: one of five, then three of the five that there are by then."""
+"""A changed hosts file reaches RingRift's orchestrators, and an outdated one does not. `lost_voters` loses voters."""
 
 from __future__ import annotations
 
@@ -37,13 +37,3 @@ def test_a_run_on_one_worker_repairs_it_without_giving_it_an_outdated_hosts_file
 def test_a_voter_that_lives_gives_its_place_to_another_member(cluster):
     """It restarts as well, to count by the new list."""
     cluster.change(["vultr-a100-40gb" if name == "hetzner-cpu2" else name for name in cluster.voters])
-
-
-def test_a_voter_that_is_gone_for_ever_is_replaced_without_a_moment_without_a_majority(cluster):
-    gone = "nebius-backbone-1"
-    cluster.lose(gone)
-    cluster.change(["hetzner-cpu3" if name == gone else name for name in cluster.voters], [gone])
-
-
-def test_three_of_five_that_go_at_once_leave_two_around_which_there_is_a_new_list(cluster):
-    cluster.recover()

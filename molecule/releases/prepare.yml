@@ -23,5 +23,5 @@
 
     - name: Run stabilize.yml of each release, and kill the last runs in the middle
       ansible.builtin.command:
-        argv: ["python3", "{{ project }}/molecule/upgrade/history.py"]
+        argv: ["python3", "{{ project }}/molecule/releases/history.py"]
       changed_when: true

@@ -21,7 +21,7 @@ import yaml
 PROJECT = Path(os.environ["MOLECULE_PROJECT_DIRECTORY"])
 INSTANCE = os.environ.get("RINGRIFT_LAB", "")
 INVENTORY = PROJECT / ".work" / f"lab{INSTANCE}" / "inventory"
-NODES = os.environ.get("LAB_NODES", "hetzner-cpu1 hetzner-cpu2 nebius-backbone-1 vast-30274241").split()
+NODES = os.environ["LAB_NODES"].split()
 REFUSALS = "unsigned|other_key|forged|other_token|token_in_clear|refused_by_peers"
 
 sys.path.append(str(PROJECT / "tests" / "chaos"))

@@ -42,6 +42,10 @@ WITH_KEEPER = (PROTECTED_LATER, "lambda-gh200-5", "lambda-gh200-2")
 # b07dc504 has protected this node without a restart, so its watcher runs.
 WATCHED = "lambda-gh200-1"
 WITH_TRAINING = ("vast-30274241", "vast-30274242", "nebius-h100-1", *WITH_KEEPER, WATCHED)
+# Whatever starts, restarts or names an orchestrator, and the hosts file.
+OPERATORS = re.compile(
+    r"^(/etc/(systemd/system|ringrift|default|cron\.d)/|/var/spool/cron/|/root/onstart\.sh$|.*/distributed_hosts\.yaml$)"
+)
 
 
 class Run(NamedTuple):

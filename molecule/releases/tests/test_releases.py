@@ -1,0 +1,189 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An upgrade changes nothing on nodes that earlier releases have set up, and loses nothing that they have kept."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+import history
+from history import MOVED, PROTECTED_LATER, STOPPED, UNDER_SUPERVISORD, WATCHED, WITH_KEEPER, WITH_TRAINING, WRITTEN
+
+# isort: split
+import containers
+import topology
+
+import inventory
+
+LAB = [sys.executable, os.environ["LAB"]]
+PROJECT = os.environ["MOLECULE_PROJECT_DIRECTORY"]
+FOLDER = os.environ["MOLECULE_EPHEMERAL_DIRECTORY"]
+NODES = os.environ["LAB_NODES"].split()
+CRON = "/etc/cron.d/ringrift-watchdog"
+
+
+def _playbook(name, *words):
+    """What a run said that ended well."""
+    command = ["ansible-playbook", f"{PROJECT}/playbooks/{name}", f"--inventory={inventory.FOLDER}/p2p.yml", *words]
+    done = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout[-6000:]
+    return done.stdout
+
+
+def _snapshot(name):
+    path = f"{FOLDER}/{name}.json"
+    if not os.path.exists(path):
+        subprocess.run([*LAB, "snapshot", path], check=True, capture_output=True)
+    with open(path, encoding="utf-8") as stream:
+        return json.load(stream)
+
+
+def _differing(before, after, pattern):
+    """{node: files} that are not the same in two snapshots."""
+    found = {
+        node: sorted(path for path in {*old["files"], *after[node]["files"]} if pattern.match(path))
+        for node, old in before.items()
+    }
+    return {
+        node: changed
+        for node, paths in found.items()
+        if (changed := [path for path in paths if before[node]["files"].get(path) != after[node]["files"].get(path)])
+    }
+
+
+def _running(taken):
+    return {key for key, line in taken["processes"].items() if "p2p_orchestrator.py" in line}
+
+
+def _trainings(snapshot):
+    """Return the PID and start time of each node's trainings."""
+    return {
+        node: {key for key, line in snapshot[node]["processes"].items() if line.endswith("ringrift-training_jobs")}
+        for node in WITH_TRAINING
+    }
+
+
+def _keep_jobs(output):
+    """Return the nodes whose jobs survive a restart, according to the report of the run with this output."""
+    report = json.loads(Path(PROJECT, re.findall(r" report=(\S+)", output)[-1], "report.json").read_text())
+    return {name for name, node in report["after"]["nodes"].items() if node.get("keeps_jobs")}
+
+
+def _command_line(node):
+    """The words of the orchestrator's command line."""
+    return containers.execute(node, "pgrep", "-af", "[p]2p_orchestrator.py", check=False).split()
+
+
+def _supervisorctl(node, action):
+    """The output of the command that the manual of 30be9b4 printed."""
+    command = f"python3 -I /etc/ringrift/supervisorctl -c /etc/ringrift/supervisord.conf {action}"
+    return containers.execute(node, *command.split(), check=False)
+
+
+def _assert_runs_with_current_settings_only(node, port):
+    words = _command_line(node)
+    assert [word for word in words if word.startswith("--advertise-port")] == [f"--advertise-port={port}"], words
+    assert "--skip-port-check" not in words and words.count("--training-only") == words.count("--peers") == 1, words
+    assert history.SECRET not in containers.execute(node, "cat", f"/proc/{words[0]}/environ", "/etc/ringrift/command")
+    assert " RUNNING " in _supervisorctl(node, "status")
+
+
+def test_the_first_run_of_today_only_finishes_what_earlier_runs_left():
+    before = _snapshot("set-up")
+    assert "--skip-port-check" in _command_line(MOVED) and not _supervisorctl(MOVED, "status")
+    _playbook("stabilize.yml")
+    after = _snapshot("mended")
+    assert all(map(_running, after.values()))
+    same = {node for node, taken in before.items() if _running(taken) == _running(after[node])}
+    assert same == {*NODES} - {WRITTEN, STOPPED, MOVED}
+    assert {*_differing(before, after, re.compile("/(etc|var/lib/ringrift-p2p)/"))} == {WRITTEN, STOPPED, MOVED}
+    # The voter runs again as before that run.
+    assert not _differing({STOPPED: _snapshot("before")[STOPPED]}, after, history.OPERATORS)
+    _assert_runs_with_current_settings_only(MOVED, 40001)
+
+
+def test_the_next_run_changes_nothing():
+    assert " changed=0 " in _playbook("stabilize.yml")
+    before, after = _snapshot("mended"), _snapshot("upgraded")
+    assert all(_running(taken) == _running(after[node]) for node, taken in before.items())
+    assert not _differing(before, after, re.compile("/(etc|var/lib/ringrift-p2p)/"))
+
+
+def test_the_upgrade_keeps_all_trainings_and_the_watcher():
+    trainings = _trainings(_snapshot("set-up"))
+    assert all(trainings.values()) and _trainings(_snapshot("upgraded")) == trainings
+    assert _keep_jobs(_playbook("diagnose.yml")) >= {*WITH_KEEPER}
+    assert any("--watch" in line for line in _snapshot("upgraded")[WATCHED]["processes"].values())
+
+
+def test_protect_does_not_take_away_an_earlier_keepers_protection_of_jobs():
+    assert PROTECTED_LATER in _keep_jobs(_playbook("protect.yml", f"--limit={PROTECTED_LATER}"))
+    assert _running(_snapshot("protected")[PROTECTED_LATER]) == _running(_snapshot("upgraded")[PROTECTED_LATER])
+
+
+def test_trainings_survive_the_first_restart_after_the_upgrade():
+    """A node whose restart would kill its training is skipped. Under the keeper of any release, it is restarted."""
+    for node in WITH_TRAINING:
+        inventory.set_variables(node, orchestrator_extra_args=["--training-only", "--no-zombie-check", "--supervised"])
+    _playbook("stabilize.yml", f"--limit={','.join(WITH_TRAINING)}", "--extra-vars=p2p_busy=leave")
+    before, after = _snapshot("upgraded"), _snapshot("restarted")
+    assert _trainings(after) == _trainings(_snapshot("set-up"))
+    for node in WITH_KEEPER:
+        assert _running(after[node]).isdisjoint(_running(before[node])) and "--supervised" in _command_line(node), node
+
+
+def test_changed_settings_reach_a_container_under_supervisord_in_one_run():
+    history.set_public_port(UNDER_SUPERVISORD, 40002)
+    inventory.set_variables(UNDER_SUPERVISORD, **history.LATER_SETTINGS)
+    _playbook("stabilize.yml", f"--limit={UNDER_SUPERVISORD}")
+    _assert_runs_with_current_settings_only(UNDER_SUPERVISORD, 40002)
+    assert " changed=0 " in _playbook("stabilize.yml", f"--limit={UNDER_SUPERVISORD}")
+
+
+def test_supervisorctl_stops_and_starts_a_container_that_has_moved_to_the_keeper():
+    assert _supervisorctl(MOVED, "shutdown") == "Shut down\n" and not _command_line(MOVED)
+    assert _supervisorctl(MOVED, "start") == "ringrift-p2p: started\n" and _command_line(MOVED)
+
+
+def test_a_rollback_brings_back_what_the_operator_had():
+    assert _differing(_snapshot("before"), _snapshot("upgraded"), re.compile(CRON))
+    for node, trainings in _trainings(_snapshot("before-rollback")).items():
+        containers.execute(node, "kill", *(key.partition("@")[0] for key in trainings))
+    written_again = {WRITTEN, MOVED, UNDER_SUPERVISORD, *WITH_TRAINING}
+    _playbook("rollback.yml", f"--limit={','.join({*NODES} - written_again)}")
+    _playbook("rollback.yml", f"--limit={','.join(written_again)}", "--extra-vars=p2p_run=0")
+    assert not _differing(_snapshot("before"), _snapshot("rolled-back"), history.OPERATORS)
+
+
+def _hosts_file_path(node):
+    return f"{topology.nodes(topology.load())[node].path}/config/distributed_hosts.yaml"
+
+
+def test_a_rollback_also_restores_a_hosts_file_that_a_node_got_by_gossip():
+    """The cluster is in its original state again. This begins a history of its own, without edits by hand."""
+    protected, untouched = "nebius-h100-1", "hetzner-cpu3"
+    on_controller = Path(inventory.FOLDER, "distributed_hosts.yaml")
+    original = containers.execute(untouched, "cat", _hosts_file_path(untouched))
+    on_controller.write_text(original, encoding="utf-8")
+    for node in NODES:
+        inventory.set_variables(node, orchestrator_extra_args=None, orchestrator_environment=None)
+    reports = f"--extra-vars=p2p_reports_directory={FOLDER}/gossip"
+
+    history.play(history.Run("4a573d14", {PROTECTED_LATER: {}}), reports)
+    corrected = on_controller.read_text(encoding="utf-8")
+    assert corrected != original
+    for node in (protected, untouched):
+        containers.execute(node, "sh", "-c", 'printf %s "$1" >"$0"', _hosts_file_path(node), corrected)
+    _playbook("protect.yml", f"--limit={protected}", reports)
+    _playbook("rollback.yml", "--extra-vars=p2p_run=0", reports)
+
+    assert on_controller.read_text(encoding="utf-8") == original
+    assert [node for node in NODES if containers.execute(node, "cat", _hosts_file_path(node)) != original] == []
