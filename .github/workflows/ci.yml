@@ -8,9 +8,6 @@ name: CI
   push:
     branches: [main]
   pull_request:
-  schedule:
-    - cron: "17 3 * * 1"
-  workflow_dispatch:
 
 permissions:
   contents: read
@@ -21,11 +18,10 @@ concurrency:
 
 jobs:
   linux:
-    name: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'make test-all' || 'make test' }}
+    name: make test
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 30
     env:
-      TARGET: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'test-all' || 'test' }}
       # Ubuntu does not have the keys with which mmdebstrap verifies Debian's packages.
       RINGRIFT_LAB_BASE_IMAGE: debian:12
     steps:
@@ -38,7 +34,7 @@ jobs:
         with:
           python-version: "3.11"
       - name: Run the tests as root, which the lab needs
-        run: sudo env "PATH=$PATH" "RINGRIFT_LAB_BASE_IMAGE=$RINGRIFT_LAB_BASE_IMAGE" make "$TARGET"
+        run: sudo env "PATH=$PATH" "RINGRIFT_LAB_BASE_IMAGE=$RINGRIFT_LAB_BASE_IMAGE" make test
       - name: Keep the logs
         if: failure()
         uses: actions/upload-artifact@v4

@@ -12,19 +12,37 @@ playbook; ends with 1 where one takes longer than its bound.
 from __future__ import annotations
 
 import argparse
+import json
 import os
+import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 from pathlib import Path
-
-from stages_bench import compare
 
 ROOT = Path(__file__).resolve().parents[2]
 LAB = [sys.executable, str(ROOT / "molecule" / "lab" / "lab.py")]
 INVENTORY = ROOT / ".work" / f"lab{os.environ.get('RINGRIFT_LAB', '')}" / "inventory" / "p2p.yml"
 WINDOW = 2
 BOUND = 1.5
+
+
+def compare(case: str, ping: Callable[[], float], run: Callable[[], float], count: int, bound: float, **more) -> bool:
+    """Takes turns so many times, prints the medians, and gives whether the bound is kept."""
+    pairs = [(ping(), run()) for _pair in range(count)]
+    seconds_of_ping, seconds = (statistics.median(pair[place] for pair in pairs) for place in (0, 1))
+    times = statistics.median(longer / shorter for shorter, longer in pairs)
+    figures = {
+        "case": f"{case} with nothing to do, median of {count} pairs",
+        "seconds": round(seconds, 2),
+        "seconds_of_ping": round(seconds_of_ping, 2),
+        "times_ping": round(times, 2),
+        "bound": bound,
+        "kept": times <= bound,
+    }
+    print(json.dumps({**figures, **more}), flush=True)
+    return times <= bound
 
 
 def ansible(*words: str) -> float:

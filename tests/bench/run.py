@@ -1,12 +1,12 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the benchmarks and puts what they print into docs/measured.md, by way of tests/pages/figures/.
+"""Run the benchmarks, and print their figures as Markdown.
 
     run.py [NAME ...]
 
 A benchmark prints its figures as JSON objects, and ends with another status than 0 where a bound is not kept. The
-first paragraph of its docstring says on the page what it measures. Those that are not run stay as they were measured.
+first paragraph of its docstring says what it measures.
 """
 
 from __future__ import annotations
@@ -28,12 +28,6 @@ ROOT = HERE.parents[1]
 sys.path.insert(0, str(ROOT / "playbooks" / "collections"))
 
 from ansible_collections.ringrift.p2p.tests.pages import measured
-from ansible_collections.ringrift.p2p.tests.unit import isolation
-
-# No benchmarks themselves.
-HELPERS = ("run", "check_run", "fake_nodes", "orchestrator_figures", "split_run")
-# Written by this program and others that measure; not what is measured.
-WRITTEN = ("docs/measured.md", "tests/pages/figures")
 
 
 class Result(NamedTuple):
@@ -72,13 +66,13 @@ def machine() -> str:
 
 
 def commit() -> str:
-    """The commit that is measured; "+" where the tree has changes, but for what was measured."""
+    """The commit that is measured; "+" where the tree has changes."""
 
     def git(*words: str) -> str:
         argv = ["git", "-C", str(ROOT), *words]
         return subprocess.run(argv, capture_output=True, text=True, check=False).stdout.strip()
 
-    changed = git("status", "--porcelain", "--untracked-files=no", "--", ".", *(f":!{path}" for path in WRITTEN))
+    changed = git("status", "--porcelain", "--untracked-files=no")
     return (git("rev-parse", "--short=12", "HEAD") or "unknown") + ("+" if changed else "")
 
 
@@ -111,10 +105,8 @@ def measurement(result: Result, path: Path, where: str, what: str, day: str) -> 
 def measure(name: str, path: Path) -> Result:
     """Runs one benchmark; its output is shown as well."""
     print(f"== {name}", flush=True)
-    # As in the unit tests, orchestrators only use loopback, and get their own network if the user may create one.
-    prepare = isolation.own_network if name.startswith("orchestrator_") else None
     argv = [sys.executable, str(path)]
-    done = subprocess.run(argv, stdout=subprocess.PIPE, text=True, check=False, cwd=ROOT, preexec_fn=prepare)
+    done = subprocess.run(argv, stdout=subprocess.PIPE, text=True, check=False, cwd=ROOT)
     print(done.stdout, flush=True)
     figures = objects(done.stdout)
     return Result(name, done.returncode or int(not figures), figures)
@@ -122,7 +114,7 @@ def measure(name: str, path: Path) -> Result:
 
 def main() -> int:
     """Gives 1 where a bound was not kept or a benchmark printed nothing."""
-    files = {path.stem.removesuffix("_bench"): path for path in sorted(HERE.glob("*.py")) if path.stem not in HELPERS}
+    files = {path.stem.removesuffix("_bench"): path for path in sorted(HERE.glob("*_bench.py"))}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(files))
     options = parser.parse_args()
@@ -134,7 +126,7 @@ def main() -> int:
         where, what = machine(), commit()
         results.append(measure(name, files[name]))
         today = f"{datetime.datetime.now(datetime.timezone.utc):%Y-%m-%d}"
-        measured.save(name, measurement(results[-1], files[name], where, what, today))
+        print(measured.section(measurement(results[-1], files[name], where, what, today)))
     return int(any(result.status for result in results))
 
 

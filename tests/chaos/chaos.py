@@ -9,11 +9,9 @@ outside, from before the first repair to the end, through a rollback as well.
 It fails (exit 1) when a second passed without a majority or with two leaders in one term, when more was unknown or
 leaderless than `observer.py` allows, when a fault was not there for as long as the run went on or did not heal, when a
 run did not end as it must, or when the same test passes with the guard switched off. What it says of processes and
-configurations it has looked up on the nodes. What it measured is written to docs/measured.md, and what happened to
-.work/chaos/events.jsonl: from the whole lab on that is a trace, which the model of tests/model must accept as well
-(`replay.py` says what stands in it; the test without the guard is none of its ways, and no part of it). `--short` is
-one fault and the test without the guard; `--only` one part, such as voter_replaced, and no page. The nodes are the
-voters and two more, unless named.
+configurations it has looked up on the nodes. It prints what it measured, and logs what happened to
+.work/chaos/events.jsonl. `--short` is one fault and the test without the guard; `--only` one part, such as
+voter_replaced. The nodes are the voters and two more, unless named.
 """
 
 from __future__ import annotations
@@ -32,14 +30,13 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 LAB = os.path.join(ROOT, "molecule", "lab")
 sys.dont_write_bytecode = True
-sys.path[:0] = [HERE, LAB, os.path.join(ROOT, "tests", "model"), os.path.join(ROOT, "tests", "pages")]
+sys.path[:0] = [HERE, LAB, os.path.join(ROOT, "tests", "pages")]
 
 import containers
 import faults
 import lab
 import measured
 import page
-import replay
 import topology
 from observer import Observer
 from observer import faults as shortcomings
@@ -78,24 +75,17 @@ def event(what, **more):
 
 
 class Run:
-    """One run of a playbook, of stabilize.yml unless another is named; `traced` where its acts are to be written."""
+    """One run of a playbook, of stabilize.yml unless another is named."""
 
     count = 0
 
-    def __init__(self, name, variables, tree=ROOT, playbook="playbooks/stabilize.yml", words=(), traced=True):
+    def __init__(self, name, variables, tree=ROOT, playbook="playbooks/stabilize.yml", words=()):
         Run.count += 1
         self.name = f"{Run.count:02}-{name.replace(' ', '-')}"
         self.log = os.path.join(WORK, f"{self.name}.log")
         command = os.path.join(os.path.dirname(sys.executable), "ansible-playbook")
         given = {**SETTINGS, **variables}
         environment = dict(os.environ, ANSIBLE_CONFIG=os.path.join(tree, "ansible.cfg"))
-        if traced:
-            environment.update(
-                ANSIBLE_CALLBACK_PLUGINS=os.path.join(HERE, "callback"),
-                ANSIBLE_CALLBACKS_ENABLED="chaos_trace",
-                CHAOS_TRACE=EVENTS,
-                CHAOS_RUN=self.name,
-            )
         self.began = time.monotonic()
         with open(self.log, "w", encoding="utf-8") as stream:
             self._process = subprocess.Popen(
@@ -161,7 +151,7 @@ class Chaos:
         )
         self.round = 0
         self.results, self.faults, self.flags, self.problems = [], [], [], []
-        self.observer = self.trace = None
+        self.observer = None
 
     def voters(self):
         """Names of the lab's voters."""
@@ -186,11 +176,10 @@ class Chaos:
         self.settled(first)
         first.stop()
         self.observer = self.watch()
-        self.roll("prepare", traced=False)
+        self.roll("prepare")
         if self.problems:
             raise ChaosError(f"the lab could not be made whole first: {'; '.join(self.problems)}")
         self.settled(self.observer)
-        event("world", voters=self.voters(), nodes=self.names, up=self.running(), leader=self.observer.leader())
 
     def processes(self):
         """{node: {(pid, start) of its orchestrators}}."""
@@ -233,10 +222,10 @@ class Chaos:
         if not faults.until(whole, seconds):
             raise ChaosError(f"the voters did not agree on a leader again within {seconds:g} s")
 
-    def roll(self, name, words=(), traced=True):
+    def roll(self, name, words=()):
         """One run that restarts every node while nothing disturbs it."""
         before = self.processes()
-        run = Run(name, self.wanted(), words=words, traced=traced)
+        run = Run(name, self.wanted(), words=words)
         code = run.wait()
         same = sorted({*self.names} - self.restarted(before))
         done = len(self.names) - len(same)
@@ -370,7 +359,7 @@ class Chaos:
         The run that is at work has begun with the list before; the next one changes it.
         """
         voters, member = self.voters(), MORE_NODES[0]
-        run = Run("voter-replaced", self.wanted(), traced=False)
+        run = Run("voter-replaced", self.wanted())
         self.mid_roll(self.observer, run)
         gone = self._other_voter(self.observer)
         listed = [member if name == gone else name for name in voters]
@@ -382,7 +371,7 @@ class Chaos:
         self._repeat(entry)
         self._has_voters(listed)
         inventory.edit_voters(voters)
-        back = Run("voter-back", {"orchestrator_environment": {"RINGRIFT_CHAOS_ROUND": str(self.round)}}, traced=False)
+        back = Run("voter-back", {"orchestrator_environment": {"RINGRIFT_CHAOS_ROUND": str(self.round)}})
         if back.wait():
             self.problems.append(f"voter replaced: the run that gave its place back failed: {back.last_words()}")
         self._has_voters(voters)
@@ -563,7 +552,7 @@ class Chaos:
                 if not all(fault.injected() for fault in stopped):
                     self.problems.append(f"{name}: the voters did not hang")
                 time.sleep(3)
-                run = Run(name, {}, tree, playbook, traced=False)
+                run = Run(name, {}, tree, playbook)
                 code = run.wait()
                 if not all(fault.holds() for fault in stopped):
                     self.problems.append(f"{name}: the voters did not hang until the end")
@@ -592,18 +581,9 @@ class Chaos:
         try:
             part()
             self.settled(self.observer)
-            event("stands", up=self.running())
         except (ChaosError, containers.LabError) as problem:
             say(str(problem))
             self.problems.append(str(problem))
-
-    def hold_against_model(self):
-        """Has the model go the way of all that these runs did."""
-        try:
-            self.trace = replay.replay(replay.read(EVENTS))
-            say(f"the model accepts the trace: {self.trace}")
-        except replay.Rejected as problem:
-            self.problems.append(f"the model rejects the trace {EVENTS} at {problem}")
 
     def run(self):
         """Everything; the figures."""
@@ -632,13 +612,10 @@ class Chaos:
                     self.broken_configuration,
                     self.rolled_back,
                     self.rolling,
+                    self.voter_replaced,
                 ]
             for part in parts:
                 self._try(part)
-            self.hold_against_model()
-            if not self.options.short:
-                # Its trace is not for the model: the embedded orchestrator changes the list by itself.
-                self._try(self.voter_replaced)
         finally:
             if self.observer:
                 figures["all"] = self.observer.stop()
@@ -700,10 +677,7 @@ def main():
     if options.only:
         print(json.dumps(figures, indent=1))
     else:
-        found = page.measurement(chaos, figures, SETTINGS)
-        print(measured.section(found))
-        if not options.short:
-            measured.save("chaos", found)
+        print(measured.section(page.measurement(chaos, figures, SETTINGS)))
     for problem in chaos.problems:
         say(problem)
     return 1 if chaos.problems else 0

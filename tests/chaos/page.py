@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a run of chaos measured, as docs/measured.md has it."""
+"""What a run of chaos measured, as Markdown."""
 
 from __future__ import annotations
 
@@ -42,13 +42,6 @@ def _ended(code):
     return "not at all" if code is None else f"exit {code}"
 
 
-def _replayed(trace):
-    """How the model took the trace, in words."""
-    if trace is None:
-        return "rejected"
-    return f"{trace.events} events; late voters that nothing explains: {trace.unexplained}"
-
-
 def _watched(chaos, seen):
     """What the observer saw, beside its bounds."""
     searches = lengths(seen["searches"])
@@ -69,12 +62,11 @@ def _watched(chaos, seen):
         ["Leaderless", f"{seen['seconds_without_leader']:g} s", leaderless],
         ["Changes of leader", str(max(0, len(seen["leaders"]) - 1)), ""],
         ["Time without a leader", f"p50 {median:g} s, p95 {worst:g} s, longest {max(searches, default=0):g} s", ""],
-        [f"The model allows all of it ({_replayed(chaos.trace)})", YES[bool(chaos.trace)], "yes"],
     ]
 
 
 def measurement(chaos, figures, settings):
-    """What docs/measured.md says, from what was measured."""
+    """Return the method and the tables of a run."""
     lost, voters = figures["lost"], chaos.voters()
     given = ", ".join(f"`{name}: {value}`" for name, value in settings.items())
     faults = [

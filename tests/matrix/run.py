@@ -43,37 +43,6 @@ CORES = {
 }
 NODE_PYTHONS = ("3.8", "3.9", "3.10", "3.11", "3.12", "3.13")
 REQUIREMENTS = ("pytest", "hypothesis")
-# The folders and files that meet ansible-core's own interfaces; the rest of tests/unit needs no ansible-core or real
-# processes.
-QUICK_TESTS = (
-    "plugins/callback",
-    "plugins/action",
-    "plugins/inventory",
-    "plugins/plugin_utils/node_files/test_original_startup.py",
-    "roles/test_plan_flow.py",
-)
-CORE_TESTS = (
-    "plugins/callback",
-    "plugins/action",
-    "plugins/inventory",
-    "plugins/modules",
-    "plugins/plugin_utils/node_files/test_original_startup.py",
-    "plugins/plugin_utils/hosts_file/test_parser.py",
-    "plugins/plugin_utils/report/test_alerts.py",
-    "roles",
-    "cluster/test_cluster_health.py",
-    "cluster/test_restart_lease.py",
-    "attack/test_planted_secrets.py",
-    "released",
-)
-NODE_TESTS = (
-    "plugins/module_utils",
-    "service",
-    "plugins/modules/test_bootstrap_seeds.py",
-    "plugins/modules/test_node_info.py",
-    "locks/test_lock_judgement.py",
-    "undo",
-)
 PLAYBOOKS = sorted(path.stem for path in (ROOT / "playbooks").glob("*.yml"))
 # Nobody listens on the port of the second node. Neither has an address that others could be asked for.
 LOOPBACK_CLUSTER = """\
@@ -188,19 +157,13 @@ def run(title, command, variables):
     return done.returncode == 0
 
 
-def pytest(python, tests):
-    """The command that runs these tests."""
-    return [
-        python,
-        "-m",
-        "pytest",
-        "--override-ini=cache_dir=.cache/matrix/pytest",
-        *(f"tests/unit/{name}" for name in tests),
-    ]
+def pytest(python, markers):
+    """Return the command that runs the unit tests with these markers."""
+    return [python, "-m", "pytest", "--override-ini=cache_dir=.cache/matrix/pytest", "-m", markers]
 
 
-def check_core(python, tests):
-    """These unit tests, the example's inventory, the playbooks' syntax, and a diagnosis of two nodes on loopback;
+def check_core(python, markers):
+    """The marked unit tests, the example's inventory, the playbooks' syntax, and a diagnosis of two nodes on loopback;
     returns what failed.
     """
     folder = Path(python).parents[1] / "work"
@@ -214,7 +177,7 @@ def check_core(python, tests):
     on_example = {**plain, "P2P_DISTRIBUTED_HOSTS": str(EXAMPLE)}
     on_loopback = {**plain, "P2P_DISTRIBUTED_HOSTS": str(folder / "distributed_hosts.yaml")}
     checks = [
-        *([("unit tests", pytest(python, tests), plain)] if tests else []),
+        *([("unit tests", pytest(python, markers), plain)] if markers else []),
         ("ansible-inventory --graph", [*command, "inventory", "--graph"], on_example),
         *(
             (
@@ -263,7 +226,7 @@ def check_node(python):
     sent = packages / "ansible"
     sent.unlink(missing_ok=True)
     sent.symlink_to(Path(importlib.util.find_spec("ansible").origin).parent)
-    return [] if run("unit tests", pytest(python, NODE_TESTS), environment(folder)) else ["unit tests"]
+    return [] if run("unit tests", pytest(python, "node"), environment(folder)) else ["unit tests"]
 
 
 def shortage(results, quick, parts):
@@ -320,7 +283,7 @@ def main(words):
         else:
             # `make unit` runs the tests under the ansible-core of this environment.
             here = cell.name == "ansible-core " + ".".join(importlib.metadata.version("ansible-core").split(".")[:2])
-            failed = check_core(python, () if quick and here else QUICK_TESTS if quick else CORE_TESTS)
+            failed = check_core(python, "" if quick and here else "core and not slow" if quick else "core")
         results[cell.name] = f"FAILED: {', '.join(failed)}" if failed else "passed"
     print("\n" + "\n".join(f"{name:<20} {result}" for name, result in results.items()))
     missed = shortage(results, quick, options.part)

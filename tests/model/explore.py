@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Explores every order of events of `world.py`, breadth first, and tells the shortest story that breaks a promise.
 
-python tests/model/explore.py [--voters 5] [--workers 1] [--faults 2] [--runs 2] [--replaced 0] [--seconds 600]
+python tests/model/explore.py [--voters 5] [--workers 1] [--faults 2] [--runs 2] [--replaced 0] [--upstream]
 """
 
 from __future__ import annotations
@@ -92,16 +92,19 @@ def main(words: t.Sequence[str]) -> int:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0])
     for name, default in (("voters", 3), ("workers", 1), ("faults", 2), ("runs", 2), ("replaced", 0)):
         parser.add_argument(f"--{name}", type=int, default=default)
+    parser.add_argument("--upstream", action="store_true", help="RingRift's rule: two voters are enough")
     parser.add_argument("--seconds", type=float, default=600.0)
     parser.add_argument("--no-probes", action="store_true", help="small worlds can't reach all that must be reached")
     options = parser.parse_args(words)
     began = time.monotonic()
-    world = model.make(options.voters, options.workers, options.faults, options.runs, options.replaced)
+    world = model.make(
+        options.voters, options.workers, options.faults, options.runs, options.replaced, options.upstream
+    )
     found = explore(world, options.seconds)
     missing = [] if options.no_probes else sorted(set(PROBES) - found.reached)
     print(
         f"{options.voters} voters, {options.replaced} to be replaced, {options.workers} workers, "
-        f"{options.faults} faults, {options.runs} runs: "
+        f"{options.faults} faults, {options.runs} runs, {world.needed(world.voters)} voters needed: "
         f"{found.states} states, {found.steps} steps in {time.monotonic() - began:.0f} s"
         + ("" if found.complete or found.violation else " (not all: the time is up)")
     )

@@ -12,7 +12,8 @@ has lost the lease that lay there, an answer to the guard is lost, a process nei
 dies. What happens by itself is free: a node that runs
 joins, voters elect, a service manager or a healer starts what is down, the lease of a dead run expires, another run is
 begun. The list of voters may be changing, as with the software in the field: who waits for a restart counts by the one
-before. `explore.py` goes through every order of it; `replay.py` holds what real runs did against the same steps.
+before. RingRift's orchestrator needs only two voters, and the embedded one a majority.
+`explore.py` goes through every order of it.
 """
 
 from __future__ import annotations
@@ -21,6 +22,7 @@ import functools
 import typing as t
 
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import guard, lease
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _facts
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _voter_change, _wave_order
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
@@ -99,10 +101,21 @@ class World(t.NamedTuple):
     runs: int = 2
     # The list before, where the hosts file names other voters now.
     former: tuple[str, ...] = ()
+    # Whether the nodes run RingRift's orchestrator.
+    upstream: bool = False
 
     @property
     def names(self) -> tuple[str, ...]:
         return tuple(dict.fromkeys((*self.voters, *self.former, *self.workers)))
+
+    def needed(self, voters: t.Collection[str]) -> int:
+        """Return how many voters the software needs. The model counts for itself, to notice a wrong guard."""
+        majority = len(voters) // 2 + 1
+        return min(2, majority) if self.upstream else majority
+
+    def has_enough(self, voters: t.Collection[str], seen: t.Collection[str], more: int = 0) -> bool:
+        """Return whether enough of the voters are seen, if `more` of the others count too."""
+        return len(set(voters).intersection(seen)) + more >= self.needed(voters)
 
     def lists(self, run: Run) -> tuple[tuple[str, ...], ...]:
         """The lists of voters that a run knows to be in force."""
@@ -122,7 +135,7 @@ class World(t.NamedTuple):
         return State(names, names, (self.former or self.voters)[0], names, (), frozenset(), (), self.faults)
 
 
-def make(voters: int, workers: int, faults: int = 2, runs: int = 2, replaced: int = 0) -> World:
+def make(voters: int, workers: int, faults: int = 2, runs: int = 2, replaced: int = 0, upstream: bool = False) -> World:
     """A world of so many nodes; so many of the voters, whoever leads among them, are to give their places to others."""
     names = tuple(f"v{number}" for number in range(voters + replaced))
     return World(
@@ -131,6 +144,7 @@ def make(voters: int, workers: int, faults: int = 2, runs: int = 2, replaced: in
         faults,
         runs,
         names[:voters] if replaced else (),
+        upstream,
     )
 
 
@@ -185,7 +199,8 @@ def _views(world: World, said: Said) -> dict[str, t.Any]:
 @functools.lru_cache(maxsize=None)
 def _allowed(world: World, node: str, said: Said, lists: tuple[tuple[str, ...], ...]) -> bool:
     views = _views(world, said)
-    return bool(guard.may_stop_jointly(node, views, guard.active_voter_lists(lists, views), WINDOW)["allowed"])
+    active, minimum = guard.active_voter_lists(lists, views), _facts.UPSTREAM_MIN_VOTERS if world.upstream else None
+    return guard.may_stop_jointly(node, views, active, WINDOW, minimum_voters=minimum)["allowed"]
 
 
 @functools.lru_cache(maxsize=None)
@@ -279,7 +294,7 @@ def surroundings(world: World, state: State) -> t.Iterator[Step]:
         for name in voting:
             # By the list that it knows itself.
             listed = world.told(name, state.wanted)
-            if name in state.seen.intersection(listed) and _has_majority(listed, state.seen):
+            if name in state.seen.intersection(listed) and world.has_enough(listed, state.seen):
                 yield f"{name} is elected", state._replace(leader=name)
     for run in state.runs:
         if (
@@ -326,16 +341,6 @@ def surroundings(world: World, state: State) -> t.Iterator[Step]:
         if run.at not in (ENDED, DEAD) and not run.orphaned:
             runs = (*fewer.runs[:index], orphan(fewer.runs[index]), *fewer.runs[index + 1 :])
             yield f"FAULT the controller of run {run.number} dies", fewer._replace(runs=runs)
-
-
-def _majority(voters: t.Collection[str]) -> int:
-    """How many are one, by a count of the model's own: it is to notice where the collection's is wrong."""
-    return len(voters) // 2 + 1
-
-
-def _has_majority(voters: t.Collection[str], seen: t.Collection[str], more: int = 0) -> bool:
-    """Whether so many of them are heard of, with `more` that do not count."""
-    return len(set(voters).intersection(seen)) + more >= _majority(voters)
 
 
 def begun(world: World, state: State, number: int) -> State:
@@ -491,18 +496,19 @@ def _turn_to(world: World, state: State, run: Run, node: str) -> t.Iterator[tupl
 
 
 def _check_stop(world: World, before: State, after: State, run: Run) -> None:
-    """A stop of a voter leaves a majority, but for the faults that came after the guard had looked; while the list of
-    voters changes, one of each list by which somebody counts.
+    """Check that the stop of a voter leaves enough others, except for faults that the guard could not have seen.
+
+    While the list of voters changes, that holds for each list by which some node counts.
     """
     if run.node not in world.leased(run):
         return
     for voters in world.lists(run):
         alive = [name for name in voters if name in after.seen]
         counts = voters == world.voters or any(world.told(name, after.wanted) == voters for name in alive)
-        if counts and not _has_majority(voters, alive, run.since):
+        if counts and not world.has_enough(voters, alive, run.since):
             raise Violation(
                 f"run {run.number} stops {run.node}: "
-                f"{len(alive)} of {len(voters)} voters are left, {_majority(voters)} needed"
+                f"{len(alive)} of {len(voters)} voters are left, {world.needed(voters)} needed"
             )
     others = [
         item

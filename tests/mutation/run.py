@@ -52,7 +52,10 @@ AREAS = {
         ),
         (
             "service/test_gate.py",
+            "service/test_gate_on_kept_nodes.py",
             "service/test_gate_rules.py",
+            "service/test_gate_steps.py",
+            "service/test_shutdown.py",
             "service/test_fallback.py",
             "service/test_restart_with_fallback.py",
         ),
@@ -74,16 +77,24 @@ AREAS = {
     ),
     "waves": Area(
         (f"{CONTROLLER}/_plan/_wave_order.py",),
-        (f"{CONTROLLER}/plan/test_wave_order.py", f"{CONTROLLER}/plan/test_wave_rules.py"),
+        (
+            f"{CONTROLLER}/plan/test_wave_order.py",
+            f"{CONTROLLER}/plan/test_wave_rules.py",
+            f"{CONTROLLER}/plan/test_wave_exceptions.py",
+        ),
     ),
     "evidence": Area(
         (f"{CONTROLLER}/_observation/_failure_detector.py",),
         (
             f"{CONTROLLER}/observation/test_failure_detector.py",
             f"{CONTROLLER}/observation/test_failure_detector_rules.py",
+            f"{CONTROLLER}/observation/test_recovery_from_crash.py",
         ),
     ),
-    "restart": Area((f"{CONTROLLER}/_run/_restart_node.py",), (f"{CONTROLLER}/run/test_restart_node.py",)),
+    "restart": Area(
+        (f"{CONTROLLER}/_run/_restart_node.py",),
+        (f"{CONTROLLER}/run/test_restart_node.py", f"{CONTROLLER}/run/test_restart_options.py"),
+    ),
 }
 
 

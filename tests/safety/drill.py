@@ -4,7 +4,7 @@
 """The drill: twelve accidents on unprotected and protected nodes, with systemd and in containers.
 
 Every accident has its own two nodes, and is played three times: before `protect`, right after it, and once the
-orchestrator runs under the keeper. The results go to docs/measured.md. The exit status is 1 if a goal is missed.
+orchestrator runs under the keeper. The exit status is 1 if a goal is missed. `--short` plays only two accidents.
 """
 
 from __future__ import annotations
@@ -142,11 +142,11 @@ def missed_goals(state: str, accident: Accident, node: Node, outcome: Outcome) -
 class Drill:
     """One cluster with a leader and two nodes for each accident."""
 
-    def __init__(self) -> None:
-        specifications = [(method, False, True) for _accident in ACCIDENTS for method in LAYOUTS]
+    def __init__(self, accidents: t.Sequence[Accident]) -> None:
+        specifications = [(method, False, True) for _accident in accidents for method in LAYOUTS]
         nodes = lab_cluster.nodes_of([("unit", True, False), *specifications])
         self.nodes = [node._replace(scale=SCALE) for node in nodes]
-        self.accidents = dict(zip(self.nodes[1:], (accident for accident in ACCIDENTS for _method in LAYOUTS)))
+        self.accidents = dict(zip(self.nodes[1:], (accident for accident in accidents for _method in LAYOUTS)))
         self.outcomes: dict[str, dict[Node, Outcome]] = {}
         self.missed: list[str] = []
 
@@ -220,10 +220,12 @@ class Drill:
 
 
 def main() -> int:
-    """Run the drill, and save its results."""
+    """Run the drill, and print its results."""
     if os.geteuid():
         sys.exit("The drill needs root.")
-    drill, machine, commit = Drill(), bench.machine(), bench.commit()
+    # The keeper's usage is measured on the nodes of an accident that restarts nothing.
+    short = [accident for accident in ACCIDENTS if accident.name in ("`kill -9`", "network cut")]
+    drill, machine, commit = Drill(short if "--short" in sys.argv[1:] else ACCIDENTS), bench.machine(), bench.commit()
     try:
         drill.create()
         figures = drill.run()
@@ -248,8 +250,7 @@ def main() -> int:
         "tables": [*map(drill.table, LAYOUTS), {"columns": ["What", "Measured", "Goal"], "rows": figures}],
         "notes": [LOAD_NOTE],
     }
-    measured.save("drill", measurement)
-    print(*(": ".join(row[:2]) for row in figures), *(f"MISSED {goal}" for goal in drill.missed), sep="\n")
+    print(measured.section(measurement))
     return int(bool(drill.missed))
 
 

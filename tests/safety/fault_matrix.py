@@ -340,9 +340,9 @@ def cells_with_fault(cell):
 
 
 def main():
-    """Run the whole matrix, and print the cells that fail."""
+    """Run the whole matrix, or with `--short` a sample, and print the cells that fail."""
     passed = failed = 0
-    for plain in cells_without_fault():
+    for plain in list(cells_without_fault())[:: 25 if "--short" in sys.argv[1:] else 1]:
         for cell in (plain, *cells_with_fault(plain)):
             violations = play(cell)[1]
             if violations:

@@ -4,8 +4,8 @@
 """Count the keeper's restarts of a healthy but slow orchestrator during an hour at a load of 50.
 
 The keeper has its default settings. The orchestrator is a mock that takes 30 s for each response. At the end it is
-frozen, and the keeper has to replace it: a keeper that never restarts anything must not pass. The results go to
-docs/measured.md. `make overload` runs this in PID and network namespaces of its own.
+frozen, and the keeper has to replace it: a keeper that never restarts anything must not pass. `make overload` runs
+this in PID and network namespaces of its own. `--short` waits only until a false restart would be due.
 """
 
 from __future__ import annotations
@@ -25,7 +25,8 @@ from ansible_collections.ringrift.p2p.tests.pages import measured
 from ansible_collections.ringrift.p2p.tests.unit import isolation
 
 KEEPER = bench.ROOT / "roles" / "orchestrator" / "files" / "keeper.py"
-SECONDS, LOAD, RESPONSE_SECONDS = 3600, 50, 30
+SECONDS = 200 if "--short" in sys.argv[1:] else 3600
+LOAD, RESPONSE_SECONDS = 50, 30
 # The default of `orchestrator_hang_seconds`, and how long the replacement may take on an overloaded machine.
 HANG_SECONDS, REPLACEMENT_LIMIT = 180, 600
 # With their low priority, the loops leave the keeper enough processor time to make a wrong decision.
@@ -78,7 +79,7 @@ def measure(folder: Path) -> tuple[list[list[str]], bool]:
     was_replaced = lines(folder / "starts") != starts
     replacement = f"{time.monotonic() - frozen_at:.0f} s" if was_replaced else "never"
     rows = [
-        ["False restarts in one hour", str(len(starts) - 1), "0"],
+        [f"False restarts in {SECONDS} s", str(len(starts) - 1), "0"],
         ["Responses to the keeper's probes", str(responses), ""],
         ["Load, median and lowest", f"{statistics.median(loads):.0f} and {min(loads):.0f}", str(LOAD)],
         ["From SIGSTOP until the next start, at the same load", replacement, ""],
@@ -87,7 +88,7 @@ def measure(folder: Path) -> tuple[list[list[str]], bool]:
 
 
 def main() -> int:
-    """Measure, and save the results."""
+    """Measure, and print the results."""
     if os.getpid() != 1 or not isolation.own_network():
         sys.exit("Run this as root, with `make overload`.")
     machine, commit = bench.machine(), bench.commit()
@@ -95,7 +96,7 @@ def main() -> int:
         rows, passed = measure(Path(folder))
     method = (
         f"{LOAD} busy loops of low priority run beside the keeper, which has its default settings. Its orchestrator "
-        f"is a mock that takes {RESPONSE_SECONDS} s for each response. After an hour the mock is frozen, to show that "
+        f"is a mock that takes {RESPONSE_SECONDS} s for each response. At the end the mock is frozen, to show that "
         "the keeper still acts."
     )
     measurement: measured.Measurement = {
@@ -109,8 +110,7 @@ def main() -> int:
         "tables": [{"columns": ["What", "Measured", "Goal"], "rows": rows}],
         "notes": [],
     }
-    measured.save("overload", measurement)
-    print(*(": ".join(row[:2]) for row in rows), sep="\n")
+    print(measured.section(measurement))
     return int(not passed)
 
 

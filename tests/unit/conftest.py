@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A network without a way out, the order of the tests, and `make explore`.
+"""A network without a way out, the markers of folders, the order of the tests, and `make explore`.
 
 `make explore` runs property tests alone, with fresh cases and ten times as many. In the gate they try the same cases
 each time, so that a failure is that of the change at hand.
@@ -9,12 +9,33 @@ each time, so that a failure is that of the change at hand.
 
 from __future__ import annotations
 
+import functools
 import gc
 import os
+from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.tests.unit import isolation
 
+HERE = Path(__file__).parent
+# The folders and files whose tests get a marker. pytest.ini says what each one means.
+MARKED = {
+    "embedded": "orchestrator",
+    "node": """plugins/module_utils service undo locks/test_lock_judgement.py plugins/modules/test_bootstrap_seeds.py
+        plugins/modules/test_node_info.py""",
+    "controller": """plugins/plugin_utils/base plugins/plugin_utils/diagnosis plugins/plugin_utils/hosts_file
+        plugins/plugin_utils/plan plugins/plugin_utils/report plugins/plugin_utils/run
+        plugins/test_macos_controller.py""",
+    "core": """plugins/action plugins/callback plugins/inventory plugins/modules released roles
+        attack/test_planted_secrets.py cluster/test_cluster_health.py cluster/test_restart_lease.py
+        plugins/plugin_utils/hosts_file/test_parser.py plugins/plugin_utils/node_files/test_original_startup.py
+        plugins/plugin_utils/report/test_alerts.py""",
+    "attack": """attack plugins/action locks/test_lock_guard.py orchestrator/test_hostile_messages.py
+        orchestrator/test_trust.py plugins/module_utils/generation/test_attacked.py
+        plugins/module_utils/generation/test_killed.py plugins/modules/test_node_config_shows.py
+        plugins/plugin_utils/observation/test_validation.py""",
+}
+MARKED_PATHS = {marker: {HERE / name for name in names.split()} for marker, names in MARKED.items()}
 MORE = 10
 # Only root can have a network of its own. The gate runs as root.
 OFFLINE = os.geteuid() == 0 and isolation.own_network()
@@ -34,6 +55,25 @@ def _dials_nobody_outside():
     global _dialled
     before, _dialled = _dialled, isolation.dialled_outside() if OFFLINE else 0
     assert _dialled == before, "something dialled an address outside loopback"
+
+
+@functools.lru_cache(maxsize=None)
+def _markers_of(path):
+    return [marker for marker, paths in MARKED_PATHS.items() if not paths.isdisjoint((path, *path.parents))]
+
+
+def pytest_ignore_collect(collection_path, config):
+    """Don't import what `-m` excludes by its place. It may need another Python, or Linux."""
+    for marker in MARKED.keys() & config.option.markexpr.split(" and "):
+        holds_marked = any(collection_path in path.parents for path in MARKED_PATHS[marker])
+        if not (holds_marked or marker in _markers_of(collection_path)):
+            return True
+    return None
+
+
+def pytest_itemcollected(item):
+    for marker in _markers_of(item.path):
+        item.add_marker(marker)
 
 
 def pytest_collection_modifyitems(config, items):

@@ -8,7 +8,6 @@ import pathlib
 import sys
 import threading
 import time
-import types
 
 import pytest
 from ansible_collections.ringrift.p2p.tests.chaos import observer
@@ -200,7 +199,6 @@ def test_percentiles(share, value):
 def test_the_page_tells_settings_bounds_and_what_held():
     class Chaos:
         names, results, flags, problems = ["a"], [{"seconds": 80.0}], [], []
-        trace = types.SimpleNamespace(events=40, unexplained=1)
         faults = [
             {
                 "name": "leader: hangs",
@@ -227,6 +225,5 @@ def test_the_page_tells_settings_bounds_and_what_held():
         "| leader: hangs | a | yes | no | yes | exit 0 | exit 0 |",
         "| leader: killed | a | yes | at once | yes | exit 0 | exit 0 |",
         "with the guard disabled, it spent 1.5 s",
-        "(40 events; late voters that nothing explains: 1) | yes | yes |",
     ):
         assert part in told

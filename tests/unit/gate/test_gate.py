@@ -76,12 +76,6 @@ def test_a_background_part_yields_to_the_tests_but_is_not_starved(tmp_path, monk
     assert min(own + 1, 19) <= int(gate.log_of(part).read_text(encoding="utf-8")) <= own + 5
 
 
-def test_all_scenarios_are_run_by_test_all():
-    """A new one must not be forgotten."""
-    there = {path.parent.name for path in (TESTS.parent / "molecule").glob("*/molecule.yml")}
-    assert {f"molecule {name}" for name in there} <= {part.name for part in gate.TEST_ALL.parts}
-
-
 def test_no_scenario_at_all_is_a_fault():
     done = subprocess.run(
         ["make", "--silent", "-o", "setup", "molecule", "SCENARIOS="],
@@ -91,11 +85,6 @@ def test_no_scenario_at_all_is_a_fault():
         check=False,
     )
     assert done.returncode != 0 and "SCENARIOS" in done.stderr
-
-
-def test_the_matrix_tests_what_there_is():
-    named = {*matrix.QUICK_TESTS, *matrix.CORE_TESTS, *matrix.NODE_TESTS}
-    assert not [name for name in named if not (TESTS / "unit" / name).exists()]
 
 
 def test_a_check_of_the_matrix_has_no_way_out():

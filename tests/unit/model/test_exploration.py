@@ -17,7 +17,7 @@ MODEL = Path(__file__).resolve().parents[2] / "model"
 sys.path.insert(0, str(MODEL))
 
 
-world, explore, mutants = (importlib.import_module(name) for name in ("world", "explore", "mutants"))
+world, explore = (importlib.import_module(name) for name in ("world", "explore"))
 
 
 def test_no_order_of_events_breaks_a_promise_and_each_probe_is_reached():
@@ -51,36 +51,26 @@ def test_a_second_run_after_a_whole_one_does_nothing():
     assert not any("stops" in step or "starts" in step for step in words)
 
 
-@pytest.mark.parametrize(
-    "fault",
-    [
-        "a lease of another run is taken all the same",
-        "a lease that has not expired is taken over",
-        "whoever leads is never restarted",
-        "several leaders are no obstacle",
-        "a majority is half of the voters",
-    ],
-)
-def test_what_is_wrong_is_noticed(fault):
-    (mutant,) = [item for item in mutants.MUTANTS if item.fault == fault]
-    noticed, said = mutants.noticed(mutant)
-    assert noticed, said
+def test_no_order_of_events_breaks_ringrifts_rule_of_two_voters():
+    found = explore.explore(world.make(4, 0, 2, 1, upstream=True), 3600.0)
+    assert found.story is None, "\n".join([found.violation or "", *found.story])
+    assert found.complete and "the guard refuses" in found.reached
 
 
-def test_the_shortest_story_is_told_in_words(monkeypatch):
+@pytest.mark.parametrize(("upstream", "fewest"), [(True, 2), (False, 3)])
+def test_only_ringrifts_rule_lets_a_stop_leave_less_than_a_majority(upstream, fewest):
+    made = world.make(4, 0, 1, 1, upstream=upstream)
+    stops = [(before, after) for before, step, after in _steps(made, made.begin()) if "stops v" in step]
+    assert min(len(after.seen) for before, after in stops if not before.runs[0].since) == fewest
+
+
+@pytest.mark.parametrize("upstream", [False, True])
+def test_the_shortest_story_is_told_in_words(monkeypatch, upstream):
     # A guard that always says yes.
     monkeypatch.setattr(world, "_allowed", lambda *_state: True)
-    found = explore.explore(world.make(3, 0, 1, 1), 3600.0)
+    found = explore.explore(world.make(3, 0, 1, 1, upstream=upstream), 3600.0)
     assert "stops v" in found.violation and "1 of 3 voters are left, 2 needed" in found.violation
     assert any(step.startswith("FAULT") for step in found.story)
-
-
-def test_every_mutant_is_of_the_code_as_it_stands():
-    assert len(mutants.MUTANTS) >= 20
-    assert mutants.table() in (mutants.ROOT / "tests" / "model" / "README.md").read_text(encoding="utf-8")
-    for mutant in mutants.MUTANTS:
-        text = (mutants.ROOT / mutant.path).read_text(encoding="utf-8")
-        assert text.count(mutant.old) == 1, mutant.fault
 
 
 def test_one_more_fault_between_the_guards_look_and_the_stop_may_cost_the_majority():

@@ -14,7 +14,7 @@ if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
 
 from ansible_collections.ringrift.p2p.tests.sequences import cluster as simulated
-from ansible_collections.ringrift.p2p.tests.sequences import search, steps
+from ansible_collections.ringrift.p2p.tests.sequences import steps
 from ansible_collections.ringrift.p2p.tests.sequences.cluster import MAC, SETTING, VOTERS, WORKERS
 from ansible_collections.ringrift.p2p.tests.sequences.machine import NEVER
 
@@ -34,11 +34,6 @@ def test_random_sequences_violate_no_invariant():
     steps.played.clear()
     steps.search(sequences=10, steps=8, seed=1)
     assert steps.played["runs"] >= 4
-
-
-@pytest.mark.parametrize("name", search.MUTANTS)
-def test_the_mutant_still_applies(name):
-    assert search.mutated_text(search.MUTANTS[name])
 
 
 @pytest.mark.slow

@@ -1,0 +1,74 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the controller passes to the gate from the state of a run, and what it keeps for the soak."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _restart_node
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import FIRST_CHECK
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
+
+WAVE = {"nodes": ["a"], "busy_wait": 0.0, "join_timeout": {"a": 60.0}, "leader_required": True, "foreseen": []}
+BACK = {"generation": "old", "expected": "older", "run": "r1", "state": "restarted", "as_before": False}
+PROCESS = {"pid": 7, "start_ticks": 70}
+SERVICE_FILES = {"/etc/systemd/system/ringrift-p2p.service": "[Service]"}
+
+
+def options(outcome=None, variables=None, **run):
+    plan = partial.judgement({"nodes": {"a": acts.WORK}})
+    state = acts.state(plan, {"a": outcome or NodeOutcome()}, hosts={"a": variables or {}}, **run)
+    return _restart_node.service_options(state, "a", WAVE)
+
+
+def test_the_gate_checks_for_a_pause_before_it_stops_anything():
+    assert options()["check_pause"] is True
+
+
+def test_the_gate_learns_which_pause_the_run_has_already_seen():
+    pause = {"reason": "new disks", "until": 1.0}
+    observed = {"observation": {**partial.observation(), "pause": pause}}
+    assert options(variables={FIRST_CHECK: observed})["ended_pause"] == pause
+    assert options()["ended_pause"] is None
+
+
+def test_a_turn_ends_the_maintenance_of_a_removed_setting():
+    assert options()["ends_maintenance"] is True
+
+
+@pytest.mark.parametrize(("check_mode", "lease"), [(False, "l1"), (True, "")])
+def test_only_a_real_run_claims_its_lease(check_mode, lease):
+    assert options(ansible_check_mode=check_mode)["lease"] == lease
+
+
+def test_the_job_check_gets_the_service_files_that_the_run_has_written():
+    assert options(NodeOutcome(files={"service_files": SERVICE_FILES}))["service_files"] == SERVICE_FILES
+    assert options()["service_files"] == {}
+
+
+@pytest.mark.parametrize(("restored", "expected"), [({"service_files": SERVICE_FILES}, SERVICE_FILES), ({}, {})])
+def test_the_job_check_of_a_rollback_gets_the_restored_service_files(restored, expected):
+    node = acts.Node({"node_config rolled_back": restored})
+    node.restart(back={**BACK, "files_only": False})
+    assert node.given[-1]["service_files"] == expected
+
+
+def test_a_rollback_of_files_alone_passes_on_the_hosts_file_and_reports_no_restart():
+    node, hosts_file = acts.Node(), {"path": "/hosts.yaml", "content": None, "preferred_leader": "a"}
+    outcome = node.restart(back={**BACK, "files_only": True, "hosts_file": hosts_file})
+    assert [given["hosts_file"] for given in node.given] == [hosts_file]
+    assert outcome.restart == {"changed": False, "touched": False}
+
+
+@pytest.mark.parametrize(("joined_after", "running_since"), [(20.0, 980.0), (None, 1000.0)])
+def test_the_soak_counts_from_the_start_of_the_new_process(monkeypatch, joined_after, running_since):
+    monkeypatch.setattr(_restart_node.time, "time", lambda: 1000.0)
+    node = acts.Node({"orchestrator_service started": {"process": PROCESS, "joined_after": joined_after}})
+    assert node.restart().process == {**PROCESS, "running_since": running_since}
+
+
+def test_check_mode_has_no_process_to_soak():
+    assert not acts.Node({"orchestrator_service started": {"process": PROCESS}}, check=True).restart().process
