@@ -100,6 +100,8 @@ def block_lines(group: FindingGroup, snapshot: ClusterSnapshot, width: int | Non
     columns, code = _layout.columns(width), group["cause_name"]
     names = _names(group, MAX_NAMES) or _report.CLUSTER
     first = names if width is None else _layout.wrap(names, columns - _layout.INDENT - len(code) - 2)[0]
+    if width is not None and _layout.INDENT + len(first) + 2 + len(code) > columns:
+        first = ""
     title = f"{_label(group, snapshot):<{_layout.INDENT}}{first}"
     is_routine = group["repair"] and CATALOGUE[group["code"]].tag not in ("other", "restart")
     details = [

@@ -19,7 +19,12 @@ from ._types import Report, ReportedRun
 # Repairs that need no node to be configured or restarted.
 REPAIRS_WITHOUT_RESTART: tuple[_catalogue.Stage, ...] = ("hosts file", "overlay", "leader")
 KEEP_TRAININGS = "-e p2p_busy=keep_trainings"
-_RESTARTS_HEALTHY_NODES = ("p2p_force_restart=", "p2p_protect_by_restart=", "orchestrator_update=")
+_MAY_RESTART_HEALTHY_NODES = (
+    "p2p_force_restart=",
+    "p2p_protect_by_restart=",
+    "orchestrator_update=",
+    "orchestrator_disable_rivals=",
+)
 # An -e option, as `name=value` or as JSON, that says where the nodes, the hosts file or the reports are.
 _LOCATES_CLUSTER = re.compile(r'(\{")?(ansible_\w+|p2p_hosts_file|p2p_reports_directory)[="]')
 
@@ -51,7 +56,7 @@ def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:
     if not nodes:
         return step
     command = step.command if KEEP_TRAININGS in step.command else f"{_without_busy(step.command)} {KEEP_TRAININGS}"
-    cost = f"This gives up the self-play games in progress on {_text.join_names(nodes, 3)}, but no training"
+    cost = f"A restart gives up the self-play games in progress on {_text.join_names(nodes, 3)}, but no training"
     return step._replace(why=f"{step.why.rstrip('.:')}. {cost}", command=command)
 
 
@@ -61,7 +66,7 @@ def _selfplay_in_the_way(command: str, report: Report) -> list[str]:
     limit = words[words.index("-l") + 1].split(",") if "-l" in words else []
     if limit and report["after"]["nodes"].keys() >= set(limit):
         nodes = [name for name in nodes if name in limit]
-    if command.startswith(_catalogue.ROLLBACK) or any(word.startswith(_RESTARTS_HEALTHY_NODES) for word in words):
+    if command.startswith(_catalogue.ROLLBACK) or any(word.startswith(_MAY_RESTART_HEALTHY_NODES) for word in words):
         return nodes
     return [name for name in nodes if name in report["work"]["restart"] or f"p2p_leader={name}" in words]
 

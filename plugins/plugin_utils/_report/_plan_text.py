@@ -137,8 +137,10 @@ def _brief_lines(plan: SavedPlan) -> list[str]:
     work = ", ".join(steps) or f"change {_text.pluralize(len(plan['nodes']), 'node')} without a restart"
     summary = [f"plan     {work}, in about {_text.format_duration(plan['time']['seconds'])}"]
     jobs = describe_jobs(plan)
-    if any(wave["tolerance"] < plan["voters"]["tolerance"] for wave in plan["waves"]):
-        summary.append(f"quorum   {describe_tolerance(plan)}")
+    voters, lowest = plan["voters"], min((wave["tolerance"] for wave in plan["waves"]), default=None)
+    if lowest is not None and lowest < voters["tolerance"]:
+        margin = f"can lose {voters['tolerance']} of {voters['count']} voters"
+        summary.append(f"quorum   {margin}; {lowest} while a voter restarts")
     if steps and not jobs:
         summary[0] += "; no training is at risk"
     return summary + _console.shortened([f"jobs     {text}" for text in jobs], "nodes with jobs")

@@ -116,11 +116,12 @@ def test_exhausted_resources_are_reported(changes, code, severity):
     assert [(item["code"], item["severity"]) for item in found] == ([(code, severity)] if code else [])
 
 
-def test_a_restart_loop_is_reported_with_the_last_line_of_the_log():
+def test_a_restart_loop_is_reported_with_what_the_process_that_exited_has_logged():
     young = [{"pid": 10, "ppid": 1, "kind": "orchestrator", "started_at": NOW - 5, "argv": []}]
-    looping = down("gpu1", processes=young, service={"restarts": 602, "log": ["first", "no module named x"]})
+    log = ["ImportError: no module named x", "a line of the new process"]
+    looping = down("gpu1", processes=young, service={"restarts": 602, "log": log})
     found = {item["code"]: item["evidence"] for item in diagnose({"gpu1": looping})["findings"]}
-    assert found["RESTART_LOOP"] == ["restarted 602 times", "last logged: no module named x"]
+    assert found["RESTART_LOOP"] == ["restarted 602 times", "last error: ImportError: no module named x"]
     failing = down("gpu1", service={"state": "FATAL", "restarts": None, "log": ["refused"]})
     found = {item["code"]: item["evidence"] for item in diagnose({"gpu1": failing})["findings"]}
     assert found["RESTART_LOOP"] == ["its state in supervisord is FATAL", "last logged: refused"]

@@ -127,6 +127,13 @@ def test_a_repair_does_not_wait_for_self_play_and_says_what_that_costs():
     assert step.why.endswith(f"gives up the self-play games in progress on {WORKER}, but no training")
 
 
+def test_replacing_a_supervisor_does_not_wait_for_self_play():
+    watchdog = any_finding("RIVAL_MANAGER.watchdog", WORKER, repair=None, repairable=False)
+    report = _report.build(cases.diagnosis(8, findings=[watchdog]), None, {}, {**cases.RUN, "selfplay": [WORKER]})
+    step = _next_step.next_step(report)
+    assert step.command == f"{PLAYBOOK}stabilize -l {WORKER} -e orchestrator_disable_rivals=true {KEEP}"
+
+
 @pytest.mark.parametrize("run", [{"selfplay": [OTHER]}, {"selfplay": [WORKER], "busy": "restart"}])
 def test_self_play_that_is_not_in_the_way_adds_no_option(run):
     assert step_with({"STALE_LOCK": WORKER}, [WORKER], diagnose_only=True, **run).command == f"{PLAYBOOK}stabilize"

@@ -465,6 +465,7 @@ def test_a_plan_has_the_work_the_reasons_the_order_and_the_risk(look):
     )
     assert "wave 1   restart vultr-1" in lines
     assert [line.split()[0] for line in _plan_text.lines(plan, is_brief=True)] == ["plan", "quorum", "jobs"]
+    assert "quorum   can lose 2 of 5 voters; 1 while a voter restarts" in _plan_text.lines(plan, is_brief=True)
     many = _plan_text.lines({**plan, "hosts_file": [f"node-{number}.role: a" for number in range(21)]})
     assert "hosts    node-7.role: a" in many and "hosts    node-8.role: a" not in many
     assert "… and 13 more changes to the hosts file, see the report" in many
