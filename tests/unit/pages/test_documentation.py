@@ -14,6 +14,8 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _mac_commands
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report
 from ansible_collections.ringrift.p2p.tests.pages import make, sample_report
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -100,6 +102,18 @@ def test_the_sample_report_shows_the_causes_that_the_readme_lists():
     codes = {finding["code"] for finding in report["after"]["findings"]}
     assert {"STALE_LOCK", "SEEDS_OVERLAY_ONLY", "GPU_COORDINATOR", "NAT_WITHOUT_RELAY", "LOOP_BLOCKED"} <= codes
     assert (report["after"]["connected"], report["after"]["expected"]) == (13, 22)
+
+
+def test_the_documented_summary_line_has_the_keys_of_the_real_one():
+    (documented,) = re.findall(r"^p2p: .*$", (ROOT / "docs/output.md").read_text("utf-8"), re.MULTILINE)
+    assert re.findall(r"\w+=", documented) == re.findall(r"\w+=", _report.summary_line(sample_report.report()))
+
+
+def test_the_causes_in_the_manual_exist():
+    text = "\n".join((ROOT / name).read_text(encoding="utf-8") for name in PAGES if name.startswith("docs/"))
+    named = set(re.findall(r"\b[A-Z]+(?:_[A-Z]+)+\.[a-z_]+", text))
+    assert "NO_WORK.refused" in named
+    assert named <= set(_catalogue.CAUSES)
 
 
 def test_the_command_that_starts_the_mac_does_what_the_printed_one_does(tmp_path):
