@@ -142,7 +142,8 @@ def _choose_step(report: Report) -> NextStep:
         return NextStep(f"Wait for {run['other_run']} to finish, then run this again", rerun_command(run), True)
     if findings.has("PAUSED"):
         # This blocks every run, and only the person who has set it may end it.
-        return NextStep("Runs are paused. Ask whoever paused them before you change anything")
+        why = "Runs are paused. Ask whoever paused them to end the pause, then check again"
+        return NextStep(why, _catalogue.DIAGNOSE, True)
     older_file = findings.has("HOSTS_FILE_OLDER") and (findings.outage() or run.get("leader") or run.get("gone"))
     if older_file:
         # A run that must edit the hosts file is refused until then.

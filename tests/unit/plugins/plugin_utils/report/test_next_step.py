@@ -175,7 +175,7 @@ def test_an_event_that_is_over_needs_no_step(cause):
 @pytest.mark.parametrize("causes", [{"STALE_LOCK": WORKER}, {"UNPROTECTED": WORKER}])
 def test_no_command_ends_or_ignores_a_pause(causes):
     step = step_with({"PAUSED": None, **causes}, diagnose_only=True)
-    assert step.command == "" and "Ask whoever paused" in step.why
+    assert step.command == f"{PLAYBOOK}diagnose" and "Ask whoever paused" in step.why
 
 
 def test_the_keeper_comes_before_the_supervisor_that_it_replaces():

@@ -186,7 +186,10 @@ def test_equal_findings_are_grouped_and_causes_come_before_consequences():
                 cases.diagnosis(22, cases.names(22)[:1], [_findings.make("PAUSED")]), None, {}, cases.RUN, ["paused"]
             ),
             "1 of 22 nodes is disconnected.",
-            ("Runs are paused. Ask whoever paused them before you change anything", ""),
+            (
+                "Runs are paused. Ask whoever paused them to end the pause, then check again",
+                "ansible-playbook ringrift.p2p.diagnose",
+            ),
         ),
     ],
 )
