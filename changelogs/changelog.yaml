@@ -394,6 +394,10 @@ releases:
       - Updates - every update soaks, on its first node and on its first voter. A
         failed update quotes the exception, and a preview meets the same obstacles
         in git as the run.
+      - Work - a check no longer reports single errors in a log, a training that runs
+        twice, work on a node whose entry disables it, or one hung self-play job among
+        working ones. Several other causes are only reported once they have left a
+        GPU without work.
       release_summary: Repairs and updates reach GPUs that are at work. Every cause
         has its own name and alert, and a cluster is only called healthy if all of
         it was checked. Before you upgrade, read ``docs/reference/upgrading.md``.

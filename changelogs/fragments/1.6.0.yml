@@ -20,6 +20,9 @@ major_changes:
     ``next``, and the summary line ends with ``verdict``.
 minor_changes:
   - >-
+    Work - a check no longer reports single errors in a log, a training that runs twice, work on a node whose entry disables it, or one hung
+    self-play job among working ones. Several other causes are only reported once they have left a GPU without work.
+  - >-
     Updates - every update soaks, on its first node and on its first voter. A failed update quotes the exception, and a preview meets the
     same obstacles in git as the run.
   - >-

@@ -27,12 +27,13 @@ LIMITS = """## What a check misses
 
 - Errors that only show in the Mac's log, unless the check runs on that Mac.
 - Idle GPUs and stuck work, unless checks are at most two hours apart. These findings compare several checks.
+- Errors that harm no outcome. They send no alert, and one that is logged only once is not reported.
+- A training that runs twice, and one hung self-play job among working ones.
 - Stalls of less than 2.5 s, and short stalls that occur only every few minutes.
 - A training that keeps computing without a result, and work that waits in a follower's own queue.
 - A GPU fault that only shows under load. A check never starts CUDA, so that it cannot disturb a job."""
 # A run fills these in. The page describes them instead.
 PLACEHOLDERS = {
-    "<cause>": "it",
     "<change>": "code or settings",
     "<failover>": f"{_catalogue.STABILIZE} -e p2p_leader=<node>",
     "<rollback>": _catalogue.ROLLBACK,
@@ -41,7 +42,7 @@ PLACEHOLDERS = {
 
 def _row(cause: _catalogue.Cause) -> str:
     entry = _catalogue.CAUSES[cause]
-    remedy = re.sub(r":$", ".", entry.remedy)
+    remedy = re.sub(r":$", ".", entry.remedy).replace("<cause>", f"`{cause}`")
     for placeholder, text in PLACEHOLDERS.items():
         remedy = remedy.replace(placeholder, text)
     remedy = "".join(
