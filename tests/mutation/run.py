@@ -73,7 +73,8 @@ AREAS = {
     ),
     "undo": Area((f"{NODE}/_undo/program.py",), ("undo/test_undo_program.py", "undo/test_undo_main.py")),
     "keeper": Area(
-        ("roles/orchestrator/files/keeper.py",), ("service/test_keeper_decisions.py", "service/test_keeper_system.py")
+        ("roles/orchestrator/files/keeper.py",),
+        ("service/test_keeper_decisions.py", "service/test_keeper_journal.py", "service/test_keeper_system.py"),
     ),
     "waves": Area(
         (f"{CONTROLLER}/_plan/_wave_order.py",),
