@@ -62,7 +62,8 @@ def test_every_scenario_is_run(commands):
 
 
 def test_every_program_is_run(commands):
-    listed = ["git", "grep", "-l", "--untracked", "^if __name__ ==", "--", "tests/*.py", *(f":!{p}" for p in HELPERS)]
+    pathspecs = ["tests/*.py", *(f":!{helper}" for helper in HELPERS)]
+    listed = ["git", "grep", "-l", "--untracked", "^if __name__ ==", "--", *pathspecs]
     programs = subprocess.check_output(listed, cwd=ROOT, text=True).split()
     assert programs
     # Some run as modules.
