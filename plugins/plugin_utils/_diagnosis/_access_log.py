@@ -24,6 +24,7 @@ _ENTRY = re.compile(r"(?:[,.](?P<milliseconds>\d{3}))? - aiohttp\.access - \w+ -
 _OWN_PROBE = re.compile(r'127\.0\.0\.1 .*"GET /health HTTP/1\.1" .* aiohttp/')
 # Work that is disabled in the hosts file, or needs a GPU that the node lacks, is refused all the time.
 _REFUSAL = re.compile(r"\[capacity\] (?P<node>\S+) rejected(?: for \w+)?: (?!\w+_enabled=false|no GPU)(?P<reason>.*)")
+_DISABLED = re.compile(r"\[capacity\] (?P<node>\S+) rejected for (?P<type>training|selfplay): \w+_enabled=false")
 # A refusal is quoted for this many seconds.
 RECENT_SECONDS = 300.0
 
@@ -77,3 +78,12 @@ def parse_refusals(lines: t.Iterable[str], now: float) -> dict[str, str]:
         for moment, match in sorted(matches, key=lambda pair: pair[0])
         if now - moment <= RECENT_SECONDS
     }
+
+
+def parse_disabled_work(lines: t.Iterable[str], oldest: float) -> dict[str, list[str]]:
+    """Return the types of work that the leader has refused to each node since `oldest`, because of its hosts file."""
+    disabled: dict[str, set[str]] = {}
+    for line in lines:
+        if (match := _DISABLED.search(line)) and (orchestrator_log.time_of(line) or 0.0) > oldest:
+            disabled.setdefault(match["node"], set()).add(match["type"])
+    return {name: sorted(work_types) for name, work_types in disabled.items()}

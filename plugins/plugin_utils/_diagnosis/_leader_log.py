@@ -61,6 +61,8 @@ class LeaderLog(t.NamedTuple):
     exit_reason: str | None = None
     # The last reason for which it has refused work to each node.
     refusals: t.Mapping[str, str] = {}
+    # The types of work that the running process refuses to each node, because its hosts file disables them.
+    disabled_work: t.Mapping[str, list[str]] = {}
     # If the leader does not respond, these are its recent errors, whichever process has logged them.
     last_errors: t.Sequence[LoggedError] = ()
 
@@ -93,6 +95,7 @@ def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfRe
         crashed_after=_lifetimes(log),
         exit_reason=_exit_reason(log, is_running=report is not None),
         refusals=_access_log.parse_refusals(itertools.chain.from_iterable(log.files.values()), log.read_at),
+        disabled_work=_access_log.parse_disabled_work(itertools.chain.from_iterable(log.files.values()), started_at),
         last_errors=[logged_errors.masked(error) for error in recent],
     )
 

@@ -66,7 +66,7 @@ RULES: tuple[Rule, ...] = (
     _relays.find,
     _relays.check_advertised,
     _relays.check_nat,
-    _relays.check_voter_ports,
+    _relays.check_ports,
     _relays.check_shortage,
     _tokens.find,
     # Is there quorum and one healthy leader? `check_quorum` and `check_agreement` use the findings above them.

@@ -14,8 +14,8 @@ Cause = t.Literal[
     "SEEDS_OVERLAY_ONLY", "SEEDS_UNREACHABLE.better_seeds", "SEEDS_UNREACHABLE.no_other_seeds",
     "SEEDS_UNREACHABLE.timed_out", "SEED_DEAD.wrong_address", "SEED_DEAD.node_is_down", "SEEDS_REFUSED",
     "SEEDS_NOT_LASTING", "NAT_WITHOUT_RELAY", "RELAY_SHORTAGE", "PORT_CLOSED.firewall", "PORT_CLOSED.voter",
-    "FIREWALL_MISSING", "TOKEN_MISMATCH.differs", "TOKEN_MISMATCH.leader_requires", "TOKEN_MISMATCH.on_few_nodes",
-    "TOKEN_MISMATCH.unmanaged_lacks",
+    "PORT_CLOSED.worker", "FIREWALL_MISSING", "TOKEN_MISMATCH.differs", "TOKEN_MISMATCH.leader_requires",
+    "TOKEN_MISMATCH.on_few_nodes", "TOKEN_MISMATCH.unmanaged_lacks",
 ]  # fmt: skip
 
 _NO_SEED = Entry(
@@ -150,6 +150,14 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "No node can connect to this voter",
         "Open the port in its firewall or at its provider, or choose another voter.",
+        first=node_command("nft list ruleset"),
+    ),
+    "PORT_CLOSED.worker": Entry(
+        "medium",
+        "No node can connect to this worker, and it has no relay",
+        "Open the port in its firewall or at its provider. If it is behind NAT, set `nat_blocked: true` in its entry, "
+        "and run `stabilize`.",
+        "The leader can't send it jobs, and it may keep losing the leader.",
         first=node_command("nft list ruleset"),
     ),
     "FIREWALL_MISSING": Entry(

@@ -147,7 +147,8 @@ def _forecast(report: Report) -> list[str]:
     if broken.issuperset(planned):
         return []
     nodes = "node" if len(restarted or started) == 1 else "nodes"
-    jobs = _text.compact_names(work.get("jobs", ()))
+    # The next step says what it costs to give up self-play.
+    jobs = _text.compact_names([name for name in work.get("jobs", ()) if name not in report["run"].get("selfplay", ())])
     risk = f"A restart would kill jobs on {jobs}." if jobs else "No training is at risk."
     return [f"The repair {' and '.join(steps)} {nodes}. {risk}"]
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 import typing as t
 
 from ....module_utils._node import address
+from ....module_utils._observation.schema import Observation
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._observation import _failure_detector
@@ -25,9 +26,8 @@ LISTENS_AFTER_SECONDS = 60.0
 @for_each_node
 def find(node: NodeView) -> t.Iterator[Finding]:
     """Report a node that needs a relay but uses none."""
-    relays, running, view = node.plan["relays"], node.observation["running"], node.observation["view"]
-    uses_relay = (view and view["relay_via"]) or "--relay-peers" in (running["argv"])
-    if relays and running["pid"] and not uses_relay:
+    relays = node.plan["relays"]
+    if relays and node.observation["running"]["pid"] and not _uses_relay(node.observation):
         finding = _findings.make("NAT_WITHOUT_RELAY", node.name, [f"planned relays: {', '.join(relays)}"])
         yield _repairs.deferred_if_connected(finding, node)
 
@@ -58,17 +58,26 @@ def check_nat(view: ClusterView) -> t.Iterator[Finding]:
             yield _findings.make("FILE_CONTRADICTION.nat_wrong", name, [evidence])
 
 
-def check_voter_ports(view: ClusterView) -> t.Iterator[Finding]:
-    """Report each working voter to which neither another voter nor any other node can connect."""
+def check_ports(view: ClusterView) -> t.Iterator[Finding]:
+    """Report each working node to which no other node can connect, although it has no relay."""
     voters = [name for name in view.cluster["voters"] if name in view.active and name in view.plan["nat"]]
-    for name in voters if len(voters) > 1 else ():
-        nat, samples = view.plan["nat"][name], view.active[name]["view"]
+    for name, nat in view.plan["nat"].items():
+        samples = view.active[name]["view"] if name in view.active else None
+        if not samples or samples["failures"] or (process_age(view.active[name]) or 0.0) < LISTENS_AFTER_SECONDS:
+            continue
         has_other_finding = nat["declared"] or nat["observed"] or nat["moved"] or nat["closed_by"]
-        is_up = samples and not samples["failures"] and (process_age(view.active[name]) or 0.0) >= LISTENS_AFTER_SECONDS
-        if is_up and nat["asked"] >= _failure_detector.MIN_WITNESSES and not (nat["reached"] or has_other_finding):
-            port = view.cluster["hosts"][name]["port"]
-            evidence = f"this voter responds locally, but {nat['asked']} nodes could not connect to its port {port}"
-            yield _findings.make("PORT_CLOSED.voter", name, [evidence])
+        if nat["asked"] < _failure_detector.MIN_WITNESSES or nat["reached"] or has_other_finding:
+            continue
+        failures = f"{nat['asked']} nodes could not connect to its port {view.cluster['hosts'][name]['port']}"
+        if name in voters and len(voters) > 1:
+            yield _findings.make("PORT_CLOSED.voter", name, [f"this voter responds locally, but {failures}"])
+        elif name not in voters and view.state["nodes"][name]["connected"] and not _uses_relay(view.active[name]):
+            yield _findings.make("PORT_CLOSED.worker", name, [f"its heartbeats arrive, but {failures}"])
+
+
+def _uses_relay(observation: Observation) -> bool:
+    view = observation["view"]
+    return bool(view and view["relay_via"]) or "--relay-peers" in observation["running"]["argv"]
 
 
 @for_each_node

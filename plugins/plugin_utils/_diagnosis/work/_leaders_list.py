@@ -47,7 +47,19 @@ def pending_change(view: ClusterView, name: str) -> str | None:
 
 
 def updated(view: ClusterView, work: Work) -> LeadersList | None:
-    """Return what the leader's queue knows of the hosts file. A leader that can't be queried is taken as running."""
+    """Return what the leader's queue knows of the hosts file. Its log also shows an entry that no check has seen."""
+    known = _from_checks(view, work)
+    if known is None or known["leader"] != view.checked_leader or not view.report_of(known["leader"]):
+        return known
+    disabled = dict(known["disabled"])
+    for name, work_types in view.leader_log.disabled_work.items():
+        if name in view.members:
+            disabled[name] = list(dict.fromkeys([*disabled.get(name, ()), *work_types]))
+    return {**known, "disabled": disabled}
+
+
+def _from_checks(view: ClusterView, work: Work) -> LeadersList | None:
+    """Return the hosts file at the leader's start. A leader that can't be queried is taken as running."""
     earlier, report = view.earlier["leaders_list"], view.report_of(work.leader)
     uptime = work.queue["leader_uptime"] if work.queue else report["uptime_seconds"] if report else None
     if not (work.leader and work.nodes) or (earlier and uptime is None):
@@ -79,8 +91,9 @@ def updated(view: ClusterView, work: Work) -> LeadersList | None:
 
 
 def _has_other_file(view: ClusterView, leader: str, name: str) -> bool:
-    digests = {report["hosts_digest"] if (report := view.report_of(node)) else None for node in (leader, name)}
-    return len(digests) == 2 and None not in digests
+    """Return whether the leader's file is outdated. If it is the same as the operator's, the node's copy is."""
+    leaders, nodes = (report["hosts_digest"] if (report := view.report_of(node)) else None for node in (leader, name))
+    return None not in (leaders, nodes) and leaders not in (nodes, view.cluster["digest"])
 
 
 def _without_accepted(

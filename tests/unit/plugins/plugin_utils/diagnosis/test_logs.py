@@ -126,6 +126,12 @@ def test_a_lock_on_the_queue_alerts_once_no_work_is_handed_out(cluster, claim_ag
     assert cluster.findings[0]["first"].startswith("lsof ") is is_reported
 
 
+@pytest.mark.parametrize(("ago", "causes"), [(0, ["NO_WORK.refused"]), (11 * HOUR, [])], ids=["running", "former"])
+def test_the_log_of_the_running_leader_shows_an_entry_that_no_check_has_seen_disabled(cluster, ago, causes):
+    message = f"[capacity] {WORKER} rejected for training: training_enabled=false in distributed_hosts.yaml"
+    assert check_on_mac(cluster, message, level="INFO", ago=ago) == causes
+
+
 def test_the_leader_s_log_explains_a_missing_model(cluster):
     cluster.train(600, arrives=False)
     check_on_mac(cluster, f"[ModelFetch] rsync failed for hex8_2p from {WORKER}: Permission denied", ago=500, count=1)

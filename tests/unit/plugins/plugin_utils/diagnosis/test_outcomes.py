@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 
 import pytest
@@ -220,6 +221,14 @@ def test_a_restart_with_the_old_hosts_file_does_not_resolve_the_refusal(cluster,
     cluster.leader_started = cluster.now
     assert cluster.check(60) == ["NO_WORK.refused"]
     assert "its own hosts file still differs" in cluster.evidence
+
+
+def test_a_node_with_an_old_copy_does_not_make_the_leader_s_file_outdated(cluster, monkeypatch):
+    enable_worker(cluster, monkeypatch)
+    digest = hashlib.sha256(test_failover.hosts(MAC).encode()).hexdigest()
+    cluster.said[MAC]["hosts_digest"], cluster.said[WORKER]["hosts_digest"] = digest, "old"
+    cluster.leader_started = cluster.now
+    assert cluster.check(60) == []
 
 
 def test_the_refusal_is_resolved_for_each_type_that_the_leader_hands_out(cluster, monkeypatch):

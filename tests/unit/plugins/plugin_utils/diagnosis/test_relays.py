@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import pytest
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.clusters import (
+    NOW,
     codes,
     diagnose,
     observation,
@@ -30,3 +32,24 @@ def test_nat_that_differs_from_the_hosts_file_is_a_contradiction():
     }
     result = diagnose(the_plan=the_plan)
     assert codes(result, "gpu1") == codes(result, "v1") == ["FILE_CONTRADICTION"] and codes(result, "v2") == []
+
+
+@pytest.mark.parametrize(
+    ("name", "nat", "relay", "causes"),
+    [
+        ("gpu1", {}, None, ["PORT_CLOSED.worker"]),
+        ("v1", {}, None, ["PORT_CLOSED.voter"]),
+        ("gpu1", {}, "v1", []),
+        ("gpu1", {"asked": 1}, None, []),
+        ("gpu1", {"reached": 1}, None, []),
+        ("gpu1", {"declared": True}, None, []),
+    ],
+)
+def test_a_connected_node_to_which_nobody_can_connect_is_reported(name, nat, relay, causes):
+    undialled = {"declared": False, "observed": None, "asked": 3, "reached": 0, "moved": False, "closed_by": []}
+    reached = {**undialled, "observed": False, "reached": 3}
+    the_plan = {**plan(), "nat": {"v2": reached, name: {**undialled, **nat}}}
+    processes = [{"pid": 10, "ppid": 1, "kind": "orchestrator", "started_at": NOW - 600, "argv": []}]
+    node = observation(name, view={**view(name), "relay_via": relay}, processes=processes)
+    found = diagnose({name: node}, the_plan)["findings"]
+    assert [item["cause_name"] for item in found if item["node"] == name] == causes

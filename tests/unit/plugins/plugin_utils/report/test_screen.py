@@ -65,6 +65,13 @@ def test_a_cause_has_one_block_with_its_nodes_and_without_its_symptoms():
     assert lines[-2].strip() == "ansible-playbook ringrift.p2p.stabilize" and "No training is at risk" in lines[-4]
 
 
+@pytest.mark.parametrize(("selfplay", "risk"), [([A], "No training is at risk."), ([], f"would kill jobs on {A}.")])
+def test_the_forecast_leaves_self_play_to_the_next_step(selfplay, risk):
+    made = report([any_finding("STALE_LOCK", A)], [A], selfplay=selfplay)
+    made["work"]["jobs"] = [A]
+    assert risk in " ".join(screen(made))
+
+
 def test_different_causes_with_one_code_are_not_merged():
     findings = [
         any_finding("UNREACHABLE", A, ["refused"], remedy="Lift the ban."),
