@@ -66,8 +66,8 @@ def test_links_in_the_code_lead_somewhere():
     assert not [link for link in sorted(links) if not resolves(ROOT, link)]
 
 
-@pytest.mark.parametrize("page", ["findings", "operating", "orchestrator", "protection", "reports"])
-def test_pages_that_earlier_releases_print_still_exist(page):
+@pytest.mark.parametrize("page", ["findings", "operating", "orchestrator", "protection", "reports", "updating"])
+def test_pages_to_which_earlier_releases_refer_still_exist(page):
     assert resolves(ROOT, f"docs/{page}.md")
 
 
