@@ -17,8 +17,8 @@ from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._settings import Settings
 from ..plugin_utils._report import _history, _report_files, _unfinished_runs
 from ..plugin_utils._report._run_types import RunSetup
-from ..plugin_utils._run import _command_line, _inputs, _probe_plan, _task_context, _variable_files
 from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.inputs import _command_line, _inputs, _probe_plan, _task_context, _variable_files
 
 
 class ActionModule(_task_context.RunAction):

@@ -14,7 +14,8 @@ from ansible.errors import AnsibleActionFail
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._template_safety import as_data
 from ..plugin_utils._report import _webhook
-from ..plugin_utils._run import _command_line, _schedule, _schedule_trial, _schedulers, _task_context
+from ..plugin_utils._run.execute import _schedule, _schedule_trial, _schedulers
+from ..plugin_utils._run.inputs import _command_line, _task_context
 
 
 class ActionModule(_task_context.RunAction):

@@ -11,8 +11,8 @@ from ..plugin_utils._base import _regular_file
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._template_safety import as_data
 from ..plugin_utils._report import _report_files
-from ..plugin_utils._run import _inputs, _quick_status, _task_context
 from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.inputs import _inputs, _quick_status, _task_context
 
 
 class ActionModule(_task_context.RunAction):

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 from ..plugin_utils._base._module_action import Variables
-from ..plugin_utils._run._confirm_node import NodeConfirmation
-from ..plugin_utils._run._node_action import NodeAction
 from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.execute._confirm_node import NodeConfirmation
+from ..plugin_utils._run.execute._node_action import NodeAction
 from . import orchestrator_alive
 
 orchestrator_alive.ActionModule.preload()

@@ -15,21 +15,19 @@ from ..plugin_utils._base._task_results import ObserveResult
 from ..plugin_utils._diagnosis import _cluster_state
 from ..plugin_utils._observation import _rare_heartbeats
 from ..plugin_utils._report._run_types import RunSetup
-from ..plugin_utils._run import (
-    _early_start,
-    _finalize,
+from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
+from ..plugin_utils._run.evaluate import _early_start
+from ..plugin_utils._run.execute import _finalize, _soak, _waves
+from ..plugin_utils._run.inputs import (
     _heartbeat_wait,
     _inputs,
     _leases,
     _pause,
     _probe_plan,
-    _soak,
     _task_context,
     _voter_hosts_files,
-    _waves,
 )
-from ..plugin_utils._run._state import RunState
-from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
 
 
 class ActionModule(_task_context.RunAction):

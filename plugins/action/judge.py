@@ -23,26 +23,26 @@ from ..plugin_utils._node_files._types import NodeSettings
 from ..plugin_utils._observation import _rare_heartbeats
 from ..plugin_utils._report import _plan_text, _preconditions, _report_files, _screen
 from ..plugin_utils._report._run_types import RunPlan, RunSetup
-from ..plugin_utils._run import (
+from ..plugin_utils._run._state import FINAL_CHECK, FIRST_CHECK, RunState
+from ..plugin_utils._run.evaluate import (
     _early_start,
     _evaluation,
-    _finalize,
-    _inputs,
-    _local_logs,
-    _probe_plan,
     _recovery,
     _rollback,
     _rollback_text,
     _run_plan,
-    _secrets_file,
-    _soak,
-    _task_context,
     _unfinished_rollback,
-    _voter_hosts_files,
-    _waves,
 )
-from ..plugin_utils._run._state import FINAL_CHECK, FIRST_CHECK, RunState
-from ..plugin_utils._run._survey import EvaluationInputs
+from ..plugin_utils._run.evaluate._survey import EvaluationInputs
+from ..plugin_utils._run.execute import _finalize, _soak, _waves
+from ..plugin_utils._run.inputs import (
+    _inputs,
+    _local_logs,
+    _probe_plan,
+    _secrets_file,
+    _task_context,
+    _voter_hosts_files,
+)
 
 OPTIONS = {
     "observed": {"type": "str", "choices": [FIRST_CHECK, FINAL_CHECK], "default": FIRST_CHECK},

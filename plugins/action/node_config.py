@@ -12,8 +12,8 @@ from ..modules import node_config
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._node_files import _node_code, _paths, _rendering
 from ..plugin_utils._node_files._direct_call import DirectAction
-from ..plugin_utils._run import _inputs, _secrets_file, _task_context
 from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.inputs import _inputs, _secrets_file, _task_context
 
 _UNDO = _rendering.undo()
 

@@ -11,8 +11,8 @@ from ansible.module_utils.parsing.convert_bool import boolean
 
 from ..plugin_utils._base._module_action import ActionResult, Arguments, Variables
 from ..plugin_utils._node_files import _direct_call, _node_code, _paths
-from ..plugin_utils._run import _probe_plan, _task_context
 from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.inputs import _probe_plan, _task_context
 from . import node_info
 
 ENTRY_POINT = "_observation.probe_runner"

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._node_files import _bundle
-from ..plugin_utils._run._task_context import ControllerAction
+from ..plugin_utils._run.inputs._task_context import ControllerAction
 
 ARGUMENTS = {
     "kind": {"type": "str", "choices": list(_bundle.KINDS), "default": "embedded"},

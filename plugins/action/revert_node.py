@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 from ..plugin_utils._base._module_action import Variables
-from ..plugin_utils._run._node_action import NodeAction
-from ..plugin_utils._run._revert_node import NodeRevert, revert_options
 from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.execute._node_action import NodeAction
+from ..plugin_utils._run.execute._revert_node import NodeRevert, revert_options
 
 
 class ActionModule(NodeAction):

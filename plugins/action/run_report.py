@@ -18,8 +18,10 @@ from ..plugin_utils._base._settings import ReportSettings
 from ..plugin_utils._report import _evidence, _notify, _report, _report_files, _reports_directory, _unfinished_runs
 from ..plugin_utils._report._notify import NotificationOutcome
 from ..plugin_utils._report._types import Report, ReportedRun, SavedPlan
-from ..plugin_utils._run import _finalize, _inputs, _protect, _rollback, _schedule_trial, _soak, _task_context, _waves
 from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.evaluate import _protect, _rollback
+from ..plugin_utils._run.execute import _finalize, _schedule_trial, _soak, _waves
+from ..plugin_utils._run.inputs import _inputs, _task_context
 
 OPTIONS: dict[str, object] = {
     **{name: {"type": "bool", "default": False} for name in ("diagnose_only", "rollback", "plan")},

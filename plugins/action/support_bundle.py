@@ -21,7 +21,7 @@ from ansible.release import __version__ as ansible_version
 from ..plugin_utils._base import _regular_file
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._report import _evidence, _report_files, _support_bundle
-from ..plugin_utils._run import _task_context
+from ..plugin_utils._run.inputs import _task_context
 
 _RUN_ID = re.compile(r"[0-9][0-9A-Za-z._-]*\Z")
 _COLLECTION = pathlib.Path(__file__).resolve().parents[2]

@@ -112,7 +112,7 @@ from ..plugin_utils._base._template_safety import STRINGS_ARE_TEMPLATES, as_data
 from ..plugin_utils._hosts_file import _file_findings, _host_entry, _parser, _yaml_tree
 from ..plugin_utils._hosts_file._types import Cluster
 from ..plugin_utils._report import _reports_directory
-from ..plugin_utils._run import _exit_alert
+from ..plugin_utils._run.execute import _exit_alert
 
 # No other keys of an agent are offered.
 ONLY_GIVEN_KEY = ["-o", "IdentitiesOnly=yes"]

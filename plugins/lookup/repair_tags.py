@@ -37,7 +37,7 @@ from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 
 from ..plugin_utils._base import _booleans
-from ..plugin_utils._run import _command_line, _tags
+from ..plugin_utils._run.inputs import _command_line, _tags
 
 display = Display()
 

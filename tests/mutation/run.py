@@ -93,7 +93,7 @@ AREAS = {
         ),
     ),
     "restart": Area(
-        (f"{CONTROLLER}/_run/_restart_node.py",),
+        (f"{CONTROLLER}/_run/execute/_restart_node.py",),
         (f"{CONTROLLER}/run/test_restart_node.py", f"{CONTROLLER}/run/test_restart_options.py"),
     ),
 }

@@ -21,9 +21,9 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node i
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart_with_fallback import RestartWithFallback
 from ansible_collections.ringrift.p2p.plugins.module_utils._undo.program import Undo
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OutcomeStatus
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _finalize
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._repair_node import NodeRepair
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._restart_node import NodeRestart
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute._repair_node import NodeRepair
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute._restart_node import NodeRestart
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
 from ansible_collections.ringrift.p2p.tests.safety.simulated_node import CRASHES, NAME, NEVER_JOINS, Watchdog
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts

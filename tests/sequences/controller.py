@@ -34,7 +34,7 @@ from ansible_collections.ringrift.p2p.plugins.action import node_info, restart_l
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.run_check import RunCheck
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _module_action
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _added_settings, _tags
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _added_settings, _tags
 from ansible_collections.ringrift.p2p.tests.sequences.cluster import FOLDER, NODES, replaced
 from ansible_collections.ringrift.p2p.tests.sequences.machine import NotSimulated
 

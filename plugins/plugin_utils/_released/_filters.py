@@ -24,8 +24,8 @@ from .._node_files import _role_options
 from .._plan import _plan, _reachability, _relays, _wave_order
 from .._plan._types import ClusterPlan
 from .._report import _page, _report, _screen
-from .._run import _inputs
 from .._run._state import NodeResults
+from .._run.inputs import _inputs
 from . import _completion, _managed_files
 from ._completion import complete
 

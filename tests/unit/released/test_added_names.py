@@ -19,7 +19,7 @@ from ansible.errors import AnsibleActionFail
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _providers, _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths, _role_options
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _tags
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags
 from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
 from ansible_collections.ringrift.p2p.tests.released import names, source, stored
 from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES, since

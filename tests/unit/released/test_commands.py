@@ -18,7 +18,7 @@ from ansible.cli.playbook import PlaybookCLI
 from ansible.parsing.dataloader import DataLoader
 from ansible.utils.context_objects import CLIArgs
 from ansible.utils.vars import load_extra_vars
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _task_context
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _task_context
 from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
 
 ROOT = Path(__file__).parents[3]

@@ -27,7 +27,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service.original_sta
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, watchdog_detection
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _cluster_secrets
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _notify, _plan_file, _report_files, _webhook
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _secrets_file
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _secrets_file
 from ansible_collections.ringrift.p2p.tests.released import source
 from ansible_collections.ringrift.p2p.tests.released import stored as released
 from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES, since

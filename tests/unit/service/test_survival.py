@@ -14,7 +14,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_sto
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import keeper_state, survival
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _restart_effects
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _restart_effects
 from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
 from ansible_collections.ringrift.p2p.tests.safety import simulated_node
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import RecordedNode

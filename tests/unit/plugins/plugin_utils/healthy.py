@@ -18,7 +18,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema i
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.processes import PublicProcess
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _operator_settings, _paths, _role_options
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _desired_nodes, _evaluation, _inputs, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _desired_nodes, _evaluation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 
 NOW = 1769310000.0

@@ -14,7 +14,7 @@ import sys
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _mac_commands
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, NEW, Cluster, hosts
 

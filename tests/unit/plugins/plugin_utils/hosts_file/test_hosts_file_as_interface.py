@@ -15,7 +15,7 @@ import hashlib
 import yaml
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from hypothesis import settings
 from hypothesis import strategies as st

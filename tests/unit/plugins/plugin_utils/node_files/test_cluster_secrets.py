@@ -15,7 +15,8 @@ import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _cluster_secrets, _paths, _rendering
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _evaluation, _inputs, _secrets_file
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _evaluation
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _secrets_file
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
 TEXT = healthy.hosts_file(4, voters=3)

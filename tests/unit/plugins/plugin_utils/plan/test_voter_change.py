@@ -13,7 +13,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import view 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _hosts_edit
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _voter_change
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _finalize
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy, partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
 

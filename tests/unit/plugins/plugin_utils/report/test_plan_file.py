@@ -21,13 +21,9 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _report,
     _report_files,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import (
-    _finalize,
-    _probe_plan,
-    _recovery,
-    _run_plan,
-    _waves,
-)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _recovery, _run_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize, _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.report.test_page import EVIL, Page

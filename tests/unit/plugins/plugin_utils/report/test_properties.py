@@ -20,7 +20,8 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _report,
     _screen,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _run_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _run_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding

@@ -20,7 +20,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _report,
     _screen,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _run_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _run_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding

@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings._catalogue import CATALOGUE, CAUSES
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _alerts, _last_day, _report, _screen
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _quick_status
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _quick_status
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_finding import any_finding

@@ -25,7 +25,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _report_files,
     _verdict,
 )
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _quick_status
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs, _quick_status
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.report import test_properties as world

@@ -9,7 +9,8 @@ import pytest
 from ansible import context
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _regular_file
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _schedule, _task_context, _variable_files
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _schedule
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _task_context, _variable_files
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 
 PAUSE, MAINTENANCE = "p2p_paused: moving the data\n", "p2p_maintenance: true\n"

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _early_start, _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _early_start
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _waves
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
 

@@ -11,7 +11,7 @@ import types
 import pytest
 from ansible_collections.ringrift.p2p.plugins.action import observe
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _heartbeat_wait, _probe_plan
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _heartbeat_wait, _probe_plan
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import (
     MAC,

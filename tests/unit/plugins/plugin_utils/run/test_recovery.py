@@ -9,7 +9,8 @@ import copy
 import re
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _inputs, _recovery
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _recovery
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _inputs
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
 TEXT = healthy.hosts_file(9)

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _restart_node
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run._state import FIRST_CHECK
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _restart_node
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
 

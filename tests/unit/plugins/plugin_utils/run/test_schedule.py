@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _schedule, _schedule_trial, _schedulers
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _schedule, _schedule_trial, _schedulers
 from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
 from ansible_collections.ringrift.p2p.tests.unit import chat
 

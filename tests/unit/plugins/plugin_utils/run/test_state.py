@@ -15,14 +15,14 @@ import typing as t
 import pytest
 import yaml
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OUTCOME_VARIABLE, NodeOutcome
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _finalize, _modules
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize, _modules
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
 
 ROOT = pathlib.Path(__file__).resolve().parents[5]
 TASKS = "".join(path.read_text("utf-8") for path in ROOT.glob("roles/*/tasks/*.yml"))
 REGISTERED = {*re.findall(r"register: (\w+)", TASKS), "p2p_stopped", OUTCOME_VARIABLE}
-STATE, COMPAT = "plugin_utils/_run/_state.py", "plugin_utils/_run/_compat.py"
+STATE, COMPAT = "plugin_utils/_run/_state.py", "plugin_utils/_run/execute/_compat.py"
 
 
 @functools.cache
@@ -49,7 +49,7 @@ def test_only_the_state_reads_task_results():
     assert files_with(REGISTERED - {"p2p_pauses"}) == {STATE, "plugin_utils/_base/_outcome.py"}
     assert files_with({"p2p_pauses"}) == {STATE, "plugin_utils/_base/_settings.py"}
     # The other file reads the operator's settings.
-    assert files_with({"raw_get", "variables_of"}) == {STATE, "plugin_utils/_run/_task_context.py"}
+    assert files_with({"raw_get", "variables_of"}) == {STATE, "plugin_utils/_run/inputs/_task_context.py"}
 
 
 def test_nothing_reads_the_released_variables():

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _tags
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
 HEALTHY = healthy.hosts_file(10)

@@ -9,7 +9,8 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run import _housekeeping, _keep_house
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _housekeeping
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _keep_house
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts, test_protect
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_nodes_with_original_startup as own

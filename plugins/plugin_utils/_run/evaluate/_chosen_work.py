@@ -1,0 +1,275 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The fourth step of an evaluation: choose the work of a repair or a rollback, and the nodes to skip. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ....module_utils._generation.restored_state import HostsFileRequest
+from ..._base import _changes
+from ..._base._task_results import ConfigResult
+from ..._diagnosis._types import Diagnosis
+from ..._node_files import _cluster_secrets
+from ..._observation import _facts
+from ..._report._run_types import LeaderPart
+from . import _leader_change, _leader_forecast, _leader_rollback, _node_work, _protect, _token_rollout, _work_limits
+from ._desired_cluster import DesiredCluster
+from ._node_work import Nodes, SkippedNodes, WorkPlan
+from ._survey import Survey
+
+
+class ChosenWork(t.NamedTuple):
+    """The work of a run, before it is described for each node."""
+
+    work: WorkPlan
+    skipped: SkippedNodes
+    # The desired state and the diagnosis, with the files and restarts that the work adds.
+    nodes: Nodes
+    diagnosis: Diagnosis
+    effects: _leader_change.Effects
+    leadership: LeaderPart
+    # Why single nodes are skipped that would become a second leader.
+    leader_refusals: t.Sequence[_leader_change.Refusal] = ()
+    # In a rollback: each node's preview and hosts file, whether all nodes get that file at the end, and the nodes that
+    # become a second leader again, each with the cause.
+    previews: t.Mapping[str, ConfigResult] = {}
+    hosts_files: dict[str, HostsFileRequest] = {}
+    copies_hosts_files: bool = False
+    second_leaders: dict[str, str] = {}
+    # Why nodes that have other work don't get the keeper.
+    unprotectable: SkippedNodes = {}
+
+
+def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> ChosenWork:
+    """Return the repairs, and the protection of healthy nodes."""
+    work = WorkPlan([], [], [], {}, [], [])
+    skipped: SkippedNodes = {}
+    refusals: list[_leader_change.Refusal] = []
+    if not _protect.is_only_goal(survey.settings):
+        diagnosis, waiting = _with_keeper_replacements(survey, desired.nodes, diagnosis)
+        diagnosis = _with_forced_restarts(diagnosis, _requested_restarts(survey, desired.nodes), desired.nodes)
+        diagnosis = _with_forced_restarts(diagnosis, _outdated_leaders(survey, desired, diagnosis), desired.nodes)
+        skipped = {**waiting, **_unrepairable(survey, desired, diagnosis)}
+        work, skipped, refusals = _safe_repairs(survey, desired, diagnosis, skipped)
+        diagnosis = _with_skipped_repairs(diagnosis, skipped)
+    # A node that restarts anyway gets up-to-date files.
+    without_seeds = _work_limits.without_seeds(work.restart, desired.nodes)
+    outdated = [name for name in work.restart if desired.nodes[name].files_are_current and name not in without_seeds]
+    work = work._replace(configure=sorted({*work.configure, *outdated}))
+    has_other_work = set(work.touched)
+    work, unprotectable = _with_protection(survey, desired, diagnosis, work, skipped)
+    diagnosis = _protect.with_reasons(diagnosis, unprotectable)
+    # A node with other work is not skipped. Its finding UNPROTECTED remains.
+    skipped = {**skipped, **{name: reasons for name, reasons in unprotectable.items() if name not in has_other_work}}
+    unprotectable = {name: reasons for name, reasons in unprotectable.items() if name in has_other_work}
+    if survey.is_leader_edited and survey.leaders and desired.successor in work.restart:
+        work = _only_with_restarts(work)
+    rewritten = {
+        name: desired.nodes[name].rewritten(desired.plan["nodes"][name]) for name in (*outdated, *work.protect)
+    }
+    nodes, leader, successor = {**desired.nodes, **rewritten}, desired.plan["leader"], desired.successor
+    preferred = leader if leader in (survey.cluster["preferred_leader"], successor) else None
+    needed = _leader_forecast.needed_restarts(diagnosis, preferred)
+    leadership: LeaderPart = {
+        "leader": preferred,
+        "successor": successor if successor in work.restart else None,
+        "moves_leader": bool(preferred and needed),
+        "leader_needs": needed,
+        "unsolvable_problems": _leader_forecast.unresolved_problems(diagnosis, needed, work.restart),
+    }
+    effects = _effects(survey, desired._replace(nodes=nodes), work)
+    return ChosenWork(work, skipped, nodes, diagnosis, effects, leadership, refusals, unprotectable=unprotectable)
+
+
+def _with_skipped_repairs(diagnosis: Diagnosis, skipped: SkippedNodes) -> Diagnosis:
+    """Mark the findings whose repair is left out with its node, so that no report promises it."""
+    findings = [finding.copy() for finding in diagnosis["findings"]]
+    for finding in findings:
+        name = finding["node"]
+        if name and name in skipped and finding["repair"] in ("configure", "restart", "leader"):
+            finding["skipped"] = list(skipped[name])
+    return {**diagnosis, "findings": findings}
+
+
+def _only_with_restarts(work: WorkPlan) -> WorkPlan:
+    """Leave the files of nodes that don't restart to the next run.
+
+    Gossip would spread their hosts file before the handover. If the run ended there, the next start of the new leader
+    would make two.
+    """
+    touched = sorted({*work.restart, *work.disable, *work.overlay, *work.left_paused})
+    return work._replace(
+        configure=[name for name in work.configure if name in work.restart], protect=(), touched=touched
+    )
+
+
+def _to_change(diagnosis: Diagnosis) -> set[str]:
+    return {*diagnosis["work"]["configure"], *diagnosis["work"]["restart"]}
+
+
+def _with_keeper_replacements(survey: Survey, nodes: Nodes, diagnosis: Diagnosis) -> tuple[Diagnosis, SkippedNodes]:
+    """Add the restarts that replace keepers of earlier releases. Also return why some have to wait."""
+    if not survey.settings["p2p_protect_by_restart"]:
+        return diagnosis, {}
+    names, waiting = _protect.outdated_keepers({name: nodes[name] for name in survey.scope if name in nodes})
+    skipped = {name: waiting[name] for name in waiting.keys() - _to_change(diagnosis)}
+    return _with_forced_restarts(diagnosis, names, nodes), skipped
+
+
+def _requested_restarts(survey: Survey, nodes: Nodes) -> list[str]:
+    """Return the running nodes that `p2p_force_restart` asks to restart."""
+    if not survey.settings["p2p_force_restart"] or survey.inputs.final:
+        return []
+    return [name for name in survey.scope if name in nodes and _facts.orchestrator_processes(nodes[name].observation)]
+
+
+def _outdated_leaders(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> list[str]:
+    """Return the leader if it would refuse a node work, because it reads the hosts file only once per process."""
+    hosts = survey.cluster["hosts"]
+    enables_work = any(
+        edit.get("training_enabled") and hosts[name]["training_enabled"] is False
+        for name, edit in desired.edits.items()
+    )
+    is_refusing = any(finding["cause_name"] == "NO_WORK.refused" for finding in diagnosis["findings"])
+    if survey.inputs.final or desired.successor or not (enables_work or is_refusing):
+        return []
+    return [name for name in survey.scope if name in survey.leaders and name in desired.nodes]
+
+
+def _with_forced_restarts(diagnosis: Diagnosis, names: t.Collection[str], nodes: Nodes) -> Diagnosis:
+    work = diagnosis["work"]
+    # A restart only succeeds if the new process runs with the desired files.
+    without_files = [name for name in names if nodes[name].settings["restart"] and not nodes[name].files_are_current]
+    work = {**work, "configure": sorted({*work["configure"], *without_files})}
+    work = {**work, "restart": sorted({*work["restart"], *names}), "forced": sorted({*work["forced"], *names})}
+    return {**diagnosis, "work": work}
+
+
+def _unrepairable(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> SkippedNodes:
+    """Return why nodes are skipped, whatever the other work is. Connected nodes that need no change are omitted."""
+    state, nodes, to_change = diagnosis["state"], desired.nodes, _to_change(diagnosis)
+    connected, settings = set(state["connected_ids"]), {name: node.settings for name, node in nodes.items()}
+    cut_off = {
+        **_cluster_secrets.would_lose_token(settings, connected, survey.observations),
+        **_cluster_secrets.would_be_cut_off(settings, connected, survey.observations),
+    }
+    refused = {**desired.refused, **{name: reasons for name, reasons in cut_off.items() if name in to_change}}
+    # The operator asked for an update, so its refusal must be reported even if the node needs nothing else.
+    healthy = {name for name in connected & nodes.keys() if not (nodes[name].embedded or nodes[name].update_refusal)}
+    blocked = _cluster_secrets.blocked_by_first_release(connected, state["quorum"]["ok"], survey.changeable)
+    return {
+        **{name: reasons for name, reasons in refused.items() if name in to_change or name not in healthy},
+        **{name: reasons for name, reasons in blocked.items() if name in to_change or name not in connected},
+        **_work_limits.without_seeds(to_change, nodes),
+        **_work_limits.skipped_voters(to_change, survey),
+    }
+
+
+def _safe_repairs(
+    survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis, skipped: SkippedNodes
+) -> tuple[WorkPlan, SkippedNodes, list[_leader_change.Refusal]]:
+    """Return the repairs that neither split the cluster by its token, nor leave it with two leaders or none."""
+    names = survey.scope if survey.repairs.is_partial else desired.nodes
+    nodes = {name: desired.nodes[name] for name in names if name in desired.nodes}
+    work = _node_work.plan_repairs(nodes, diagnosis, skipped)
+    skipped = {**skipped, **_work_limits.needed_voters(work.restart, survey.changeable, survey, diagnosis)}
+    work = _node_work.plan_repairs(nodes, diagnosis, skipped)
+    changed = {name: nodes[name] for name in {*work.configure, *work.restart} if name in nodes}
+    certain = work.restart - _work_limits.blocking_jobs(work.restart, survey, nodes).keys()
+    skipped = {**skipped, **_token_rollout.blocked_nodes(changed, certain, survey.observations, diagnosis["state"])}
+    work, refusals = _node_work.plan_repairs(nodes, diagnosis, skipped), []
+    if not (survey.settings["p2p_leader"] or survey.is_leader_edited):
+        # The nodes' hosts files stay safe to write, so only the node that would become a second leader is skipped.
+        effects = _effects(survey, desired, work)
+        refusals = _work_limits.leader_refusals(effects, survey, desired.nodes, skipped)
+        added = {*effects.taking_over, effects.leader} - survey.leaders if refusals else ()
+        reasons = [refusal.reason for refusal in refusals]
+        skipped.update((name, reasons) for name in (*work.configure, *work.restart) if name in added)
+        work = _node_work.plan_repairs(nodes, diagnosis, skipped)
+    if desired.successor and desired.successor not in (*work.restart, *survey.leaders):
+        # Otherwise no node would lead.
+        reasons = [f"it keeps leading, because this run does not restart the new leader {desired.successor}"]
+        skipped.update((name, reasons) for name in work.restart if desired.plan["nodes"][name]["steps_down"])
+        work = _node_work.plan_repairs(nodes, diagnosis, skipped)
+    return work, skipped, refusals
+
+
+def _effects(survey: Survey, desired: DesiredCluster, work: WorkPlan) -> _leader_change.Effects:
+    if not survey.runs_upstream:
+        return _leader_change.Effects(survey.settings["p2p_leader"] or None)
+    preferred, planned = survey.cluster["preferred_leader"], desired.plan["leader"]
+    return _leader_change.repair_effects(desired.nodes, work, preferred, planned, survey.is_leader_edited)
+
+
+def _with_protection(
+    survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis, work: WorkPlan, skipped: SkippedNodes
+) -> tuple[WorkPlan, SkippedNodes]:
+    """Add the connected nodes that get the keeper without a restart. Also return why others can't."""
+    nodes, requested = desired.nodes, survey.settings["p2p_protect"]
+    restarting = {*work.restart, *diagnosis["work"]["restart"]}
+    # A node that needs new files only gets the keeper with them, in a run that repairs it.
+    unrepaired = set(diagnosis["work"]["configure"]).difference(work.configure)
+    available = (nodes.keys() & diagnosis["state"]["connected_ids"]) - {*skipped, *restarting, *unrepaired}
+    candidates = {
+        name: nodes[name].rewritten(desired.plan["nodes"][name])
+        for name in survey.scope
+        if name in available and _protect.needs_protection(nodes[name], diagnosis["nodes"][name]["findings"], requested)
+    }
+    blocked = {**_work_limits.without_seeds(candidates, nodes), **_work_limits.skipped_voters(candidates, survey)}
+    with_keepers, unprotectable = _protect.with_protection(
+        work, {name: node for name, node in candidates.items() if name not in blocked}
+    )
+    return with_keepers, {**blocked, **unprotectable}
+
+
+def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> ChosenWork:
+    """Return the work of a rollback."""
+    nodes, observations, leaders, backup = (
+        desired.nodes,
+        survey.observations,
+        survey.leaders,
+        survey.inputs.hosts_backup,
+    )
+    previews = {
+        name: item for name, item in (survey.inputs.previews or {}).items() if name not in survey.in_maintenance
+    }
+    failed = {
+        name: [f"its rollback could not be previewed: {_changes.failure_reason(preview)}"]
+        for name, preview in previews.items()
+        if preview.get("failed") or preview.get("unreachable")
+    }
+    for name in sorted(previews.keys() & nodes.keys()):
+        if previews[name].get("previous") and not nodes[name].settings["restart"]:
+            failed[name] = ["it needs a restart, which `--skip-tags restart` or `orchestrator_restart=false` forbids"]
+    undone = _node_work.plan_rollback(nodes, previews).restart
+    stopped = [
+        name for name in undone if not _node_work.are_files_unused(previews[name], observations[name]["running"])
+    ]
+    skipped = {
+        **_work_limits.needed_voters(stopped, undone, survey, diagnosis),
+        **_work_limits.skipped_voters(previews, survey),
+        **_cluster_secrets.blocked_rollbacks(previews, observations),
+    }
+    previews = {name: preview for name, preview in previews.items() if name not in skipped}
+    if not survey.runs_upstream:
+        work, effects = _node_work.plan_rollback(nodes, previews), _leader_change.Effects(None)
+        leadership = _leader_rollback.leader_part(effects, leaders, False)
+        return ChosenWork(work, {**failed, **skipped}, nodes, diagnosis, effects, leadership, (), previews)
+    restored = _leader_rollback.restored_leadership(previews, observations, survey.cluster, leaders, backup)
+    if not survey.inputs.undoes_all_runs:
+        skipped.update(_leader_rollback.blocked_nodes(restored, previews, survey.cluster))
+        previews = {name: preview for name, preview in previews.items() if name not in skipped}
+    work = _node_work.plan_rollback(nodes, previews)
+    effects = _leader_rollback.effects(restored, previews, work.restart, observations, leaders)
+    second_leaders = {name: cause for name, cause in restored.second_leaders.items() if name in work.restart}
+    # Another preferred leader must spread by gossip, so it goes into the current file and not into an old copy.
+    current = survey.text.decode() if effects.prepares_leader and not survey.older_file else None
+    files = _leader_rollback.hosts_file_requests(nodes, backup or current, restored.preferred)
+    has_stale_copies = backup is not None and _leader_rollback.any_differs(files, observations)
+    copies = has_stale_copies or bool(work.touched and (backup is not None or effects.prepares_leader))
+    work = work._replace(touched=sorted({*work.touched, *files})) if copies else work
+    leadership = _leader_rollback.leader_part(effects, leaders, bool(second_leaders))
+    skipped = {**failed, **skipped}
+    return ChosenWork(work, skipped, nodes, diagnosis, effects, leadership, (), previews, files, copies, second_leaders)

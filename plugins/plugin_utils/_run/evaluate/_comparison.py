@@ -1,0 +1,88 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The third step of an evaluation: compare the cluster with its desired state, which gives the diagnosis. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ..._diagnosis import _diagnosis
+from ..._diagnosis._types import Diagnosis, DiagnosisContext, NodeTarget
+from ..._diagnosis.cluster import _voters
+from ..._hosts_file import _gpu_roles
+from ..._node_files import _pending
+from ..._observation import _facts
+from ..._plan import _leader_succession
+from ..inputs import _pause
+from ._desired_cluster import DesiredCluster
+from ._survey import Survey
+
+
+def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str]) -> Diagnosis:
+    """Return the findings. `refusals` has the reasons why the whole run is refused."""
+    inputs, nodes, cluster = survey.inputs, desired.nodes, survey.cluster
+    pauses = {name: item["pause"] for name, item in survey.observations.items() if name in cluster["voters"]}
+    protected = desired.protected_by_restart if survey.settings["p2p_protect_by_restart"] else ()
+    targets: dict[str, NodeTarget] = {}
+    for name, node in nodes.items():
+        requested = _pending.requested_changes(node) + _requested_by_file(name, survey, desired)
+        requested += ["protection"] * (name in protected)
+        targets[name] = {**node.generation["target"], "asked": requested, "keeps_files": _pending.files_may_wait(node)}
+    context = DiagnosisContext(
+        scope=survey.scope,
+        targets=targets,
+        unreachable=survey.unreachable,
+        invalid=survey.invalid,
+        lost_long=inputs.lost_long,
+        views=inputs.outside,
+        leaders=inputs.leaders,
+        disable_rivals=any(node.settings["disable_rivals"] for node in nodes.values()),
+        reset_leader=any(node.settings["reset_leader"] for node in nodes.values()),
+        token_given=any(node.settings["cluster_token"] for node in nodes.values()),
+        unfiltered={name: _pending.missing_firewall(node) for name, node in nodes.items()},
+        maintenance=survey.in_maintenance,
+        bare=desired.not_installed,
+        older_hosts_file=survey.older_file,
+        saved_digest=survey.inputs.saved[0] if survey.inputs.saved else "",
+        left_alone=survey.report_only,
+        not_started=inputs.not_started,
+        busy=inputs.busy,
+        paused=_pause.pause_reasons(survey.settings["p2p_paused"], pauses),
+        refused=refusals,
+        protected_by_restart=desired.protected_by_restart,
+        activity=inputs.activity,
+        local_logs=inputs.local_logs,
+    )
+    cluster = {**cluster, "findings": cluster["findings"] + desired.manual_edits}
+    return _diagnosis.diagnose(cluster, desired.plan, survey.observations, survey.settings, context)
+
+
+def _requested_by_file(name: str, survey: Survey, desired: DesiredCluster) -> list[str]:
+    """Return the changes that the hosts file requires on a running node."""
+    observation, change = survey.observations[name], desired.voter_change
+    if survey.inputs.recovering:
+        new_voters = name in survey.voters
+    elif change and _facts.is_upstream(observation):
+        new_voters = name in (*change.former, *change.desired)
+    else:
+        # A node with its own voter list gets the list from the hosts file too.
+        has_own_list = _voters.has_other_voters(name, observation, survey.cluster)
+        new_voters = has_own_list or _may_dial_old_voter_address(name, survey, desired)
+    # A node that takes no work only reads its new role at its next start. Until then, its GPU is idle.
+    view = observation["view"]
+    idle_gpu = _gpu_roles.should_work(survey.cluster["hosts"][name]) and view is not None and view["capabilities"] == []
+    # It would take the lead again after a reset, until it has restarted with the new file.
+    must_step_down = desired.plan["nodes"][name]["steps_down"] and _leader_succession.prefers_itself(name, observation)
+    return ["voters"] * new_voters + ["role"] * idle_gpu + ["leader"] * must_step_down
+
+
+def _may_dial_old_voter_address(name: str, survey: Survey, desired: DesiredCluster) -> bool:
+    """Return whether an embedded voter may be dialling the old address of a disconnected voter.
+
+    The embedded orchestrator reads addresses from the hosts file while it runs.
+    """
+    node, hosts_file = desired.nodes[name], survey.observations[name]["hosts_file"]
+    differs = node.generation["target"]["files"].get(hosts_file["path"] or "") not in (None, hosts_file["sha256"])
+    voter_is_missing = name in survey.voters and not set(survey.voters) <= set(survey.working)
+    return voter_is_missing and differs and node.embedded and _pending.files_may_wait(node) and not survey.older_file

@@ -1,0 +1,124 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The second step of an evaluation: plan the cluster, and derive its hosts file and the state of each node. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ..._base import _providers
+from ..._diagnosis import _cluster_state
+from ..._findings._findings import Finding
+from ..._hosts_file import _file_findings, _hosts_edit
+from ..._node_files import _cluster_secrets
+from ..._node_files._desired_state import DesiredNode
+from ..._observation import _facts, _failure_detector
+from ..._plan import _leader_succession, _plan, _raft, _voter_change
+from ..._plan._types import ClusterPlan
+from ..inputs import _inputs
+from . import _protect
+from ._desired_nodes import ReleaseFinder, SettingsReader, desired_nodes
+from ._survey import Survey
+
+
+class DesiredCluster(t.NamedTuple):
+    """The desired state of the cluster."""
+
+    plan: ClusterPlan
+    # The managed node that has yet to take over, as the preferred leader or from another leader.
+    successor: str | None
+    voter_change: _voter_change.VoterChange | None
+    # The corrections to the hosts file, and findings for those that have to be made by hand.
+    edits: _hosts_edit.Edits
+    manual_edits: list[Finding]
+    nodes: dict[str, DesiredNode]
+    # See `_desired_nodes.DesiredNodes`.
+    refused: dict[str, list[str]]
+    not_installed: dict[str, str]
+    # The unprotected nodes that only a restart can protect.
+    protected_by_restart: t.Collection[str]
+
+
+def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> DesiredCluster:
+    """Return the desired state. Raises RunError if the settings are invalid."""
+    settings, inputs, source = survey.settings, survey.inputs, survey.cluster["source"]
+    plan = _cluster_plan(survey)
+    successor = _successor(survey, plan)
+    for name in _voters_to_disable_raft(survey, plan, successor):
+        plan["nodes"][name]["without_raft"] = True
+
+    requested = survey.repairs.edits(plan["edits"]) if survey.may_edit_file else {}
+    edits, blocked = _hosts_edit.split_editable(survey.text, requested, source)
+    # A run moves only some clients to other relays. Edits that are left for the next run must not make the nodes' files
+    # look outdated.
+    content = _hosts_edit.edit(survey.text, {} if inputs.final else edits, source).content.decode("utf-8")
+
+    runs_upstream = _facts.runs_upstream(survey.observations, survey.views)
+    desired = desired_nodes(
+        survey.cluster, plan, survey.changeable, content, settings_of, find_release, inputs.updates, runs_upstream
+    )
+    errors = [*survey.errors, *desired.errors]
+    if settings["p2p_rotation"]:
+        errors += _cluster_secrets.validate_rotation({name: node.settings for name, node in desired.nodes.items()})
+    if errors:
+        raise _inputs.RunError("\n".join(errors))
+    unprotected = _protect.needing_restart(desired.nodes)
+    keeps_voters = survey.is_rollback or inputs.recovering or survey.keeps_newer_files
+    return DesiredCluster(
+        plan,
+        successor,
+        None if keeps_voters else _voter_change.requested_change(survey.cluster, survey.views, survey.observations),
+        edits,
+        _file_findings.manual_edit_findings(blocked, requested),
+        {**desired.nodes, **unprotected} if settings["p2p_protect_by_restart"] else desired.nodes,
+        desired.refused,
+        desired.not_installed,
+        unprotected.keys(),
+    )
+
+
+def _cluster_plan(survey: Survey) -> ClusterPlan:
+    # A node that can't be observed keeps its place if other nodes receive its heartbeats, if a recent report saw it, or
+    # if it is in maintenance.
+    views = {name: view for name, view in survey.views.items() if view}
+    seen_by_others = {peer for view in views.values() for peer, status in view["peers"].items() if status["moved"]}
+    responding = {name for name, view in views.items() if view["answers"]}
+    away = {*seen_by_others, *survey.inputs.seen_lately, *survey.in_maintenance} - {*survey.observations, *responding}
+    outside_limit = set(survey.voters).difference(survey.scope, survey.in_maintenance)
+    skipped = {*survey.in_maintenance, *survey.report_only}
+    options: _plan.PlanOptions = {
+        **_inputs.plan_settings(survey.settings),
+        "touch": [name for name in survey.scope if name not in skipped],
+        "working": survey.working,
+        "away": sorted(away),
+        "unresponsive": survey.inputs.outside.keys() - responding - seen_by_others,
+        "limited": any(_providers.is_managed(survey.cluster["hosts"][name]) for name in outside_limit),
+    }
+    return _inputs.make_plan(survey.cluster, survey.observations, options)
+
+
+def _successor(survey: Survey, plan: ClusterPlan) -> str | None:
+    name = plan["leader"]
+    replaces_leader = any(plan["nodes"][former]["steps_down"] for former in survey.leaders & plan["nodes"].keys())
+    if name is None or name not in survey.observations:
+        return None
+    if name != survey.cluster["preferred_leader"] and not replaces_leader:
+        return None
+    return None if _leader_succession.has_taken_over(survey.observations[name]) else name
+
+
+def _voters_to_disable_raft(survey: Survey, plan: ClusterPlan, successor: str | None) -> list[str]:
+    """Return the voters on which Raft has to be switched off, because it elects a second leader."""
+    _views, state = _cluster_state.views_and_state(
+        survey.views, survey.inputs.leaders, survey.members, survey.voters, [*survey.unreachable]
+    )
+    changeable, observations = survey.changeable.keys() & survey.scope, survey.observations
+    # Raft holds a new election as soon as the run has started these voters.
+    starting = {name for name in survey.voters if name in changeable and _failure_detector.is_down(observations[name])}
+    if survey.is_rollback or len({*state["quorum"]["alive_ids"], *starting}) < state["quorum"]["majority"]:
+        return []
+    restarting = {name for name, node in plan["nodes"].items() if node["steps_down"] or name == successor}
+    restarting.update(survey.inputs.planned)
+    voters, agreed = survey.cluster["voters"], state["leader_agreed"]
+    return _raft.voters_to_disable(voters, plan["leader"], observations, changeable, agreed, restarting)

@@ -1,0 +1,116 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Compute the desired state of every node from the operator's settings and the cluster plan. Pure."""
+
+from __future__ import annotations
+
+import functools
+import typing as t
+
+from ....module_utils._observation.schema import Observation, RemoteRevision
+from ..._base import _text
+from ..._base._node_plan import NodePlan
+from ..._hosts_file._types import Cluster
+from ..._node_files import (
+    _checkout_update,
+    _desired_state,
+    _firewall,
+    _node_kinds,
+    _node_settings,
+    _original_startup,
+    _pending,
+    _requested_options,
+)
+from ..._node_files._source_tree import PackedRelease
+from ..._node_files._types import AllowedSources, NodeSettings, ProviderPathUsage
+from ..._observation import _facts
+from ..._plan._types import ClusterPlan
+
+# Takes a node's name, the cluster, its observation and its plan. Returns its variables and their validation errors.
+SettingsReader = t.Callable[[str, Cluster, Observation, NodePlan], t.Tuple[t.Mapping[str, object], t.List[str]]]
+# Takes a node's settings. Returns its release, from a repository or from the controller.
+ReleaseFinder = t.Callable[[NodeSettings], PackedRelease]
+
+
+class DesiredNodes(t.NamedTuple):
+    """The desired state of the nodes, and why some have none."""
+
+    nodes: dict[str, _desired_state.DesiredNode]
+    # For each skipped node, the reasons.
+    refused: dict[str, list[str]]
+    # For each node that has no orchestrator and gets none, the path that was searched.
+    not_installed: dict[str, str]
+    # The validation errors of the settings.
+    errors: list[str]
+
+
+def desired_nodes(
+    cluster: Cluster,
+    plan: ClusterPlan,
+    observations: t.Mapping[str, Observation],
+    hosts_content: str,
+    settings_of: SettingsReader,
+    find_release: ReleaseFinder,
+    updates: t.Mapping[str, RemoteRevision] | None = None,
+    runs_upstream: bool = False,
+) -> DesiredNodes:
+    """Return the desired state of each observed node.
+
+    `updates` has the revisions for checkouts, from `_checkout_update.agreed_revisions`. `runs_upstream` is set if the
+    cluster runs RingRift's orchestrator.
+    """
+    desired = DesiredNodes({}, {}, {}, [])
+    nodes_by_error: dict[str, list[str]] = {}
+    paths = _original_startup.paths_in_use(cluster["hosts"], observations)
+
+    # The result covers all hosts, so it must not be computed once for each.
+    @functools.lru_cache(maxsize=None)
+    def allowed(*sources: str) -> AllowedSources:
+        return _firewall.allowed_sources(cluster, sources)
+
+    for name, observation in observations.items():
+        host, node_plan = cluster["hosts"][name], plan["nodes"][name]
+        if not (plan["coordinator"] or plan["leader"]) and name in cluster["coordinators"]:
+            # No node can lead, so a declared coordinator keeps its current role.
+            node_plan = {**node_plan, "coordinator": bool(_facts.coordinator_settings(observation))}
+        variables, errors = settings_of(name, cluster, observation, node_plan)
+        for error in errors:
+            nodes_by_error.setdefault(error, []).append(name)
+        if errors:
+            continue
+        try:
+            settings = _node_settings.node_settings(variables, host, observation, runs_upstream)
+            if settings["source"] == "present" and not _facts.has_orchestrator(observation):
+                desired.not_installed[name] = settings["path"]
+                continue
+            if node_plan["steps_down"]:
+                settings["reset_leader"] = True
+            settings["unmet"] = _requested_options.unmet_options(
+                _node_settings.changed_options(variables), settings, observation
+            )
+            settings["update_to"] = _checkout_update.code_update(settings, observation, updates or {})
+            if settings["firewall"]:
+                settings["allowed"] = allowed(*settings["firewall_sources"])
+            settings["neighbours"] = paths.get(host["provider"], ProviderPathUsage())
+            release = find_release(settings) if settings["source"] in ("git", "local") else None
+            node_class, kept = _node_kinds.class_for(settings, observation), node_plan["kept"]
+            node_args = (observation, settings["hosts_content"] or hosts_content, release)
+            node = node_class(name, settings, {**node_plan, **kept} if kept else node_plan, *node_args)
+            if kept and not _pending.is_applied(node):
+                # Its files are written for another reason, so they get the planned lists, too.
+                node = node_class(name, settings, node_plan, *node_args)
+            refusals = node.refusals()
+            # Raises ValueError if a setting can't be written.
+            _generation = node.generation
+        except ValueError as exc:
+            nodes_by_error.setdefault(str(exc), []).append(name)
+            continue
+        except _desired_state.RELEASE_ERRORS as exc:
+            desired.refused[name] = [str(exc)]
+            continue
+        desired.nodes[name] = node
+        if refusals:
+            desired.refused[name] = refusals
+    desired.errors.extend(f"{_text.join_names(names)}: {error}" for error, names in nodes_by_error.items())
+    return desired

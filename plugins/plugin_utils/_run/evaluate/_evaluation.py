@@ -1,0 +1,86 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Evaluate the whole cluster once, and produce the run plan: the findings and the work to do. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ..._base._settings import Settings
+from ..._diagnosis._types import summarize
+from ..._report._run_types import RunPlan
+from ..inputs import _tags
+from . import _chosen_work, _comparison, _early_start, _leader_change, _protect, _run_plan, _work_limits
+from ._desired_cluster import desired_cluster
+from ._desired_nodes import ReleaseFinder, SettingsReader
+from ._survey import EvaluationInputs, Survey, survey
+
+
+def evaluate(
+    text: bytes,
+    source: str,
+    settings: Settings,
+    scope: t.Sequence[str],
+    inputs: EvaluationInputs,
+    settings_of: SettingsReader,
+    find_release: ReleaseFinder,
+) -> RunPlan:
+    """Return the run plan. `text` is the content of the hosts file, and `source` its path. Raises RunError."""
+    selected = inputs.selected
+    if selected is None and _tags.RepairSelection(settings.get("p2p_tags")).is_partial:
+        unfiltered = survey(text, source, {**settings, "p2p_tags": None}, scope, inputs)
+        selected = _selected_nodes(unfiltered, settings, settings_of, find_release)
+    scope = scope if selected is None else selected
+    run_plan = _plan_run(survey(text, source, settings, scope, inputs), settings_of, find_release)
+    if selected is not None:
+        run_plan["selected"] = list(selected)
+    if not (run_plan.get("refusals") and (settings["p2p_gone"] or settings["p2p_leader"])):
+        return run_plan
+    # The edit of the hosts file was refused, so the report must show the cluster as it is.
+    unedited = survey(text, source, {**settings, "p2p_gone": [], "p2p_leader": ""}, scope, inputs)
+    actual = _plan_run(unedited, settings_of, find_release)
+    return _refused({**actual, "required_step": run_plan["required_step"]}, run_plan["refusals"])
+
+
+def _selected_nodes(
+    unfiltered: Survey, settings: Settings, settings_of: SettingsReader, find_release: ReleaseFinder
+) -> list[str]:
+    """Return the nodes for a run that makes only some repairs, from what a run with all repairs would find."""
+    desired = desired_cluster(unfiltered, settings_of, find_release)
+    diagnosis = summarize(_comparison.diagnose(unfiltered, desired, ()))
+    if _protect.is_only_goal(settings):
+        return _protect.healthy_nodes(unfiltered.scope, diagnosis)
+    repairs = _tags.RepairSelection(settings.get("p2p_tags"))
+    return repairs.nodes(unfiltered.scope, diagnosis["findings"], desired.plan["edits"])
+
+
+def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseFinder) -> RunPlan:
+    """Run the steps of an evaluation in order. Raises RunError."""
+    desired = desired_cluster(facts, settings_of, find_release)
+    refusals = _work_limits.voter_refusals(desired.voter_change, facts) + facts.refusals
+    diagnosis = _comparison.diagnose(facts, desired, refusals)
+    chosen = (_chosen_work.for_rollback if facts.is_rollback else _chosen_work.for_repair)(facts, desired, diagnosis)
+    run_plan = _run_plan.build(facts, desired, chosen)
+
+    unsafe = [] if facts.refusals else _work_limits.leader_refusals(chosen.effects, facts, chosen.nodes, chosen.skipped)
+    steps = ([refusal.advice, refusal.command] for refusal in (*chosen.leader_refusals, *unsafe) if refusal.advice)
+    # Without a leader, the finding about that outage has the better advice.
+    fallback = ["Resolve the reason above, then repeat the run", ""] if unsafe and facts.leaders else []
+    run_plan["required_step"] = next(steps, fallback)
+    refusals += [refusal.reason for refusal in unsafe]
+    if unsafe and facts.is_leader_edited and not (facts.file_changes["preferred_leader"] or facts.is_rollback):
+        former = _leader_change.preferred_by_nodes(facts.observations) or "not set"
+        refusals.append(f"preferred_leader in {facts.cluster['source']} differs from that of the nodes ({former}).")
+    run_plan = _refused(run_plan, refusals) if refusals else run_plan
+    if facts.inputs.early:
+        # The first check can't prove that a former leader is down.
+        run_plan["early"] = [] if facts.is_leader_edited else _early_start.workers_to_start(run_plan, desired.plan)
+    return run_plan
+
+
+def _refused(run_plan: RunPlan, refusals: list[str]) -> RunPlan:
+    """Return the run plan without work, and with the reasons for that as its first problems."""
+    before = run_plan["before"]
+    problems = list(dict.fromkeys([*refusals, *before["problems"]]))
+    return {**_run_plan.without_work({**run_plan, "before": {**before, "problems": problems}}), "refusals": refusals}

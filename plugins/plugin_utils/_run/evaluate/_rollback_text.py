@@ -1,0 +1,120 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Describe the plan of a rollback: the run that it undoes, and every change. Pure."""
+
+from __future__ import annotations
+
+import datetime
+import posixpath
+import typing as t
+
+from ..._base import _text
+from ..._base._task_results import ConfigResult
+from ..._report import _console
+from ..._report._report_files import ChangingRun
+from ..._report._run_types import RunPlan
+from ._rollback import ALL_RUNS, RollbackPlan, Watchdogs
+
+
+def lines(
+    run_plan: RunPlan, rollback: RollbackPlan, past_runs: t.Sequence[ChangingRun], watchdogs: Watchdogs
+) -> list[str]:
+    """Return the plan as lines of text. `run_plan` is the result of `_rollback.with_rollback`."""
+    if run_plan.get("refusals"):
+        return [f"refused  to undo {_describe_run(rollback.run, past_runs)}"] if rollback.run else []
+    previews = {name: rollback.previews[name] for name, work in run_plan["nodes"].items() if work["back"]}
+    restored_watchdogs = _restored_watchdogs(run_plan, rollback, watchdogs)
+    nodes = sorted({*previews, *(name for name, _description in restored_watchdogs)})
+    if rollback.run:
+        text = [f"undo     {_describe_run(rollback.run, past_runs)}, {_text.pluralize(len(nodes), 'node')}"]
+    else:
+        text = _by_node("undo", ((name, _describe_run(rollback.since[name], past_runs)) for name in nodes))
+    reverted = [(name, _describe_run(runs[0], past_runs)) for name, runs in rollback.reverted.items()]
+    text += _by_node("keep", ((name, f"{run} has already reverted itself there") for name, run in reverted))
+    text += _leader_lines(run_plan) + _hosts_file_lines(run_plan, rollback)
+    text += _by_node("restore", ((name, _describe_preview(preview)) for name, preview in previews.items()))
+    text += _by_node("files", ((name, _describe_files(preview)) for name, preview in previews.items()))
+    text += _by_node("enable", restored_watchdogs)
+    text += [f"skipped  {name}: {line}" for name, reasons in run_plan["refused"].items() for line in reasons]
+    return text + [f"runs jobs: {name}: {jobs}" for name, jobs in run_plan["jobs"].items()]
+
+
+def _by_node(label: str, texts: t.Iterable[tuple[str, str]]) -> list[str]:
+    """Return one line for each distinct text, with all nodes that have it."""
+    groups = _console.group_by_text((name, text) for name, text in texts if text)
+    return [f"{label:<8} {', '.join(names)}: {_text.one_line(text)}" for names, text in groups]
+
+
+def _describe_run(run: str, past_runs: t.Sequence[ChangingRun]) -> str:
+    """Return `run <id> (update, Sun 1 Feb 04:00)`. The time is local."""
+    if run == ALL_RUNS:
+        return "all runs"
+    details = [next((past_run["kind"] for past_run in past_runs if past_run["id"] == run), "no report here")]
+    try:
+        started = datetime.datetime.strptime(f"{run[:15]}Z", "%Y%m%dT%H%M%S%z").astimezone()
+        details.append(f"{started:%a} {started.day} {started:%b %H:%M}")
+    except ValueError:
+        # An operator's own playbook can give a run any name.
+        pass
+    return f"run {run} ({', '.join(details)})"
+
+
+def _leader_lines(run_plan: RunPlan) -> list[str]:
+    leader, text = run_plan["leader"], []
+    former = [name for name in run_plan["leader_needs"] if name != leader]
+    if leader:
+        text.append(f"leader   {leader} will lead" + (f" instead of {', '.join(former)}" if former else ""))
+    causes = run_plan.get("second_leaders", {}).items()
+    return text + _by_node("warning", ((name, f"{cause}, which makes a second leader") for name, cause in causes))
+
+
+def _hosts_file_lines(run_plan: RunPlan, rollback: RollbackPlan) -> list[str]:
+    text = []
+    if rollback.hosts_file and rollback.edited_since:
+        text.append(
+            "skipped  the hosts file, which has been edited since; its backup from before the run: "
+            f"{rollback.hosts_file}"
+        )
+    elif "hosts_backup" in run_plan:
+        text.append(f"restore  the hosts file: {rollback.hosts_file}")
+    changes = []
+    for name, request in run_plan.get("hosts_copies", {}).items():
+        leader = f"preferred_leader: {request['preferred_leader'] or 'none'}"
+        change = "the restored hosts file" if request["content"] else f"{leader}, but your hosts file stays as it is"
+        changes.append((name, change))
+    return text + _by_node("copy to", changes)
+
+
+def _restored_watchdogs(run_plan: RunPlan, rollback: RollbackPlan, watchdogs: Watchdogs) -> list[tuple[str, str]]:
+    """Return each watchdog that is enabled again, with its node."""
+    restored = []
+    for name, work in run_plan["nodes"].items():
+        if name not in rollback.previews or name in run_plan["refused"]:
+            continue
+        returns_to_origin = bool(work["back"]) and not rollback.previews[name].get("generation")
+        for watchdog in watchdogs.get(name, ()):
+            if returns_to_origin if watchdog["original_startup"] else watchdog["run"] >= rollback.since[name]:
+                restored.append((name, f"the watchdog {watchdog['description']}"))
+    return restored
+
+
+def _describe_preview(preview: ConfigResult) -> str:
+    """Describe a node's rollback as a plan. The run may still be paused, or skip the node."""
+    target = "its earlier files" if preview.get("generation") else "its original files"
+    return f"will return to {target}, which changes {_text.pluralize(len(_changed_paths(preview)), 'file')}"
+
+
+def _describe_files(preview: ConfigResult) -> str:
+    """List the changed paths, such as `/etc/ringrift/{p2p.conf,start}, /root/onstart.sh`."""
+    names_by_folder: dict[str, list[str]] = {}
+    for path in sorted(_changed_paths(preview)):
+        names_by_folder.setdefault(posixpath.dirname(path), []).append(posixpath.basename(path))
+    return ", ".join(
+        posixpath.join(folder, names[0] if len(names) == 1 else f"{{{','.join(names)}}}")
+        for folder, names in names_by_folder.items()
+    )
+
+
+def _changed_paths(preview: ConfigResult) -> list[str]:
+    return [change["path"] for change in preview.get("files") or () if change["action"] != "unchanged"]

@@ -1,0 +1,254 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The last step of an evaluation: describe the chosen work as the run plan, which all later stages follow. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ....module_utils._cluster import view as _cluster_view
+from ....module_utils._node.records import empty_record
+from ..._base import _providers
+from ..._base._host import HostSummary
+from ..._base._task_results import ObserveResult
+from ..._diagnosis import _cluster_state
+from ..._diagnosis._types import Diagnosis, no_work, summarize
+from ..._findings._catalogue import Trait
+from ..._node_files import _cluster_secrets, _firewall
+from ..._observation import _facts, _failure_detector, _status
+from ..._plan import _raft, _wave_order
+from ..._report._run_types import HostsFilePart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
+from ..._report._types import SavedPlan
+from ..inputs import _inputs
+from . import _housekeeping, _leader_change, _leader_rollback, _node_work, _work_limits
+from ._chosen_work import ChosenWork
+from ._desired_cluster import DesiredCluster
+from ._survey import Survey
+
+
+def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPlan:
+    """Return the run plan."""
+    nodes, state, leadership, cluster = chosen.nodes, chosen.diagnosis["state"], chosen.leadership, survey.cluster
+    file_changes: HostsFilePart = {**survey.file_changes, "edits": {**survey.file_changes["edits"], **desired.edits}}
+    file_changes = _no_file_changes() if survey.is_rollback else file_changes
+    node_work = _node_work.work_by_node(
+        nodes,
+        chosen.diagnosis,
+        chosen.work,
+        chosen.previews,
+        leadership["successor"],
+        chosen.effects.stepping_down,
+        chosen.hosts_files,
+    )
+    if survey.keeps_newer_files:
+        node_work = {name: _node_work.without_hosts_file(work, nodes[name]) for name, work in node_work.items()}
+    if survey.inputs.saved and survey.runs_upstream and not (any(file_changes.values()) or survey.inputs.recovering):
+        for name, work in node_work.items():
+            if "files" in work and not nodes[name].settings["hosts_content"]:
+                work["hosts_file_modified"] = survey.inputs.saved[1]
+    restores_leader = all(work["back"] is None or work["back"]["leader_agreed"] for work in node_work.values())
+    generations = {name: node.generation for name, node in nodes.items()}
+    firewalls = {name: node.generation["generation"] for name, node in nodes.items() if node.has_firewall}
+    hosts = {
+        name: t.cast(HostSummary, {key: cluster["hosts"][name].get(key) for key in HostSummary.__annotations__})
+        for name in survey.members
+    }
+    run_plan: RunPlan = {
+        **_optional_part(survey, chosen),
+        **leadership,
+        **_voters_part(survey, desired, chosen.diagnosis),
+        **_work_part(survey, desired, chosen),
+        **file_changes,
+        "before": summarize(chosen.diagnosis),
+        "digest": cluster["digest"],
+        "cluster": {"hosts": hosts, "voters": cluster["voters"]},
+        "plan": {"relays": {"assignments": desired.plan["relays"]["assignments"]}},
+        "is_degraded": not (state["quorum"]["ok"] and state["leader_agreed"]),
+        "act": bool(chosen.work.touched or any(file_changes.values())),
+        "has_quorum": survey.has_quorum,
+        "soak_seconds": survey.settings["p2p_soak"],
+        "confirmed_firewalls": _firewall.confirmed(firewalls, survey.observations, set(state["connected_ids"])),
+        "refused": chosen.skipped,
+        "outdated_nodes": _cluster_secrets.outdated_nodes(survey.members, generations, survey.observations),
+        "makes_secrets": any(_cluster_secrets.uses_generated(nodes[name].settings) for name in chosen.work.configure),
+        "nodes": node_work,
+        "expects_leader": restores_leader and not (leadership["moves_leader"] or chosen.second_leaders),
+    }
+    return _with_housekeeping(_with_handover(run_plan, survey, chosen), survey)
+
+
+def _optional_part(survey: Survey, chosen: ChosenWork) -> OptionalPart:
+    part: OptionalPart = {}
+    if survey.is_rollback:
+        part["second_leaders"] = chosen.second_leaders
+        part["hosts_copies"] = chosen.hosts_files if chosen.copies_hosts_files else {}
+    state = chosen.diagnosis["state"]
+    if survey.runs_upstream and not survey.inputs.recovering and state["leader"] in state["missing"]:
+        part["leader_is_missing"] = True
+    if chosen.unprotectable:
+        part["unprotectable"] = chosen.unprotectable
+    if survey.inputs.all_files:
+        part["wanted"] = {name: _node_work.desired_state(node) for name, node in chosen.nodes.items()}
+    return part
+
+
+def _voters_part(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> VotersPart:
+    cluster, change, state = survey.cluster, desired.voter_change, diagnosis["state"]
+    former = change.former if change else []
+    leased = [
+        name for name in dict.fromkeys([*survey.voters, *former]) if _providers.is_managed(cluster["hosts"].get(name))
+    ]
+    candidates = [*state["quorum"]["alive_ids"], *cluster["voters"], *survey.scope]
+    return {
+        "voters": survey.voters,
+        "voters_needed": _facts.UPSTREAM_MIN_VOTERS
+        if _facts.runs_upstream(survey.observations, survey.views)
+        else None,
+        "leased": leased,
+        "former_voters": former,
+        "newly_listed": change.new if change else [],
+        # An unmanaged voter keeps its list until the operator restarts it, so the run can't wait for that.
+        "listed_voters": list(cluster["voters"]) if change and set(survey.voters) <= set(leased) else [],
+        "endpoints": _inputs.endpoints([*cluster["voters"], *former], cluster),
+        "asked": next((name for name in candidates if name in survey.observations), None),
+        "leader_outside_limit": not state["leader_agreed"] and not set(leased) <= set(survey.scope),
+    }
+
+
+def _work_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> WorkPart:
+    work, nodes, diagnosis = chosen.work, chosen.nodes, chosen.diagnosis
+    jobs = _work_limits.jobs_at_risk(work.restart, survey, nodes)
+    restart, configure = set(work.restart), set(work.configure)
+    changeable = [name for name in survey.scope if name in survey.changeable]
+    saves_evidence = survey.settings["p2p_evidence"] and not survey.inputs.check_mode
+
+    def is_expected(name: str) -> bool:
+        """Return whether the node is connected, is restarted, or has just started and can join."""
+        age, may_join = _facts.process_age(survey.observations[name]), survey.settings["p2p_join_grace"]
+        is_joining = (
+            age is not None
+            and age < may_join
+            and Trait.DELAYS_JOINING.codes.isdisjoint(diagnosis["nodes"][name]["findings"])
+        )
+        return diagnosis["state"]["nodes"][name]["connected"] or name in restart or is_joining
+
+    return {
+        "touched": work.touched,
+        # A correction of the hosts file needs some host to run on.
+        "at_work": work.touched or changeable[:1] or survey.scope[:1],
+        "reachable": list(filter(is_expected, changeable)),
+        "configure": work.configure,
+        "waves": _waves(survey, desired, chosen, jobs),
+        "jobs": jobs,
+        "selfplay": _work_limits.selfplay_nodes(survey, {name: nodes[name] for name in work.restart}),
+        "lease": bool(configure or restart or work.left_paused or (chosen.copies_hosts_files and chosen.hosts_files)),
+        "left_paused": work.left_paused,
+        "evidence": [
+            name
+            for name in (work.touched if saves_evidence else ())
+            if name in nodes and _node_work.destroys_evidence(nodes[name], name in restart, name in configure)
+        ],
+    }
+
+
+def _waves(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy: t.Collection[str]) -> list[list[str]]:
+    """Return the order of restarts. A new leader goes first, unless voters have to be started for its guard."""
+    restart, successor, down = (
+        chosen.work.restart,
+        chosen.leadership["successor"],
+        set(chosen.diagnosis["work"]["down"]),
+    )
+    disables_raft = any(finding["code"] == "RAFT_ELECTS" for finding in chosen.diagnosis["findings"])
+    order = _wave_order.WaveOptions(
+        batch_percent=survey.settings["p2p_batch"],
+        busy=busy,
+        former=desired.voter_change.former if desired.voter_change else (),
+        unresponsive=[name for name in restart if not _failure_detector.is_down(survey.observations[name])],
+        workers_first=not survey.is_rollback
+        and any(_node_work.untested_changes(chosen.nodes[name]) for name in restart),
+        raft_leaders=[name for name in restart if disables_raft and _raft.leads_raft(name, survey.observations[name])],
+    )
+    waves = _wave_order.waves(restart, survey.cluster, desired.plan, chosen.diagnosis["state"], order)
+    if order.workers_first:
+        waves = _wave_order.with_canary(waves, down)
+    if successor and not (successor in down and successor in waves[0]):
+        others = list(filter(None, ([name for name in wave if name != successor] for wave in waves)))
+        first = 1 if others and down.intersection(others[0]).intersection(survey.voters) else 0
+        waves = [*others[:first], [successor], *others[first:]]
+    # A change of voters has its own order.
+    if desired.voter_change or not survey.runs_upstream:
+        return waves
+    alive = chosen.diagnosis["state"]["quorum"]["alive_ids"]
+    return _wave_order.with_needed_voters_first(waves, survey.voters, alive, _facts.UPSTREAM_MIN_VOTERS)
+
+
+def _with_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunPlan:
+    """Add the move of leadership from managed nodes that lead now."""
+    successor, former = run_plan["successor"], sorted(chosen.effects.stepping_down & survey.leaders)
+    if not (successor and former) or successor in survey.leaders:
+        return run_plan
+    reverted = _leader_rollback.hosts_file_requests(
+        {successor: chosen.nodes[successor]}, survey.text.decode(), former[0]
+    )
+    return {
+        **run_plan,
+        "handover": {"former": former, "hosts_file": None if survey.is_rollback else reverted.get(successor)},
+        "waves": _leader_change.with_handover(run_plan["waves"], successor, former),
+    }
+
+
+def _with_housekeeping(run_plan: RunPlan, survey: Survey) -> RunPlan:
+    """Add the work on maintenance files and staged generations."""
+    # A run that makes only some repairs does not decide about the others.
+    keep_staged = survey.reached if survey.repairs.is_partial else set(run_plan["configure"])
+    tasks = _housekeeping.plan(survey.reached, survey.in_maintenance, keep_staged)
+    if not tasks:
+        return run_plan
+    # Another run may be about to start what it has staged.
+    lease = run_plan["lease"] or any("discard" in task for task in tasks.values())
+    at_work = sorted({*run_plan["at_work"], *tasks})
+    return {**run_plan, "housekeeping": tasks, "act": True, "at_work": at_work, "lease": lease}
+
+
+def _no_file_changes() -> HostsFilePart:
+    return {"edits": {}, "misspelt": [], "listed": None, "preferred_leader": None}
+
+
+def without_work(run_plan: RunPlan) -> RunPlan:
+    """Return the run plan with the same findings, but without any work."""
+    no_nodes: WorkPart = {**empty_record(WorkPart), "reachable": run_plan["reachable"]}
+    run_plan = {**run_plan, **no_nodes, **_no_file_changes(), "before": {**run_plan["before"], "work": no_work()}}
+    return {**run_plan, "nodes": {}, "refused": {}, "housekeeping": {}, "act": False}
+
+
+def with_outdated_plan(run_plan: RunPlan, plan: SavedPlan, reasons: t.Sequence[str]) -> RunPlan:
+    """Return a run plan without work, because the preconditions of the saved plan have changed."""
+    heading = f"the cluster has changed since the plan {plan['id']} was made, so nothing was done:"
+    return {**without_work(run_plan), "moved": [heading, *reasons]}
+
+
+def failed_run_plan(
+    expected: t.Sequence[str], voters: t.Sequence[str], observed: t.Mapping[str, ObserveResult]
+) -> RunPlan:
+    """Return the run plan for a failed evaluation. It has no work, only the state of the nodes for the report."""
+    views = _inputs.views(observed)
+    _views, state = _cluster_state.views_and_state(views, None, expected, voters)
+    # If only one voter was checked, no other node can confirm it. No work depends on this count.
+    responding = [name for name in voters if state["nodes"][name]["connected"] and state["nodes"][name]["answers"]]
+    alive = {*state["quorum"]["alive_ids"], *(name for name in responding if not _cluster_view.abstains(views[name]))}
+    state["quorum"].update({"alive": len(alive), "ok": len(alive) >= state["quorum"]["majority"]})
+    statuses = _status.node_statuses(state, {}, views)
+    diagnosis: Diagnosis = {
+        "evaluated": False,
+        "findings": [],
+        "state": state,
+        "quorum_status": _status.quorum_status(state, _status.spare_voters(state, voters, statuses, views)),
+        "work": no_work(),
+        "problems": [],
+        "healthy": False,
+        "nodes": {
+            name: {"connected": statuses[name] == "ok", "status": statuses[name], "findings": []} for name in expected
+        },
+    }
+    return {**OptionalPart(), **empty_record(RequiredPart), **_no_file_changes(), "before": summarize(diagnosis)}

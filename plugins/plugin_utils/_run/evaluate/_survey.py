@@ -1,0 +1,211 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The first step of an evaluation: read the hosts file, and sort the nodes by what a run may do with them. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ....module_utils._cluster import view as _cluster_view
+from ....module_utils._cluster.view import StabilityResult, View
+from ....module_utils._observation.schema import HostsFile, Observation, RemoteRevision
+from ..._base import _changes, _providers
+from ..._base._settings import Settings
+from ..._base._task_results import ConfigResult, ObserveResult
+from ..._diagnosis._activity import Activity
+from ..._diagnosis._leader_log import LocalLog
+from ..._diagnosis.cluster import _hosts_file
+from ..._diagnosis.node import _gone_machines, _skipped_nodes
+from ..._findings._findings import Finding
+from ..._hosts_file import _file_findings, _spelling
+from ..._hosts_file._types import Cluster
+from ..._observation import _facts, _failure_detector
+from ..._report._run_types import HostsFilePart
+from ..inputs import _inputs, _pause, _tags
+from . import _housekeeping, _leader_change
+
+
+class EvaluationInputs(t.NamedTuple):
+    """The inputs of an evaluation, apart from the hosts file and the settings."""
+
+    # The result of checking each node.
+    observed: t.Mapping[str, ObserveResult]
+    # The views of voters that the run may not change.
+    outside: t.Mapping[str, View | None] = {}
+    # See `_run_types.RunSetup`.
+    seen_lately: t.Collection[str] = ()
+    lost_long: t.Mapping[str, str] = {}
+    activity: Activity | None = None
+    # The value of `p2p_maintenance` for each node that sets it.
+    maintenance: t.Mapping[str, object] = {}
+    # The revisions for checkouts, from `_checkout_update.agreed_revisions`.
+    updates: t.Mapping[str, RemoteRevision] = {}
+    # In a rollback, what `node_config` would do on each node.
+    previews: t.Mapping[str, ConfigResult] | None = None
+    # In a rollback, the operator's hosts file if it is restored, and whether all runs are undone.
+    hosts_backup: str | None = None
+    undoes_all_runs: bool = False
+    # The hosts file has a new voter list that is built from survivors (`_recovery`).
+    recovering: bool = False
+    # The result of `cluster_health`, if the cluster was monitored to identify the leader.
+    leaders: StabilityResult | None = None
+    # The digest and modification time of the hosts file on disk. A recovery evaluates a different text.
+    saved: tuple[str, float] | None = None
+    check_mode: bool = False
+    # The run has not waited for heartbeats yet, so the hosts file is not edited (`_early_start`).
+    early: bool = False
+    # Include the desired state of all nodes, even of those that need no change.
+    all_files: bool = False
+    # The nodes that tags have selected (`_tags`), if that has been decided.
+    selected: t.Sequence[str] | None = None
+    # This is the final evaluation of the run, which makes no more corrections.
+    final: bool = False
+    # For the final evaluation, the results of `_waves.not_started` and `_waves.skipped_for_jobs`.
+    not_started: t.Mapping[str, str] = {}
+    busy: t.Mapping[str, str] = {}
+    # The nodes that the saved plan restarts. Where several nodes would do, the run chooses these again.
+    planned: t.Collection[str] = ()
+    # The hosts files of voters outside the limit (`_voter_hosts_files`).
+    outside_files: t.Mapping[str, HostsFile] = {}
+    # The logs of the orchestrators that run on the controller.
+    local_logs: t.Mapping[str, LocalLog] = {}
+
+
+class Survey(t.NamedTuple):
+    """What is known about the cluster before anything is planned."""
+
+    settings: Settings
+    inputs: EvaluationInputs
+    repairs: _tags.RepairSelection
+    # The hosts file with the requested changes, such as `p2p_gone`, as text and parsed, and those changes.
+    text: bytes
+    cluster: Cluster
+    file_changes: HostsFilePart
+    # The findings if the voters have a newer hosts file, and whether the run may correct its own.
+    older_file: list[Finding]
+    may_edit_file: bool
+    members: list[str]
+    voters: list[str]
+    # The members that the run is limited to.
+    scope: list[str]
+    observations: dict[str, Observation]
+    views: dict[str, View | None]
+    # The members that were observed on a machine of their own, and those of them that are not in maintenance.
+    reached: dict[str, Observation]
+    changeable: dict[str, Observation]
+    # For each node that can't be changed, the reason.
+    invalid: dict[str, str]
+    unreachable: dict[str, _changes.TaskFailure]
+    report_only: dict[str, Finding]
+    in_maintenance: dict[str, str]
+    working: list[str]
+    # Other nodes' reports can prove a quorum that SSH doesn't reach.
+    has_quorum: bool
+    runs_upstream: bool
+    # The nodes that lead RingRift's orchestrators now, and whether their hosts files prefer another leader.
+    leaders: frozenset[str]
+    is_leader_edited: bool
+    # Why `p2p_leader` can't be used in this run, and the validation errors of `p2p_maintenance`.
+    refusals: list[str]
+    errors: list[str]
+
+    @property
+    def keeps_newer_files(self) -> bool:
+        """Whether the nodes' hosts files are newer, and the operator has not asked to remove nodes from them."""
+        return bool(self.older_file) and not (self.inputs.recovering or self.settings["p2p_gone"])
+
+    @property
+    def is_rollback(self) -> bool:
+        """Return whether the run is a rollback."""
+        return self.inputs.previews is not None
+
+
+def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str], inputs: EvaluationInputs) -> Survey:
+    """Return the survey. `text` is the content of the hosts file, and `source` its path. Raises RunError."""
+    observed = inputs.observed
+    same_machine = _skipped_nodes.same_machine(_inputs.observations(observed))
+    observations = {name: item for name, item in _inputs.observations(observed).items() if name not in same_machine}
+    report_only = {**same_machine, **_skipped_nodes.started_elsewhere(observations)}
+    invalid = {name: item["observation_invalid"] for name, item in observed.items() if item.get("observation_invalid")}
+    views = {**inputs.outside, **{name: observation["view"] for name, observation in observations.items()}}
+    runs_upstream = _facts.runs_upstream(observations, {})
+
+    text, misspelt = _spelling.correct_file(text)
+    gone = _inputs.remove_gone_hosts(text, source, settings)
+    still_alive = _gone_machines.still_alive(settings["p2p_gone"], observations, views)
+    if still_alive:
+        raise _inputs.RunError("\n".join(still_alive))
+    text, cluster = gone.text, _inputs.read_cluster(gone.text, source, settings)
+    requested = settings["p2p_leader"]
+    leaders = _leader_change.current_leaders(observations, cluster, requested) if runs_upstream else frozenset()
+    refusals = _unusable_leader_option(requested, inputs, bool(observations) and not runs_upstream)
+    new_leader = None if refusals or inputs.final or requested in ("", cluster["preferred_leader"]) else requested
+    if new_leader:
+        text = _inputs.set_preferred_leader(text, source, new_leader)
+        cluster = _inputs.read_cluster(text, source, settings)
+    saved = inputs.saved
+    older_file = _hosts_file.older_hosts_file(observations, inputs.outside_files, cluster, *saved) if saved else []
+    repairs = _tags.RepairSelection(settings.get("p2p_tags"))
+    cluster["findings"] = repairs.file_findings(
+        [*cluster["findings"], *_file_findings.misspelling_findings(misspelt, source)]
+    )
+    # The hosts file is not edited if no node could be observed, or if the voters have a newer one.
+    may_edit_file = bool(observations) and not older_file and not inputs.early
+    corrections = misspelt if may_edit_file and "other" in repairs.repairs else []
+
+    members = _inputs.members(cluster)
+    is_member = set(members)
+    voters = [name for name in cluster["voters"] if name in is_member]
+    managed = {name for name in members if _providers.is_managed(cluster["hosts"][name])}
+    report_only = {**_skipped_nodes.named_as_other_member(observations, managed), **report_only}
+    reported_state = _cluster_view.evaluate_cluster(views, members, voters, invalid)
+    # Nodes in `p2p_gone` may respond again, but they are not members.
+    reached = {name: item for name, item in observations.items() if name in is_member and name not in report_only}
+    by_setting, errors = _pause.in_maintenance(cluster, inputs.maintenance)
+    in_maintenance = _housekeeping.with_maintenance_files(by_setting, reached)
+    unobserved = is_member.difference(observations, invalid, same_machine)
+    return Survey(
+        settings=settings,
+        inputs=inputs,
+        repairs=repairs,
+        text=text,
+        cluster=cluster,
+        file_changes={
+            "edits": gone.edits,
+            "misspelt": [correction.copy() for correction in corrections],
+            "listed": gone.listed,
+            "preferred_leader": new_leader,
+        },
+        older_file=older_file,
+        may_edit_file=may_edit_file,
+        members=members,
+        voters=voters,
+        # After a recovery, some nodes in the scope are no longer members.
+        scope=[name for name in scope if name in is_member],
+        observations=observations,
+        views=views,
+        reached=reached,
+        changeable={name: item for name, item in reached.items() if name not in in_maintenance},
+        invalid=invalid,
+        unreachable={name: _inputs.observation_failure(item) for name, item in observed.items() if name in unobserved},
+        report_only=report_only,
+        in_maintenance=in_maintenance,
+        working=_failure_detector.working_nodes(reported_state, observations),
+        has_quorum=reported_state["quorum"]["ok"],
+        runs_upstream=runs_upstream,
+        leaders=leaders,
+        is_leader_edited=runs_upstream and _leader_change.changes_preference(cluster["preferred_leader"], observations),
+        refusals=refusals,
+        errors=errors,
+    )
+
+
+def _unusable_leader_option(leader: str, inputs: EvaluationInputs, is_embedded: bool) -> list[str]:
+    """Return why this kind of run can't apply `p2p_leader`."""
+    if not leader or inputs.final:
+        return []
+    if inputs.previews is not None or inputs.recovering:
+        return ["p2p_leader cannot be combined with a rollback or a recovery. Run `stabilize` with it afterwards."]
+    reason = "the embedded orchestrator elects its own leader. Run again without p2p_leader."
+    return [f"{leader} cannot become the leader: {reason}"] if is_embedded else []

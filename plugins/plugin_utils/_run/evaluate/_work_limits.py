@@ -1,0 +1,133 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What limits the work of a run: jobs, leases, seeds, and the effects on voters and leadership. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ..._base import _providers
+from ..._diagnosis._types import Diagnosis
+from ..._diagnosis.leader import _unmanaged
+from ..._findings import _catalogue
+from ..._observation import _facts
+from ..._plan import _needed_voters, _voter_change
+from . import _leader_change, _node_work, _protect
+from ._node_work import Nodes, SkippedNodes
+from ._survey import Survey
+
+
+def _jobs_at_risk(name: str, survey: Survey, nodes: Nodes) -> dict[str, int]:
+    previews = survey.inputs.previews
+    preview = None if previews is None else previews.get(name, {})
+    return _node_work.jobs_at_risk(survey.observations[name], nodes.get(name), preview)
+
+
+def jobs_at_risk(names: t.Iterable[str], survey: Survey, nodes: Nodes) -> dict[str, str]:
+    """Describe the jobs that restarts would kill, as in `2 training, 1 selfplay`. `keep_trainings` omits self-play."""
+    texts = {}
+    for name in names:
+        counts = _jobs_at_risk(name, survey, nodes)
+        if survey.settings["p2p_busy"] == "keep_trainings":
+            counts.pop("selfplay", None)
+        if counts:
+            texts[name] = ", ".join(f"{count} {kind}" for kind, count in counts.items())
+    return texts
+
+
+def blocking_jobs(names: t.Iterable[str], survey: Survey, nodes: Nodes) -> dict[str, str]:
+    """Describe the jobs for which the run may skip the restarts of these nodes."""
+    return {} if survey.settings["p2p_busy"] == "restart" else jobs_at_risk(names, survey, nodes)
+
+
+def selfplay_nodes(survey: Survey, restarted: Nodes) -> list[str]:
+    """Return the nodes on which a restart would kill self-play and nothing else, whether or not the run plans one."""
+    return [name for name in survey.changeable if _jobs_at_risk(name, survey, restarted).keys() == {"selfplay"}]
+
+
+def skipped_voters(names: t.Container[str], survey: Survey) -> SkippedNodes:
+    """Return why the voters among `names` are skipped if the cluster has quorum but SSH doesn't reach a quorum.
+
+    Without leases on a quorum of voters, a second run could stop other voters at the same time.
+    """
+    voters = survey.voters
+    reachable = sum(name not in survey.unreachable for name in voters)
+    if not survey.has_quorum or reachable > len(voters) // 2:
+        return {}
+    reason = (
+        f"SSH reaches {reachable} of {len(voters)} voters, and voters are only changed if it reaches a quorum of them"
+    )
+    return {name: [reason] for name in voters if name in names}
+
+
+def needed_voters(
+    names: t.Container[str], startable: t.Container[str], survey: Survey, diagnosis: Diagnosis
+) -> SkippedNodes:
+    """Return why the voters among `names` are skipped whose restart the guard would refuse. A recovery has no guard."""
+    if survey.inputs.recovering:
+        return {}
+    hung = {finding["node"] for finding in diagnosis["findings"] if finding["code"] == "SERVICE_HUNG"}
+    needed = _needed_voters.find(survey.voters, survey.observations, startable, hung)
+    # A rollback may cure a voter that keeps crashing, and needs no guard if that is down at its turn.
+    crashing = {
+        finding["node"]
+        for finding in diagnosis["findings"]
+        if survey.is_rollback and finding["code"] == "RESTART_LOOP" and finding["severity"] in _catalogue.SEVERE
+    }
+    return {name: [reason] for name, reason in needed.items() if name in names and name not in crashing}
+
+
+def without_seeds(names: t.Iterable[str], nodes: Nodes) -> SkippedNodes:
+    """Return why the nodes among `names` are skipped whose new files would have too few seeds."""
+    refusals = {name: nodes[name].plan["seeds_refused"] for name in names if name in nodes}
+    return {name: [f"it would get too few seeds (SEEDS_REFUSED): {text}"] for name, text in refusals.items() if text}
+
+
+def voter_refusals(change: _voter_change.VoterChange | None, survey: Survey) -> list[str]:
+    """Return why the run must not change the voters."""
+    if change is None:
+        return []
+    hosts, changeable = survey.cluster["hosts"], survey.changeable
+    managed = {name for name in survey.members if _providers.is_managed(hosts[name])}
+    reasons = _voter_change.refusals(change, managed, survey.scope, changeable, not survey.runs_upstream)
+    # If the operator has edited the list, the run still starts the voters that are down, which needs no guard.
+    if reasons or survey.inputs.final or not (survey.runs_upstream and survey.settings["p2p_gone"]):
+        return reasons
+    running = [name for name, observation in changeable.items() if _facts.orchestrator_processes(observation)]
+    responding = [name for name, view in survey.views.items() if view and view["answers"]]
+    return _voter_change.blocked_restarts(change, running, {*changeable, *responding})
+
+
+def leader_refusals(
+    effects: _leader_change.Effects, survey: Survey, nodes: Nodes, skipped: SkippedNodes
+) -> list[_leader_change.Refusal]:
+    """Return why the run must not have these effects on leadership."""
+    if survey.inputs.final:
+        return []
+    requested = survey.settings["p2p_leader"]
+    excluded = set(survey.members).difference(survey.scope, survey.in_maintenance, survey.report_only)
+    unchanged = {name: f"{name} is skipped ({'; '.join(reasons)})" for name, reasons in skipped.items()}
+    unchanged.update(
+        (name, f"{name} could not be checked over SSH") for name in survey.members - survey.changeable.keys()
+    )
+    unchanged.update((name, f"runs skip {name} ({finding['code']})") for name, finding in survey.report_only.items())
+    unchanged.update((name, f"{name} is in maintenance") for name in survey.in_maintenance)
+    selection = "protect does not restart" if _protect.is_only_goal(survey.settings) else "the tags exclude"
+    for name in excluded:
+        unchanged[name] = f"{selection if name in survey.inputs.observed else '--limit excludes'} {name}"
+    is_edit = survey.file_changes["preferred_leader"] or survey.is_leader_edited
+    unlimited = _unmanaged.failover_command(requested) if requested else _catalogue.STABILIZE
+    local_logs, switched_off = survey.inputs.local_logs, [survey.settings["p2p_switched_off"]]
+    obstacles = _leader_change.Obstacles(
+        unchanged,
+        jobs=blocking_jobs(survey.leaders & nodes.keys(), survey, nodes),
+        outdated_file=bool(survey.older_file and is_edit and not survey.is_rollback),
+        cut_off=_leader_change.cut_off_leader(survey.observations, survey.cluster, local_logs, switched_off),
+        running_here=[name for name, log in local_logs.items() if log.is_running],
+        excluded=excluded,
+        unlimited_command="" if survey.is_rollback else unlimited,
+    )
+    return _leader_change.refusals(
+        effects, survey.leaders, obstacles, survey.cluster, survey.observations, bool(requested)
+    )

@@ -1,0 +1,102 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The modules that a node's steps call, with the types of their arguments and results. The modules document both."""
+
+from __future__ import annotations
+
+import dataclasses
+import typing as t
+
+from ....module_utils._generation.entries import FileEntry
+from ....module_utils._generation.history import Situation
+from ....module_utils._generation.restored_state import HostsFileRequest
+from ....module_utils._generation.store import WritableBy
+from ....module_utils._generation.untested import UntestedOptions
+from ....module_utils._service import operation
+from ..._base._task_results import AliveResult, ArchiveResult, ConfigResult, RestartResult, TaskResult, WatchdogsResult
+from ..._node_files._types import CheckoutArguments, LockArguments, ReleaseArguments
+from ..._report._run_types import BundleArguments
+
+_Arguments = t.TypeVar("_Arguments", bound=t.Mapping[str, object])
+Result = t.TypeVar("Result", bound=TaskResult)
+
+
+@dataclasses.dataclass(frozen=True)
+class Call(t.Generic[Result]):
+    """A module's name with its arguments."""
+
+    module: str
+    arguments: t.Mapping[str, object]
+
+
+@dataclasses.dataclass
+class Module(t.Generic[_Arguments, Result]):
+    """A module. Calling it only prepares the call, and omits arguments that are None or empty strings."""
+
+    name: str
+
+    def __call__(self, arguments: _Arguments) -> Call[Result]:
+        return Call(self.name, {name: value for name, value in arguments.items() if value not in (None, "")})
+
+
+class ServiceOperation(t.TypedDict, total=False):
+    """The arguments that describe one restart or rollback."""
+
+    state: operation.DesiredState
+    expected_generation: str | None
+    end_duplicates: bool
+    restore: operation.RestoreOptions
+    on_failure: operation.FailurePolicy
+
+
+class ServiceArguments(operation.ServiceOptions, ServiceOperation):
+    busy_waited: float
+
+
+class AliveArguments(operation.ServiceLocation, operation.ProcessIdentity):
+    """The service, and the process to check."""
+
+    check_response: bool
+
+
+class MaintenanceArguments(t.TypedDict, total=False):
+    maintenance: t.Literal["present", "absent"]
+    reason: str
+
+
+class ConfigArguments(t.TypedDict, total=False):
+    state: t.Literal["rolled_back", "withdrawn", "forward"]
+    generation: str | None
+    files: list[FileEntry]
+    remove: list[str]
+    writable_by: WritableBy
+    keep: int
+    situation: Situation
+    untested: UntestedOptions | None
+    run: str | None
+    hosts_file: HostsFileRequest | None
+
+
+class WatchdogsArguments(t.TypedDict, total=False):
+    state: t.Literal["paused", "disabled"]
+    run: str
+    kinds: list[t.Literal["cron", "file"]]
+    leave: list[str]
+
+
+class CommandArguments(t.TypedDict):
+    argv: list[str]
+
+
+command = Module[CommandArguments, TaskResult]("ansible.builtin.command")
+maintenance = Module[MaintenanceArguments, TaskResult]("orchestrator_watch")
+node_config = Module[ConfigArguments, ConfigResult]("node_config")
+orchestrator_alive = Module[AliveArguments, AliveResult]("orchestrator_alive")
+orchestrator_bundle = Module[BundleArguments, ArchiveResult]("orchestrator_bundle")
+orchestrator_checkout = Module[CheckoutArguments, TaskResult]("orchestrator_checkout")
+orchestrator_release = Module[ReleaseArguments, TaskResult]("orchestrator_release")
+orchestrator_service = Module[ServiceArguments, RestartResult]("orchestrator_service")
+orchestrator_watch = Module[operation.ServiceLocation, TaskResult]("orchestrator_watch")
+rival_managers = Module[WatchdogsArguments, WatchdogsResult]("rival_managers")
+stale_locks = Module[LockArguments, TaskResult]("stale_locks")

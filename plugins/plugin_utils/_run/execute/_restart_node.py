@@ -1,0 +1,178 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Restart one node, or roll it back. If it does not rejoin, `orchestrator_service` restores what ran before."""
+
+from __future__ import annotations
+
+import time
+import typing as t
+
+from ....module_utils._service.operation import (
+    STEPS_BEFORE_CHANGE,
+    WAITING_POLICIES,
+    FailurePolicy,
+    RestoreOptions,
+    ServiceOptions,
+)
+from ..._base._outcome import OutcomeStatus
+from ..._base._task_results import ConfigResult, RestartResult, TaskResult
+from ..._report._run_types import NodeWork, RollbackTarget
+from .._state import RunState
+from .._types import Wave
+from ._modules import ServiceOperation, node_config, orchestrator_service
+from ._node_steps import ModuleCaller, NodeSteps, StepFailed, unless_failed
+
+# The controller waits for jobs in calls of at most this many seconds, so that no node goes on waiting without it.
+JOB_WAIT_PER_CALL = 30.0
+# A service manager with a shorter limit kills the process itself.
+MIN_STOP_TIMEOUT = 100.0
+
+
+def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
+    """Return the options for all calls of `orchestrator_service` on this node."""
+    run_plan, settings, work = state.plan, state.setup["settings"], state.plan["nodes"][name]
+    observation = state.node(name).first_check.get("observation")
+    # In a recovery, quorum is already lost, so voters need no guard.
+    unguarded = run_plan.get("recovering") and name in run_plan["voters"]
+    # Voters only share a wave because they were down. If one has come up since, it must not stop with the others.
+    shares_wave = name in run_plan["voters"] and len(set(wave["nodes"]) & set(run_plan["voters"])) > 1
+    return {
+        **work["service"],
+        "watchdogs": work["rivals"] or "leave",
+        "unless_responding": work["only_unresponsive"] or (shares_wave and not unguarded and not work["back"]),
+        "reset_leader": work["reset_leader"],
+        "enabled": True,
+        "node_id": name,
+        "voters": [] if unguarded else run_plan["voters"],
+        "former_voters": run_plan["former_voters"],
+        "newly_listed": run_plan["newly_listed"],
+        "voters_needed": run_plan["voters_needed"],
+        "endpoints": {other: addresses for other, addresses in run_plan["endpoints"].items() if other != name},
+        "window": settings["p2p_window"],
+        "busy": settings["p2p_busy"],
+        "busy_wait": wave["busy_wait"],
+        "stop_timeout": max(MIN_STOP_TIMEOUT, work["stop_seconds"] or 0),
+        "spares_jobs": work["spares_jobs"],
+        "join_timeout": wave["join_timeout"][name],
+        "leader_required": wave["leader_required"],
+        "foreseen": wave["foreseen"],
+        "run": state.setup["run"]["id"],
+        # Check mode takes no lease, so that of a run that has died may still be there.
+        "lease": "" if state.is_check_mode else state.lease_id,
+        # A run gives no turn to a node with `p2p_maintenance`.
+        "ends_maintenance": True,
+        "service_files": state.node(name).outcome.files.get("service_files", {}),
+        "check_pause": True,
+        # The pause that the node had when the run began.
+        "ended_pause": observation["pause"] if observation else None,
+    }
+
+
+class NodeRestart(NodeSteps):
+    """The restart of one node."""
+
+    def __init__(self, work: NodeWork, call: ModuleCaller, check_mode: bool, options: ServiceOptions) -> None:
+        super().__init__(work, call, check_mode)
+        self.options = options
+
+    def run(self) -> None:
+        """Restart the node or roll it back, and set the status of its outcome."""
+        work, outcome = self.work, self.outcome
+        # A node whose repair has failed only gets a turn for a rollback, which makes up for that failure.
+        outcome.failure, outcome.restart = {}, {}
+        try:
+            if work["back"]:
+                self.roll_back(work["back"])
+            else:
+                self.service(
+                    {
+                        "state": work["state"],
+                        "expected_generation": work["generation"],
+                        "end_duplicates": work["duplicates"],
+                        "on_failure": "revert",
+                    }
+                )
+        except StepFailed as error:
+            self.record_failure(error.result, "restarted")
+        result = outcome.restart
+        self.record_side_effects(result)
+        process = result.get("process")
+        if process and not self.check_mode:
+            outcome.process = {**process, "running_since": time.time() - (result.get("joined_after") or 0.0)}
+        if result.get("left"):
+            outcome.status = OutcomeStatus.SKIPPED
+        if work["back"] and _is_untouched(result):
+            self.cancel_rollback()
+
+    def roll_back(self, rollback: RollbackTarget) -> None:
+        """Start what ran before the last generation."""
+        generation, run, hosts_file = rollback["generation"], rollback["run"], rollback.get("hosts_file")
+        if rollback["as_before"] and not rollback["files_only"]:
+            # The rollback may remove the service itself, so the files change between the stop and the start.
+            target: RestoreOptions = {"generation": generation, "run": run, "hosts_file": hosts_file}
+            self.service({"state": "restarted", "restore": target, "on_failure": "reapply"})
+            return
+        restore = node_config({"state": "rolled_back", "generation": generation, "run": run, "hosts_file": hosts_file})
+        files = self.run_step("rolled_back", restore)
+        if rollback["files_only"]:
+            self.outcome.restart = {"changed": False, "touched": False}
+            return
+        self.options = {**self.options, "service_files": files.get("service_files", {})}
+        on_failure: FailurePolicy = "reapply" if files.get("changed") else "fail"
+        self.service(
+            {"state": rollback["state"], "expected_generation": rollback["expected"], "on_failure": on_failure}
+        )
+
+    def service(self, operation: ServiceOperation) -> None:
+        """Call `orchestrator_service`. Guard, stop, start and fallback are one call, so nothing can separate them."""
+        limit, waited = self.options["busy_wait"], 0.0
+        while True:
+            wait = min(JOB_WAIT_PER_CALL, limit - waited)
+            call = orchestrator_service({**self.options, **operation, "busy_wait": wait, "busy_waited": waited})
+            result = self.call(call)
+            waited += wait
+            is_busy = result.get("left") and not result.get("recovered")
+            if not (is_busy and self.options["busy"] in WAITING_POLICIES and waited < limit):
+                break
+        self.outcome.restart = self.record("restarted", result)
+        unless_failed(result)
+
+    def record_side_effects(self, result: RestartResult) -> None:
+        """Record what the restart has done to watchdogs and files. The restart's own step already describes it."""
+        actions = [watchdog["action"] for watchdog in result.get("watchdogs") or ()]
+        if actions:
+            self.outcome.watchdogs = "changed"
+        if "disabled" in actions or "replaced" in actions:
+            self.record("rivals_disabled", TaskResult(changed=True))
+        restored, fallback = result.get("restored"), result.get("fallback")
+        if restored:
+            self.record("rolled_back", t.cast(ConfigResult, restored))
+        if not fallback:
+            return
+        if fallback["files"]:
+            self.record("gone_forward" if self.work["back"] else "rolled_back", t.cast(ConfigResult, fallback["files"]))
+        if not fallback["succeeded"]:
+            self.outcome.revert_failure = {"failed": True, "msg": fallback["reason"] or ""}
+        elif fallback["files"] and fallback["files"]["changed"] and not self.work["back"]:
+            self.outcome.status = OutcomeStatus.REVERTED
+
+    def cancel_rollback(self) -> None:
+        """Reapply the files, so that they match the process that still runs."""
+        if not self.outcome.was_changed_by("rolled_back"):
+            return
+        if self.check_mode:
+            self.record("gone_forward", ConfigResult(changed=True))
+            return
+        try:
+            self.run_step("gone_forward", node_config({"state": "forward"}))
+        except StepFailed as error:
+            self.outcome.revert_failure = error.result
+
+
+def _is_untouched(result: RestartResult) -> bool:
+    """Return whether the restart certainly did not stop the orchestrator."""
+    failed_early = bool(result.get("failed")) and (
+        result.get("failed_at") in STEPS_BEFORE_CHANGE or result.get("touched") is False
+    )
+    return failed_early or bool(result.get("left"))

@@ -1,0 +1,145 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Build the launchd agent or the cron line that runs the scheduled check."""
+
+from __future__ import annotations
+
+import os
+import plistlib
+import re
+import shlex
+import typing as t
+
+from ..._base import _booleans
+
+LABEL = "ringrift.p2p.check"
+LOG = "p2p-checks.log"
+MINUTES = (5, 6, 10, 12, 15, 20, 30, 60)
+# macOS denies background jobs these folders of the user's home.
+PRIVATE_FOLDERS = ("Desktop", "Documents", "Downloads")
+# A scheduler starts with an empty environment.
+KEPT_VARIABLES = (
+    "ANSIBLE_CONFIG",
+    "ANSIBLE_COLLECTIONS_PATH",
+    "ANSIBLE_VAULT_PASSWORD_FILE",
+    "P2P_DISTRIBUTED_HOSTS",
+    "SSL_CERT_DIR",
+    "SSL_CERT_FILE",
+)
+# Earlier releases wrote the cron line with Ansible's module, which puts this line above it.
+CRON_MARKER = "#Ansible: ringrift.p2p check"
+_RUNS_CHECK = re.compile(r"\s*[^#\s].*(ringrift\.p2p\.diagnose|playbooks/diagnose\.yml)")
+
+
+class Controller(t.NamedTuple):
+    """How this run was started."""
+
+    is_mac: bool
+    uid: int
+    home: str
+    folder: str
+    ansible_playbook: str
+    # The run's -i and -e @FILE options, as shell words.
+    options: str
+    environment: t.Mapping[str, str]
+
+
+def interval_minutes(controller: Controller, interval: float) -> int:
+    """Return the minutes between checks, or 0 for none. Raises ValueError if the check can't be scheduled."""
+    if interval and interval / 60 not in MINUTES:
+        allowed = ", ".join(map(str, MINUTES))
+        raise ValueError(f"p2p_check_interval is {interval:g} s; expected 0, or one of {allowed} minutes, such as 15m")
+    private = [f"{controller.home}/{name}/" for name in PRIVATE_FOLDERS] if controller.is_mac and interval else []
+    for path in (controller.folder, controller.ansible_playbook):
+        if f"{path}/".startswith(tuple(private)):
+            raise ValueError(
+                f"macOS does not let a scheduled check read {path}. Move it, for example to your home folder."
+            )
+    return round(interval / 60)
+
+
+def command(controller: Controller, notify_option: bool) -> str:
+    """Return the shell command of the check. With `notify_option`, it gets `-e p2p_notify=true`."""
+    environment = controller.environment
+    variables = {name: environment[name] for name in KEPT_VARIABLES if environment.get(name)}
+    # SSH may need a proxy command from there. Cron limits the length of a line.
+    folders = [*environment.get("PATH", "").split(":"), "/usr/bin", "/bin"]
+    variables["PATH"] = ":".join(dict.fromkeys(path for path in folders if os.path.isabs(path) and os.path.isdir(path)))
+    # Ansible refuses to run without a UTF-8 locale.
+    variables["LC_ALL"] = "en_US.UTF-8" if controller.is_mac else "C.UTF-8"
+    words = ["exec", "env", *(f"{name}={value}" for name, value in variables.items()), controller.ansible_playbook]
+    words += ["ringrift.p2p.diagnose", *shlex.split(controller.options), *["-e", "p2p_notify=true"] * notify_option]
+    return (
+        f"cd {shlex.quote(controller.folder)} && {shlex.join(words)} >>{shlex.quote(f'{controller.home}/{LOG}')} 2>&1"
+    )
+
+
+def agent(shell_command: str, minutes: int) -> bytes:
+    """Return the property list of the launchd agent."""
+    # Unlike StartInterval, a calendar interval catches up on a check that was due during sleep.
+    times = [{"Minute": minute} for minute in range(0, 60, minutes)]
+    return plistlib.dumps(
+        {"Label": LABEL, "ProgramArguments": ["/bin/sh", "-c", shell_command], "StartCalendarInterval": times}
+    )
+
+
+def edit_crontab(controller: Controller, crontab: str, shell_command: str, minutes: int) -> tuple[str, list[str]]:
+    """Return the crontab with one check of this cluster, or with none for 0 minutes, and a note for each other check.
+
+    A second check would count one moment twice, so the operator's own line for this cluster is commented out.
+    """
+    # Cron turns a percent sign into a line break.
+    job = shell_command.replace("%", "\\%")
+    entry = [CRON_MARKER, f"{f'*/{minutes}' if minutes < 60 else '0'} * * * * {job}"] if minutes else []
+    lines, notes = [], []
+    remaining = iter(crontab.splitlines())
+    for line in remaining:
+        if line == CRON_MARKER:
+            following = next(remaining, "")
+            lines += entry if _RUNS_CHECK.match(following) else [*entry, following]
+            entry = []
+        elif not _RUNS_CHECK.match(line):
+            lines.append(line)
+        elif _checks_other_cluster(controller, line):
+            lines.append(line)
+            notes.append("Your crontab has another check, with a different folder or inventory. It stays.")
+        else:
+            lines.append(f"# Replaced by ringrift.p2p.schedule: {line}")
+            notes.append("Your own cron line for this check is now commented out.")
+    return "".join(f"{line}\n" for line in (*lines, *entry)), notes
+
+
+def _checks_other_cluster(controller: Controller, line: str) -> bool:
+    """Return whether a cron line names an existing folder or an inventory that this run does not use."""
+
+    def paths(option: str, text: str) -> set[str]:
+        matches = re.findall(rf"""(?:^|\s)(?:{option})[\s=]+(?:'([^']*)'|"([^"]*)"|([^\s;&]+))""", text)
+        expanded = (re.sub(r"^(~|\$HOME|\$\{HOME\})", lambda _: controller.home, "".join(parts)) for parts in matches)
+        return {os.path.realpath(os.path.join(controller.folder, path)) for path in expanded}
+
+    other_folders = paths("cd", line) - {os.path.realpath(controller.folder)}
+    other_inventories = paths("-i|--inventory", line) - paths("-i", controller.options)
+    return any(map(os.path.exists, other_folders | other_inventories))
+
+
+def needs_notify_option(variables: t.Mapping[str, object], typed: t.Mapping[str, object]) -> bool:
+    """Return whether the check must be told to use the webhook file. `typed` are the variables after -e.
+
+    Raises ValueError if a URL is typed, or if the check could alert nobody.
+    """
+    names = ("p2p_heartbeat_url", "p2p_notify")
+    with_url = [name for name in names if _switch_of(typed.get(name)) is None]
+    if with_url:
+        raise ValueError(f"A URL must not be part of a scheduled command. Set {' and '.join(with_url)} in group_vars.")
+    if variables.get("p2p_notify") is None or _switch_of(variables["p2p_notify"]):
+        return True
+    if all(_switch_of(variables.get(name)) is False for name in names):
+        raise ValueError("p2p_notify is off and p2p_heartbeat_url is not set, so a scheduled check could alert nobody.")
+    return False
+
+
+def _switch_of(value: object) -> bool | None:
+    """Return whether a setting is on or off, or None if it is a URL or a template for one."""
+    text = "" if value is None else str(value)
+    return False if _booleans.means_none(text) else _booleans.parse_boolean(text)

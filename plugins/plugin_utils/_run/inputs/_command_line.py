@@ -1,0 +1,81 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read from the command line of `ansible-playbook` what Ansible's variables do not show."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import pathlib
+import re
+import typing as t
+
+import yaml
+from ansible import context
+from ansible.parsing.splitter import parse_kv
+
+from ....module_utils._node import secrets
+
+_COLLECTION_PREFIX = "ringrift.p2p."
+_PLAYBOOKS = pathlib.Path(__file__).resolve().parents[4] / "playbooks"
+_READ_ONLY_PLAYBOOKS = ("bundle", "diagnose", "plan", "status")
+_REPEATED = re.compile(r"(p2p|orchestrator)_\w+|ansible_(user|port|python_interpreter|ssh_private_key_file)")
+_REPORTED_SEPARATELY = ("p2p_plan", "p2p_survivors", "p2p_gone", "p2p_leader")
+# A repeated restart would make no progress, and a repair needs no message.
+_NOT_REPEATED = (*_REPORTED_SEPARATELY, "p2p_force_restart", "p2p_notify", "p2p_heartbeat_url")
+# A secret in one of these can't be recognized.
+_FREE_TEXT = ("orchestrator_environment", "orchestrator_extra_args", "orchestrator_hosts_content")
+
+
+def playbook_names() -> list[str | None]:
+    """Return the name of each playbook on the command line, or None for one that is not this collection's."""
+    names: list[str | None] = []
+    for argument in context.CLIARGS.get("args") or ():
+        if argument.startswith(_COLLECTION_PREFIX):
+            names.append(argument.removeprefix(_COLLECTION_PREFIX).removesuffix(".yml"))
+        else:
+            path = pathlib.Path(argument).resolve()
+            names.append(path.stem if path.parent == _PLAYBOOKS else None)
+    return names
+
+
+def runs_changing_playbook() -> bool:
+    """Return whether the command line names a playbook of this collection that changes the cluster."""
+    return any(name and name not in _READ_ONLY_PLAYBOOKS for name in playbook_names())
+
+
+def runs_only_this_collection() -> bool:
+    """Return whether the command line has no playbook of the operator, for which its options could be meant."""
+    return all(playbook_names())
+
+
+def typed_variables() -> dict[str, object]:
+    """Return the variables that are written out after -e, and not read from a file."""
+    values: dict[str, object] = {}
+    for text in context.CLIARGS.get("extra_vars") or ():
+        if text.startswith("{"):
+            with contextlib.suppress(yaml.YAMLError):
+                values.update(yaml.safe_load(text))
+        elif not text.startswith("@"):
+            values.update(parse_kv(text))
+    return values
+
+
+def typed_options(setting_names: t.Container[str], secret_names: t.Container[str]) -> tuple[list[str], list[str]]:
+    """Return the collection's variables that are typed after -e, as options for a repetition of the run.
+
+    `setting_names` adds settings with another prefix, such as a provider's. The second list has the names of those that
+    are left out, because they may contain secrets.
+    """
+    options, hidden = [], []
+    for name, value in typed_variables().items():
+        if not (_REPEATED.fullmatch(str(name)) or name in setting_names) or name in _NOT_REPEATED:
+            continue
+        is_word = isinstance(value, str) and not re.search(r"[\s\"']", value)
+        option = f"{name}={value}" if is_word else json.dumps({name: value}, default=str)
+        if name in secret_names or name in _FREE_TEXT or secrets.mask_text(option) != option:
+            hidden.append(name)
+        else:
+            options.append(option)
+    return options, hidden

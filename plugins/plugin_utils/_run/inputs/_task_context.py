@@ -1,0 +1,357 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Give the action plugins of a run access to Ansible's settings and the operator's variables."""
+
+from __future__ import annotations
+
+import abc
+import contextlib
+import functools
+import hashlib
+import pathlib
+import shlex
+import typing as t
+
+from ansible import constants as C
+from ansible import context
+from ansible.errors import AnsibleActionFail, AnsibleError
+from ansible.plugins.action import ActionBase
+from ansible.template import Templar
+from ansible.utils.display import Display
+
+from ....module_utils._observation.schema import Observation
+from ..._base import _macos, _providers, _regular_file, _settings
+from ..._base._module_action import Variables
+from ..._base._node_plan import NodePlan
+from ..._base._settings import OptionSpecs, Settings
+from ..._base._task_results import ObserveResult
+from ..._base._template_safety import as_data
+from ..._hosts_file._types import Cluster
+from ..._node_files import _role_options
+from ..._report import _alerts, _mutes, _notify, _plan_file, _report_files, _webhook
+from ..._report._run_types import RunPlan, RunSetup
+from ..._report._types import SavedPlan
+from .._state import RunState
+from . import _added_settings, _command_line, _inputs, _pause, _tags
+
+display = Display()
+
+_Value = t.TypeVar("_Value")
+# These variables select a kind of run other than a repair. Such a run can't be narrowed with tags.
+_WHOLE_CLUSTER_RUNS = ("p2p_rolling_back", "p2p_recovering", "p2p_rotation")
+
+
+class ControllerAction(ActionBase):
+    """The base class of actions that run on the controller, without a connection."""
+
+    _requires_connection = False
+
+    def run(self, tmp: object = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        super().run(tmp, task_vars)
+        return self.compute_result(task_vars or {})
+
+    @abc.abstractmethod
+    def compute_result(self, task_vars: dict[str, t.Any]) -> dict[str, t.Any]:
+        """Return the result of the task."""
+
+
+class RunAction(ControllerAction):
+    """The base class of controller actions that run once for all hosts of the play."""
+
+    BYPASS_HOST_LOOP = True
+
+
+def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
+    """Return the validated `p2p_*` settings. Raises AnsibleActionFail with all validation errors."""
+    options = _role_options.options("p2p")
+    # Secrets must not appear in any task result.
+    public_options = {name: option for name, option in options.items() if not option.get("no_log")}
+    variables_by_host = {name: task_vars["hostvars"].raw_get(name) for name in task_vars["ansible_play_hosts_all"]}
+    raw_values = _raw_options(public_options, task_vars)
+    if not _added_settings.requests_leader([raw_values, *variables_by_host.values()], action._loader):
+        raw_values.pop("p2p_leader", None)
+    # In a file, these would restart the cluster in every run, and confirm every timeout of the leader.
+    for name in ("p2p_force_restart", "p2p_switched_off"):
+        if raw_values.get(name) and name not in _command_line.typed_variables():
+            display.warning(f"{name} is ignored, because it only counts if you type it after -e")
+            del raw_values[name]
+    values = {
+        name: _added_settings.rendered(name, options[name], value, action._templar.template)
+        for name, value in raw_values.items()
+    }
+    if isinstance(values.get("p2p_plan"), t.Mapping):
+        # The deprecated stage `diagnose` keeps its result under this name.
+        del values["p2p_plan"]
+    valid, errors = _settings.validate(public_options, values)
+    run_settings = t.cast(Settings, {**_role_options.default_settings(), **valid})
+    mutes = run_settings["p2p_muted_findings"]
+    errors += _mutes.validate(mutes) + _pause.validate(run_settings) + _inputs.validate_plan_settings(run_settings)
+    try:
+        plan_to_follow(run_settings)
+    except _plan_file.PlanFileError as exc:
+        errors.append(str(exc))
+    for secret_url in (webhook_url, heartbeat_url):
+        try:
+            secret_url(action, task_vars)
+        except ValueError as exc:
+            errors.append(str(exc))
+    host_validation = _settings.validate_host_variables(
+        options, _node_options(), variables_by_host, task_vars, _added_settings.typed_for_collection()
+    )
+    errors += host_validation.errors
+    warnings = [*host_validation.warnings, *_settings.ambiguity_warnings(values, valid)]
+    # In the operator's own playbook, a variable such as dry_run may be meant for other tasks.
+    without_effect = _settings.ineffective_variables(task_vars, context.CLIARGS.get("extra_vars") or ())
+    if _command_line.runs_changing_playbook() and not task_vars.get("ansible_check_mode"):
+        errors += without_effect
+    else:
+        warnings += without_effect
+    for warning in warnings:
+        display.warning(warning)
+    for argument in _settings.truncated_extra_vars(context.CLIARGS.get("extra_vars") or ())[1]:
+        if argument in options or argument in _node_options():
+            errors.append(f"-e {argument} has no value; write -e {argument}=VALUE")
+        else:
+            # It may be the webhook URL, which is a secret.
+            label = "an address" if "://" in argument else argument
+            display.warning(f"-e {label} is ignored, because it does not assign a value to a variable")
+    for name in _settings.inconsistent_settings([name for name in options if name != "p2p_leader"], variables_by_host):
+        display.warning(
+            f"{name} applies to the whole run, but differs between hosts. The value of "
+            f"{task_vars['inventory_hostname']} is used. Set it for all hosts, or with -e."
+        )
+    run_settings["p2p_use_tags"] = _use_of_tags(action, task_vars, run_settings["p2p_use_tags"])
+    repairs = _tags.chosen_repairs(*_tags.Tags.of(task_vars).for_repairs(run_settings["p2p_use_tags"]))
+    # In the inventory, a variable of this name is the operator's own.
+    protects = "p2p_protecting" in task_vars and action._task.get_play().vars.get("p2p_protecting")
+    if repairs is not None:
+        run_settings["p2p_tags"] = repairs
+        if protects or run_settings["p2p_leader"] or any(task_vars.get(name) for name in _WHOLE_CLUSTER_RUNS):
+            errors.append("Tags only select repairs in a plain stabilize run. Remove them, and use -l to select nodes.")
+    if protects:
+        run_settings = _tags.for_protect(run_settings)
+        if run_settings["p2p_leader"]:
+            errors.append("protect cannot change the leader. Run stabilize with p2p_leader.")
+        if run_settings["p2p_gone"]:
+            errors.append("protect cannot change the hosts file. Run stabilize with p2p_gone.")
+    if errors:
+        raise AnsibleActionFail("\n".join(["The settings can't be used:", *(f"  {error}" for error in errors)]))
+    run_settings["p2p_muted_findings"], unmatched = _mutes.expand(
+        mutes, _settings.to_builtin(task_vars.get("groups") or {})
+    )
+    for warning in unmatched:
+        display.warning(warning)
+    return run_settings
+
+
+def _use_of_tags(action: ActionBase, task_vars: Variables, use_tags: bool | None) -> bool | None:
+    """Return True if the playbook offers the tags of the repairs, and otherwise `use_tags`, from `p2p_use_tags`."""
+    tags = _tags.Tags.of(task_vars)
+    warnings = _tags.ambiguity_warnings(tags)
+    if warnings and _tags.is_offered(action._task.tags, tags):
+        return True
+    for warning in warnings if use_tags is None else ():
+        display.warning(warning)
+    return use_tags
+
+
+def _repair_tags(task_vars: Variables) -> _tags.Tags:
+    """Return the tags of the command line that apply to this run's repairs."""
+    return _tags.Tags.of(task_vars).for_repairs(RunState.load(task_vars).setup["settings"]["p2p_use_tags"])
+
+
+@functools.lru_cache(maxsize=1)
+def _node_options() -> OptionSpecs:
+    """Return the options of the roles that configure nodes."""
+    roles = ("orchestrator", *_providers.ROLES)
+    return {name: option for role in roles for name, option in _role_options.options(role).items()}
+
+
+# Ansible forks for each task after it has imported this module. Each process would have to parse the files again.
+_role_options.options("p2p")
+_node_options()
+
+
+def webhook_url(action: ActionBase, task_vars: Variables) -> str | None:
+    """Return the webhook URL from `p2p_notify`, or None if notifications are off. Raises ValueError."""
+    return parsed_secret(action, task_vars, "p2p_notify", _webhook.resolve_url)
+
+
+def heartbeat_url(action: ActionBase, task_vars: Variables) -> str | None:
+    """Return the URL of the dead man's switch, or None if there is none. Raises ValueError."""
+    return parsed_secret(action, task_vars, "p2p_heartbeat_url", _webhook.heartbeat_url)
+
+
+def lock_patterns(value: object) -> list[str]:
+    """Return the patterns in a value of `orchestrator_stale_lock_paths`. An invalid one is reported elsewhere."""
+    if not value:
+        return []
+    name = "orchestrator_stale_lock_paths"
+    valid, errors = _settings.validate({name: _node_options()[name]}, {name: _settings.to_builtin(value)})
+    return [] if errors else list(valid[name])
+
+
+def typed_options() -> tuple[list[str], list[str]]:
+    """Return the -e options that a repetition of this run needs, and the names of the secret ones."""
+    options = {**_role_options.options("p2p"), **_node_options()}
+    return _command_line.typed_options(options, [name for name, option in options.items() if option.get("no_log")])
+
+
+def parsed_secret(action: ActionBase, task_vars: Variables, name: str, parse: t.Callable[[object], _Value]) -> _Value:
+    """Return what `parse` makes of a secret setting of the run, or of None if it is not set. Raises ValueError."""
+    return _added_settings.parsed(
+        name,
+        _role_options.options("p2p")[name],
+        _raw_options([name], task_vars).get(name),
+        lambda value: _settings.to_builtin(action._templar.template(value)),
+        parse,
+    )
+
+
+def notify_failure(action: ActionBase, task_vars: Variables) -> None:
+    """Send a notification that the check could not start, if a webhook is configured.
+
+    Errors are suppressed here, so that the run fails with its original error.
+    """
+    with contextlib.suppress(AnsibleError, OSError, ValueError):
+        url = webhook_url(action, task_vars)
+        if url:
+            report_settings = _role_options.default_settings()
+            report_settings["p2p_reports_directory"] = action._templar.template(task_vars["p2p_reports_directory"])
+            reason = "The settings or the hosts file have an error. Run the command below to see it."
+            _notify.notify(_report_files.directory_of(report_settings), url, _alerts.failed_check(reason))
+
+
+def _raw_options(options: t.Iterable[str], variables: Variables) -> dict[str, t.Any]:
+    """Return the unrendered variables that are named in `options`.
+
+    If Ansible has truncated a value of `-e` at a space, the full value is restored.
+    """
+    values = {name: variables[name] for name in options if name in variables}
+    for name, full_value in _settings.truncated_extra_vars(context.CLIARGS.get("extra_vars") or ())[0].items():
+        # A later -e may have set another value. Secrets are excluded, because roles read them directly.
+        if full_value.startswith(f"{values.get(name)} ") and not _role_options.options("orchestrator").get(
+            name, {}
+        ).get("no_log"):
+            values[name] = full_value
+    return values
+
+
+def plan_to_follow(settings: Settings) -> SavedPlan | None:
+    """Return the saved plan that `p2p_plan` refers to, or None if it is not set. Raises PlanFileError."""
+    path = settings["p2p_plan"]
+    if not path:
+        return None
+    try:
+        return _plan_file.read(_regular_file.read(path), path)
+    except OSError as exc:
+        raise _plan_file.PlanFileError(
+            f"p2p_plan: {path} can't be read ({exc.strerror}); "
+            f"use the plan.json of a report, or {_plan_file.NEW_PLAN_ADVICE}"
+        ) from exc
+
+
+@functools.lru_cache(maxsize=1)
+def collection_digest() -> str:
+    """Return the digest of all files of the collection that affect what a run does."""
+    root, hasher = pathlib.Path(__file__).resolve().parents[4], hashlib.sha256()
+    for path in sorted(path for part in ("playbooks", "plugins", "roles") for path in (root / part).rglob("*")):
+        if path.is_file() and "__pycache__" not in path.parts and not _macos.is_metadata(path.name):
+            file_digest = hashlib.sha256(path.read_bytes()).hexdigest()
+            hasher.update(f"{path.relative_to(root)} {file_digest}\n".encode())
+    return hasher.hexdigest()
+
+
+def build_saved_plan(setup: RunSetup, run_plan: RunPlan, observed: t.Mapping[str, ObserveResult]) -> SavedPlan:
+    """Return the content of `plan.json` for this run."""
+    directory = _report_files.directory_of(setup["settings"])
+    measured = _report_files.measured_restarts(directory, setup["run"]["id"]) if run_plan["waves"] else {}
+    return _plan_file.build(run_plan, observed, setup, collection_digest(), measured)
+
+
+def hosts_file_path(action: ActionBase, task_vars: Variables) -> str:
+    """Return the path of the operator's hosts file. Raises AnsibleActionFail."""
+    path = action._templar.template(task_vars.get("p2p_hosts_file") or "")
+    if not path:
+        raise AnsibleActionFail(
+            "p2p_hosts_file is not set. Use an inventory of the plugin ringrift.p2p.distributed_hosts, such as "
+            "inventory/p2p.yml, or set it to the path of the cluster's distributed_hosts.yaml."
+        )
+    return str(_settings.to_builtin(path))
+
+
+def inventory_options() -> str:
+    """Return this run's `-i` and `-e @FILE` options, for commands that the operator may copy.
+
+    Other options are omitted, because they may contain secrets.
+    """
+    inventories = context.CLIARGS.get("inventory") or ()
+    options = [] if list(inventories) == list(C.DEFAULT_HOST_LIST) else [("-i", str(value)) for value in inventories]
+    options += [("-e", value) for value in context.CLIARGS.get("extra_vars") or () if str(value).startswith("@")]
+    return shlex.join(word for pair in options for word in pair)
+
+
+def tag_options(task_vars: Variables) -> list[str]:
+    """Return this run's `--tags` and `--skip-tags` options, for commands that the operator may copy."""
+    return _tags.as_options(*_repair_tags(task_vars))
+
+
+def rendered_variable(action: ActionBase, state: RunState, hosts: t.Iterable[str], name: str) -> dict[str, object]:
+    """Return the rendered value of one setting for each host that has it."""
+    variables = {host: state.variables_of(host) for host in hosts}
+    return {
+        host: _settings.to_builtin(Templar(loader=action._loader, variables=host_vars).template(host_vars[name]))
+        for host, host_vars in variables.items()
+        if host_vars.get(name) is not None
+    }
+
+
+class NodeSettingsReader:
+    """Reads the operator's settings for a node, and renders them with that node's variables."""
+
+    def __init__(self, action: ActionBase, task_vars: Variables, generated_secrets: t.Mapping[str, str]) -> None:
+        """Prepare the reader. `generated_secrets` are used for secrets that the operator has not set."""
+        self._task, self._loader, self._generated_secrets = action._task, action._loader, generated_secrets
+        hostvars = task_vars["hostvars"]
+        self._inventory, self._manager = hostvars._inventory, hostvars._variable_manager
+        # The cluster, marked so that it is never templated. It is large, so it is converted only once.
+        self._cluster_as_data: object = None
+        self._skips_restarts = "restart" in _repair_tags(task_vars).skip
+
+    def __call__(
+        self, name: str, cluster: Cluster, observation: Observation, node_plan: NodePlan
+    ) -> tuple[dict[str, object], list[str]]:
+        """Return the values of the options of the node's roles, and their validation errors."""
+        # Resolve variables as a task on that host would, including those of the play, the block and the role.
+        variables = self._manager.get_vars(
+            play=self._task.play, host=self._inventory.get_host(name), task=self._task, include_hostvars=False
+        )
+        values = _raw_options(_role_options.variables_of(cluster["hosts"][name]["provider"]), variables)
+        render_errors = []
+        templar = Templar(loader=self._loader, variables=variables)
+        templates = {option: value for option, value in values.items() if templar.is_template(value)}
+        if templates:
+            # The content of the hosts file must never be rendered.
+            self._cluster_as_data = as_data(cluster) if self._cluster_as_data is None else self._cluster_as_data
+            context = {
+                "p2p_observation": observation,
+                "p2p_node": as_data(node_plan),
+                "p2p_cluster": self._cluster_as_data,
+            }
+            templar = Templar(loader=self._loader, variables={**variables, **context})
+        for option, value in templates.items():
+            try:
+                values[option] = _added_settings.rendered(option, _node_options()[option], value, templar.template)
+            except AnsibleError as exc:
+                render_errors.append(f"{option} can't be rendered: {exc}")
+                del values[option]
+        if self._skips_restarts:
+            values["orchestrator_restart"] = False
+        for option in values.keys() - templates:
+            # The stage `begin` has already warned about these.
+            specification = {option: _node_options()[option]}
+            if _added_settings.may_be_own_variable(option, specification[option]):
+                values[option] = None if _settings.validate(specification, values)[1] else values[option]
+        valid, validation_errors = _settings.validate(_node_options(), values)
+        return {**valid, "made_secrets": self._generated_secrets}, render_errors + validation_errors
