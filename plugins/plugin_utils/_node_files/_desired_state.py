@@ -3,8 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compute the desired state of a node: its files, its service and its releases.
 
-This module is pure, except that it reads the collection's roles. `_installs`, `_refusals`, `_pending` and `_migrations`
-draw the conclusions from a desired state.
+This module is pure, except that it reads the collection's roles. `_pending` compares a desired state with the node.
 """
 
 from __future__ import annotations
@@ -110,6 +109,7 @@ class DesiredNode:
         self.looks_like_job = job_processes.kind_of([self.python(), _paths.KEEPER, _paths.START]) is not None
         self.has_keeper = not self.systemd or (self.keeps_unit and not self.looks_like_job)
         self.original_startup = _original_startup.read_original_startup(observation)
+        self.files_to_correct = _migrations.files_to_correct(observation, self.systemd, self.embedded)
 
     def python(self) -> str:
         """Return the interpreter that runs the collection's own programs."""
@@ -171,11 +171,18 @@ class DesiredNode:
 
     def releases_to_install(self) -> list[ReleaseArguments]:
         """Return the arguments of `orchestrator_release` for each release that the node lacks."""
-        return _installs.missing_releases(self)
+        if self.files_are_current:
+            return []
+        return _installs.missing_releases(self.settings, self.observation, self.deployment)
 
     def refusals(self) -> list[str]:
         """Return why the node is skipped, one sentence for each reason."""
-        return _refusals.common(self)
+        settings, observation = self.settings, self.observation
+        reasons = _refusals.common(settings, observation, bool(settings["cluster_token"] or self.secret_environment))
+        changed = self.deployment and _refusals.local_changes(
+            settings, observation, self.deployment["release"], self.current_folder
+        )
+        return [*reasons, changed] if changed else reasons
 
     # --- files ---
 
@@ -302,7 +309,7 @@ class DesiredNode:
         generation = written["generation"]
         if not generation or self.rewrite or self.update_due or self._files_changed(written["files"]):
             return False
-        if _migrations.has_rejected_firewall_rules(self):
+        if self.has_firewall and _migrations.has_rejected_firewall_rules(self.observation, self.rendered):
             return False
         is_current = generation.startswith(self.identity_prefix)
         if is_current and not self.embedded and not has_file(self.observation, original_command.PATH):
@@ -357,11 +364,7 @@ class DesiredNode:
                 entry["content"] = f"{entry['content']}{labels}RINGRIFT_P2P_GENERATION={generation}\n"
         managed_paths = {entry["path"] for entry in [*rendered, *links, *secrets]}
         if files_are_current:
-            rendered, secrets, links = (
-                [entry for entry in rendered if entry["path"] in _migrations.files_to_correct(self)],
-                [],
-                [],
-            )
+            rendered, secrets, links = ([entry for entry in rendered if entry["path"] in self.files_to_correct], [], [])
         hosts_path = f"{settings['path']}/config/distributed_hosts.yaml"
         hosts_file: FileEntry = {
             "path": hosts_path,
@@ -373,7 +376,7 @@ class DesiredNode:
         members = [_rendering.firewall_members(self.allowed).copy()] if self.has_firewall else []
         files = [*rendered, hosts_file, *members]
         digests = self._digests([*files, *secrets])
-        if original_command.PATH in _migrations.files_to_correct(self):
+        if original_command.PATH in self.files_to_correct:
             # Its digest never leaves the node, so any value reports it as different.
             digests[original_command.PATH] = "corrected"
         startup_edits, remove = _original_startup.disable_other_startups(
@@ -384,6 +387,7 @@ class DesiredNode:
             self.plan["coordinator"],
             self.keeps_unit,
         )
+        needs_name = not (files_are_current or self.systemd or self.embedded)
         kept = {*managed_paths, *digests}
         unneeded = [path for path in _paths.OPTIONAL if path not in kept and has_file(self.observation, path)]
         return {
@@ -395,7 +399,7 @@ class DesiredNode:
                 *links,
                 *startup_edits,
                 *self._seed_edits(),
-                *_migrations.node_name_edit(self),
+                *(_migrations.node_name_edit(self.name, self.observation) if needs_name else []),
             ],
             "secrets": [entry["path"] for entry in secrets],
             "remove": remove + ([] if files_are_current else unneeded),

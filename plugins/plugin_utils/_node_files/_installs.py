@@ -5,19 +5,18 @@
 
 from __future__ import annotations
 
-import typing as t
-
+from ...module_utils._observation.schema import Observation
 from . import _paths
-from ._types import CheckoutArguments, LockArguments, ReleaseArguments
-
-if t.TYPE_CHECKING:
-    from ._desired_state import DesiredNode
+from ._source_tree import PackedRelease
+from ._types import CheckoutArguments, LockArguments, NodeSettings, ReleaseArguments
 
 
-def missing_releases(node: DesiredNode) -> list[ReleaseArguments]:
+def missing_releases(
+    settings: NodeSettings, observation: Observation, deployment: PackedRelease | None
+) -> list[ReleaseArguments]:
     """Return the arguments of `orchestrator_release` for each release that the node lacks."""
-    settings, deployment = node.settings, node.deployment
-    if node.files_are_current or not deployment or node.software["release"] == deployment["release"]:
+    software = observation["orchestrator"]
+    if not deployment or software["release"] == deployment["release"]:
         return []
     return [
         {
@@ -30,32 +29,32 @@ def missing_releases(node: DesiredNode) -> list[ReleaseArguments]:
             "shared": list(settings["shared_paths"]),
             "interpreter": settings["python"],
             "requirements": list(settings["requirements_files"]),
-            "import_folders": node.software["imports"]["folders"],
-            "user_base": node.software["imports"]["user_base"],
+            "import_folders": software["imports"]["folders"],
+            "user_base": software["imports"]["user_base"],
         }
     ]
 
 
-def checkout_update(node: DesiredNode) -> CheckoutArguments | None:
+def checkout_update(settings: NodeSettings, observation: Observation) -> CheckoutArguments | None:
     """Return the arguments of `orchestrator_checkout`, or None if the checkout is not updated."""
-    if not (node.code_update and node.update_due):
+    update, software = settings["update_to"], observation["orchestrator"]
+    if not (update and update["due"]):
         return None
     return {
-        "path": node.settings["path"],
-        "revision": node.code_update["revision"],
-        "reference": node.code_update["reference"],
-        "interpreter": node.settings["python"],
-        "requirements": list(node.settings["requirements_files"]),
-        "import_folders": node.software["imports"]["folders"],
-        "user_base": node.software["imports"]["user_base"],
+        "path": settings["path"],
+        "revision": update["revision"],
+        "reference": update["reference"],
+        "interpreter": settings["python"],
+        "requirements": list(settings["requirements_files"]),
+        "import_folders": software["imports"]["folders"],
+        "user_base": software["imports"]["user_base"],
     }
 
 
-def stale_locks(node: DesiredNode) -> LockArguments | None:
+def stale_locks(settings: NodeSettings, observation: Observation) -> LockArguments | None:
     """Return the arguments of `stale_locks`, or None if no lock is stale."""
-    if not any(lock["verdict"] == "stale" for lock in node.observation["locks"]):
+    if not any(lock["verdict"] == "stale" for lock in observation["locks"]):
         return None
-    settings = node.settings
     arguments: LockArguments = {
         "coordination_dir": f"{settings['path']}/data/coordination",
         "logs_dir": f"{settings['path']}/logs",

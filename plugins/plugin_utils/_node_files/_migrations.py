@@ -10,51 +10,48 @@ import typing as t
 from ...module_utils._generation import original_command
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node import firewall
+from ...module_utils._observation.schema import Observation
 from .._observation._facts import file_digest
 from . import _paths, _rendering, _saved_command
 
-if t.TYPE_CHECKING:
-    from ._desired_state import DesiredNode
 
-
-def files_to_correct(node: DesiredNode) -> list[str]:
+def files_to_correct(observation: Observation, systemd: bool, embedded: bool) -> list[str]:
     """Return the files that an earlier release wrote incorrectly. They are rewritten even if others are kept."""
-    written = node.observation["written"]["files"]
-    removed = not node.systemd and _paths.SUPERVISORCTL in written and written[_paths.SUPERVISORCTL] is None
-    wrong_command = not node.embedded and _saved_command.needs_correction(node.observation)
+    written = observation["written"]["files"]
+    removed = not systemd and _paths.SUPERVISORCTL in written and written[_paths.SUPERVISORCTL] is None
+    wrong_command = not embedded and _saved_command.needs_correction(observation)
     return [original_command.PATH] * wrong_command + [_paths.SUPERVISORCTL] * removed
 
 
-def awaits_restart(node: DesiredNode) -> bool:
+def awaits_restart(observation: Observation) -> bool:
     """Return whether a run of one of the first releases has written a unit that has never been started.
 
     Such a run always restarted the node next, so it must have been killed before that. Later releases also write
     files that can wait for the next start. Their generations have a prefix.
     """
-    written = node.observation["written"]
+    written = observation["written"]
     generation, files = written["generation"], written["files"]
-    next_start = node.observation["next_start"]
+    next_start = observation["next_start"]
     return bool(
         generation
         and "-" not in generation
-        and node.observation["running"]["pid"]
+        and observation["running"]["pid"]
         and files.get(_paths.UNIT)
         and next_start["location"] == _paths.UNIT
-        and all(file_digest(node.observation, path) == sha256 for path, sha256 in files.items())
+        and all(file_digest(observation, path) == sha256 for path, sha256 in files.items())
     )
 
 
-def node_name_edit(node: DesiredNode) -> list[FileEntry]:
+def node_name_edit(name: str, observation: Observation) -> list[FileEntry]:
     """Return the edit that restores the node's name for RingRift's watchdogs, if an earlier release removed it."""
-    written = node.observation["written"]["files"]
-    if node.files_are_current or node.systemd or node.embedded or _paths.NODE_CONF not in written:
+    if _paths.NODE_CONF not in observation["written"]["files"]:
         return []
-    return [{"path": _paths.NODE_CONF, "at_end": f"NODE_ID={node.name}\n"}]
+    return [{"path": _paths.NODE_CONF, "at_end": f"NODE_ID={name}\n"}]
 
 
-def has_rejected_firewall_rules(node: DesiredNode) -> bool:
+def has_rejected_firewall_rules(observation: Observation, rendered: t.Callable[[], list[FileEntry]]) -> bool:
     """Return whether the node has inactive rules from an earlier release. nft 1.1.2 rejects some of those."""
-    if not node.has_firewall or node.observation["firewall"]:
+    if observation["firewall"]:
         return False
-    rules = next(entry for entry in node.rendered() if entry["path"] == firewall.RULES_FILE)
-    return file_digest(node.observation, firewall.RULES_FILE) != _rendering.digest_of(rules)
+    rules = next(entry for entry in rendered() if entry["path"] == firewall.RULES_FILE)
+    return file_digest(observation, firewall.RULES_FILE) != _rendering.digest_of(rules)

@@ -26,9 +26,9 @@ def requested_changes(node: DesiredNode) -> list[str]:
         # Nodes with another token would not admit those that get this one.
         token = process.fingerprint((node.settings["cluster_token"] or "").partition("\n")[0])
         lacks_token = node.embedded and token not in (None, node.observation["token"]["fingerprint"])
-        changes += ["restart"] * _migrations.awaits_restart(node)
+        changes += ["restart"] * _migrations.awaits_restart(node.observation)
         return changes + node.settings["unmet"] + ["cluster_token"] * lacks_token
-    changes += ["corrections"] if _migrations.files_to_correct(node) else []
+    changes += ["corrections"] if node.files_to_correct else []
     # The managed files started it, and their identity covers everything that the process depends on.
     return changes + (["settings"] if generation != node.generation["generation"] else [])
 

@@ -113,7 +113,7 @@ def _must_step_down(node: _desired_state.DesiredNode) -> bool:
 
 def destroys_evidence(node: _desired_state.DesiredNode, restarts: bool, configures: bool) -> bool:
     """Return whether the work stops a process or removes locks of an existing orchestrator."""
-    is_destructive = restarts or (configures and bool(_installs.stale_locks(node)))
+    is_destructive = restarts or (configures and bool(_installs.stale_locks(node.settings, node.observation)))
     observation = node.observation
     had_orchestrator = observation["service"]["installed"] or observation["processes"] or observation["locks"]
     return is_destructive and bool(had_orchestrator)
@@ -247,8 +247,8 @@ def _with_files(work: NodeWork, node: _desired_state.DesiredNode, connected: boo
             "cache_dir": settings["cache_dir"],
         },
         "installs": node.releases_to_install(),
-        "fetches": _installs.checkout_update(node),
-        "stale_locks": _installs.stale_locks(node),
+        "fetches": _installs.checkout_update(node.settings, node.observation),
+        "stale_locks": _installs.stale_locks(node.settings, node.observation),
     }
 
 
