@@ -52,16 +52,16 @@ lint: lint-python lint-ansible ## run all linters
 
 test: setup ## for every change: lint, the quick tests, and the repair of a small cluster (root, 10 minutes)
 	$(LAB) host
-	$(BIN)/python tests/gate/run.py
+	$(BIN)/python tools/gate/run.py
 
 test-all: setup ## before a release: also the slow tests and the main scenarios (root, about an hour)
 	$(LAB) host
-	$(BIN)/python tests/gate/run.py --all
+	$(BIN)/python tools/gate/run.py --all
 
 weekly: $(WEEKLY) ## the jobs of the weekly workflow (root, many hours); SHORT=1 runs their shortest forms
 
 docs: setup ## regenerate the generated pages and schemas in docs/
-	$(BIN)/python tests/pages/make.py
+	$(BIN)/python tools/pages/make.py
 
 build: setup ## build the collection's archive
 	$(BIN)/ansible-galaxy collection build --force
@@ -75,15 +75,15 @@ simulation: model sequences faults explore ## all simulations
 
 mutation: setup ## mutation testing of the safety code with mutmut; OPTIONS="gate keeper" chooses
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --constraint constraints.txt mutmut==3.10.0
-	$(BIN)/python tests/mutation/run.py $(if $(SHORT),restart) $(OPTIONS)
+	$(BIN)/python tools/mutation/run.py $(if $(SHORT),restart) $(OPTIONS)
 
 attack: setup ## the attack tests at full length; ROUNDS, MUTATIONS and SECONDS_OF_ATTACK limit them
 	MUTATIONS=$(MUTATIONS) RINGRIFT_ATTACK_SECONDS=$(SECONDS_OF_ATTACK) $(BIN)/python -m pytest -rs -m "attack$(if $(SHORT), and not slow)"
-	$(BIN)/python tests/attack/inotify_user.py --rounds $(ROUNDS)
-	$(BIN)/python tests/attack/half_open.py --connections $(if $(SHORT),500,5000) --seconds $(SECONDS_OF_ATTACK)
+	$(BIN)/python tests/lab/attack/inotify_user.py --rounds $(ROUNDS)
+	$(BIN)/python tests/lab/attack/half_open.py --connections $(if $(SHORT),500,5000) --seconds $(SECONDS_OF_ATTACK)
 
 matrix: setup ## each supported ansible-core, each Python of the nodes, and no root; OPTIONS="2.18 node" chooses
-	$(BIN)/python tests/matrix/run.py $(if $(SHORT),--quick 2.16) $(OPTIONS)
+	$(BIN)/python tools/matrix/run.py $(if $(SHORT),--quick 2.16) $(OPTIONS)
 	$(if $(OPTIONS),,$(MAKE) unit-user)
 
 scenarios: ## the longer scenarios with the stand-in for RingRift's orchestrator
@@ -95,15 +95,15 @@ embedded: setup ## the unit tests, the scenarios and the demo of the embedded or
 	$(if $(SHORT),,$(MAKE) demo demo-down OPTIONS=--small)
 
 chaos: host ## inject faults into the lab while runs restart its nodes
-	$(BIN)/python tests/chaos/chaos.py $(if $(SHORT),--short)
+	$(BIN)/python tests/lab/chaos/chaos.py $(if $(SHORT),--short)
 
 safety: host ## every startup method with every operation in the lab (tmux); OPTIONS="--methods cron" chooses
-	$(BIN)/python tests/safety/lab_matrix.py $(if $(SHORT),--layout workers --methods unit --operations repair) $(OPTIONS)
+	$(BIN)/python tests/lab/safety/lab_matrix.py $(if $(SHORT),--layout workers --methods unit --operations repair) $(OPTIONS)
 
 keeper: operator drill overload ## all tests of the keeper that take real time
 
 bench: setup ## the growth of the evaluation, and the duration of runs in the lab
-	$(BIN)/python tests/bench/run.py $(if $(SHORT),evaluation)
+	$(BIN)/python tools/bench/run.py $(if $(SHORT),evaluation)
 
 # --- Parts of the three levels
 
@@ -122,10 +122,10 @@ lint-ansible: setup ## ansible-lint with the profile production
 	ANSIBLE_HOME=$(CURDIR)/.cache/lint P2P_DISTRIBUTED_HOSTS=$(CURDIR)/inventory/distributed_hosts.example.yaml $(BIN)/ansible-lint --offline --config-file .config/ansible-lint.yml
 
 sanity: setup ## ansible-test sanity on a copy of the work tree, without ignores
-	$(BIN)/python tests/sanity/run.py
+	$(BIN)/python tools/sanity/run.py
 
 sanity-quick: setup ## ansible-test sanity with one Python; import, pep8 and pylint only on the latest changes
-	$(BIN)/python tests/sanity/run.py --quick
+	$(BIN)/python tools/sanity/run.py --quick
 
 unit: setup ## all unit tests, several at a time, because many wait for real processes
 	$(UNIT) --numprocesses 4
@@ -143,7 +143,7 @@ unit-user: setup ## the unit tests without root's rights; what needs them is ski
 	unshare --user --map-user=1000 --map-group=1000 $(UNIT) --numprocesses 4 $(if $(SHORT),-m "attack and not slow")
 
 check-run: setup ## stabilize --check on 40 simulated nodes; needs neither Docker, Linux nor root
-	$(BIN)/python tests/bench/check_run.py
+	$(BIN)/python tools/bench/check_run.py
 
 # The tests of rotation are part of default.
 molecule: setup ## molecule scenarios in the lab; SCENARIOS="default cluster" chooses
@@ -152,31 +152,31 @@ molecule: setup ## molecule scenarios in the lab; SCENARIOS="default cluster" ch
 	set -e; for scenario in $(SCENARIOS:rotation=default); do $(BIN)/molecule test --scenario-name $$scenario; done
 
 model: setup ## every order of events in small clusters, over the real guard, leases and order of restarts
-	$(BIN)/python tests/model/explore.py --voters 4 --workers 0 --faults 2 --runs 1 --upstream --no-probes
+	$(BIN)/python tests/simulation/model/explore.py --voters 4 --workers 0 --faults 2 --runs 1 --upstream --no-probes
 ifndef SHORT
-	$(BIN)/python tests/model/explore.py --voters 5 --workers 0 --faults 3 --runs 1 --upstream --no-probes
-	$(BIN)/python tests/model/explore.py --voters 5 --workers 0 --faults 2 --runs 2
-	$(BIN)/python tests/model/explore.py --voters 3 --workers 1 --faults 2 --runs 2
-	$(BIN)/python tests/model/explore.py --voters 3 --workers 0 --faults 1 --runs 2 --replaced 1
+	$(BIN)/python tests/simulation/model/explore.py --voters 5 --workers 0 --faults 3 --runs 1 --upstream --no-probes
+	$(BIN)/python tests/simulation/model/explore.py --voters 5 --workers 0 --faults 2 --runs 2
+	$(BIN)/python tests/simulation/model/explore.py --voters 3 --workers 1 --faults 2 --runs 2
+	$(BIN)/python tests/simulation/model/explore.py --voters 3 --workers 0 --faults 1 --runs 2 --replaced 1
 endif
 
 sequences: setup ## random sequences of runs and events on a simulated cluster; OPTIONS="--seed 7 --shrink" plays others
-	$(BIN)/python tests/sequences/search.py $(if $(SHORT),--sequences 2) $(OPTIONS)
+	$(BIN)/python tests/simulation/sequences/search.py $(if $(SHORT),--sequences 2) $(OPTIONS)
 
 faults: setup ## the fault matrix: every call of a restart fails, times out or loses its connection on a simulated node
-	PYTHONPATH=playbooks/collections $(BIN)/python -m ansible_collections.ringrift.p2p.tests.safety.fault_matrix $(if $(SHORT),--short)
+	PYTHONPATH=playbooks/collections $(BIN)/python -m ansible_collections.ringrift.p2p.tests.simulation.fault_matrix $(if $(SHORT),--short)
 
 explore: setup ## the property tests, with fresh cases and ten times as many
 	P2P_EXPLORE=1 $(BIN)/python -m pytest -rs $(if $(SHORT),tests/unit/plugins/module_utils/test_guard.py,--numprocesses 2)
 
 operator: host ## what happens on nodes after a run, in the lab (tmux); OPTIONS=maintenance chooses
-	$(BIN)/python tests/safety/operator_cases.py $(if $(SHORT),bound_address) $(OPTIONS)
+	$(BIN)/python tests/lab/safety/operator_cases.py $(if $(SHORT),bound_address) $(OPTIONS)
 
 drill: host ## twelve accidents on unprotected and protected nodes in the lab (tmux)
-	$(BIN)/python tests/safety/drill.py $(if $(SHORT),--short)
+	$(BIN)/python tests/lab/safety/drill.py $(if $(SHORT),--short)
 
 overload: setup ## the keeper and a slow orchestrator, for an hour at a load of 50
-	PYTHONPATH=playbooks/collections unshare --pid --fork --kill-child --mount-proc $(BIN)/python tests/safety/overload.py $(if $(SHORT),--short)
+	PYTHONPATH=playbooks/collections unshare --pid --fork --kill-child --mount-proc $(BIN)/python tests/lab/safety/overload.py $(if $(SHORT),--short)
 
 # Lenient, because links into the documentation of Ansible and Python only resolve with access to the internet.
 docsite: setup ## the reference of all plugins and roles as a web site, in .cache/docsite/build/html

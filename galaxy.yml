@@ -39,3 +39,4 @@ build_ignore:
   - requirements.txt
   - constraints.txt
   - tests
+  - tools

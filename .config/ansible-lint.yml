@@ -20,10 +20,11 @@ exclude_paths:
   - plugins/module_utils/**/*.py
   - plugins/plugin_utils/**/*.py
   - tests/**/*.py
+  - tools/**/*.py
   # The playbooks of earlier releases, which must stay as they were.
-  - tests/released/c23ed4a/
-  - tests/released/3074bc2/
-  - tests/released/30be9b4/
-  - tests/released/4a573d14/
-  - tests/released/b07dc504/
-  - tests/released/d022365e/
+  - tests/fixtures/released/c23ed4a/
+  - tests/fixtures/released/3074bc2/
+  - tests/fixtures/released/30be9b4/
+  - tests/fixtures/released/4a573d14/
+  - tests/fixtures/released/b07dc504/
+  - tests/fixtures/released/d022365e/

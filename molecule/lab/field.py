@@ -17,7 +17,7 @@ from archive import File
 from image import PYTHON
 from topology import COORDINATOR_BY_ENVIRONMENT, FIELD_SCALE, LOCKED, NO_RELAY, OVERLAY_SEEDS, PORT, ROOT
 
-STAND_IN = os.path.join(ROOT, "tests", "fieldlike")
+STAND_IN = os.path.join(ROOT, "tests", "fixtures", "fieldlike")
 
 
 def by_node(text):
@@ -121,7 +121,7 @@ def source():
 
 
 def start_of(node, known):
-    """How the node starts, as tests/fieldlike/starts.py takes it."""
+    """How the node starts, as tests/fixtures/fieldlike/starts.py takes it."""
     seeds = broken.overlay_seeds(known)
     relays = [] if node.name in NO_RELAY or not node.inbound_blocked else broken.relay_addresses(node, known)
     # Units and cron lines give the repository's root, others the folder below it; both stand in the field.

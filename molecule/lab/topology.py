@@ -18,7 +18,7 @@ from containers import INSTANCE, LabError
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 EXAMPLE = os.path.join(ROOT, "inventory", "distributed_hosts.example.yaml")
-NVIDIA_SMI = os.path.join(ROOT, "tests", "fieldlike", "nvidia_smi.py")
+NVIDIA_SMI = os.path.join(ROOT, "tests", "fixtures", "fieldlike", "nvidia_smi.py")
 PORT = 8770
 # What the field's seconds are multiplied by, wherever the stand-in for its software waits.
 FIELD_SCALE = float(os.environ.get("LAB_FIELD_SCALE") or 0.05)

@@ -18,7 +18,7 @@ import topology
 
 import inventory
 
-sys.path.append(os.path.join(inventory.ROOT, "tests", "chaos"))
+sys.path.append(os.path.join(inventory.ROOT, "tests", "lab", "chaos"))
 from observer import Observer, Timeline
 
 FIELD = os.environ["LAB_STATE"] == "field"

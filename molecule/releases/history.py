@@ -15,8 +15,8 @@ from typing import NamedTuple
 PROJECT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(PROJECT / "molecule" / "lab"), str(PROJECT / "playbooks" / "collections")]
 
-from ansible_collections.ringrift.p2p.tests.released import source
-from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
+from ansible_collections.ringrift.p2p.tests.fixtures.released import source
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES
 
 import inventory
 

@@ -8,7 +8,7 @@
   gather_facts: false
   vars:
     work: "{{ lookup('ansible.builtin.env', 'MOLECULE_EPHEMERAL_DIRECTORY') }}"
-    stand_in: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') }}/tests/fieldlike/ai_service"
+    stand_in: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') }}/tests/fixtures/fieldlike/ai_service"
     variables: "{{ p2p_hosts_file | dirname }}/group_vars"
   tasks:
     - name: Lay the stand-in out as a folder, and commit it with what follows, two revisions that would start and two that would not

@@ -24,7 +24,7 @@ INVENTORY = PROJECT / ".work" / f"lab{INSTANCE}" / "inventory"
 NODES = os.environ["LAB_NODES"].split()
 REFUSALS = "unsigned|other_key|forged|other_token|token_in_clear|refused_by_peers"
 
-sys.path.append(str(PROJECT / "tests" / "chaos"))
+sys.path.append(str(PROJECT / "tests" / "lab" / "chaos"))
 from observer import Observer
 
 

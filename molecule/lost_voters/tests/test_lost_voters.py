@@ -61,7 +61,7 @@ def watch():
 def repository(tmp_path_factory):
     """Where the operator has the software that the nodes run. New machines have no environment of its own yet."""
     folder = tmp_path_factory.mktemp("software")
-    shutil.copytree(os.path.join(inventory.ROOT, "tests", "fieldlike", "ai_service"), folder / "ai-service")
+    shutil.copytree(os.path.join(inventory.ROOT, "tests", "fixtures", "fieldlike", "ai_service"), folder / "ai-service")
     git = ["git", "-C", str(folder), "-c", "user.name=operator", "-c", "user.email=operator@example.com"]
     for words in (["init", "-q", "-b", "main"], ["add", "-A"], ["commit", "-q", "-m", "all"]):
         subprocess.run([*git, *words], check=True)

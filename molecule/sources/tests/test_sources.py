@@ -133,7 +133,7 @@ def test_nodes_run_the_checkout_that_they_had_or_the_release_beside_it():
             containers.execute(name, "readlink", f"{PATHS[name]}/current/config/distributed_hosts.yaml").strip()
             == "../../../config/distributed_hosts.yaml"
         )
-        with open(os.path.join(topology.ROOT, "tests/fieldlike/ai_service", SCRIPT), "rb") as stream:
+        with open(os.path.join(topology.ROOT, "tests/fixtures/fieldlike/ai_service", SCRIPT), "rb") as stream:
             assert (
                 containers.execute(name, "sha256sum", f"{PATHS[name]}/{SCRIPT}").split()[0]
                 == hashlib.sha256(stream.read()).hexdigest()

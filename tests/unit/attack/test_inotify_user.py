@@ -15,7 +15,7 @@ import pytest
 
 pytestmark = pytest.mark.slow
 
-ATTACK = Path(__file__).resolve().parents[2] / "attack"
+ATTACK = Path(__file__).resolve().parents[2] / "lab" / "attack"
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="acts as another user, which only root can")

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.ringrift.p2p.tests.unit.isolation import isolated
 
-ATTACK = Path(__file__).resolve().parents[2] / "attack"
+ATTACK = Path(__file__).resolve().parents[2] / "lab" / "attack"
 sys.path.append(str(ATTACK))
 import planted
 

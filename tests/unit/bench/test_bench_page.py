@@ -9,7 +9,7 @@ import importlib.util
 import pathlib
 import sys
 
-SOURCE = pathlib.Path(__file__).parents[2] / "bench" / "run.py"
+SOURCE = pathlib.Path(__file__).parents[3] / "tools" / "bench" / "run.py"
 SPECIFICATION = importlib.util.spec_from_file_location("bench_run", SOURCE)
 bench = importlib.util.module_from_spec(SPECIFICATION)
 sys.modules[SPECIFICATION.name] = bench

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.ringrift.p2p.tests.bench import split_run
+from ansible_collections.ringrift.p2p.tools.bench import split_run
 
 
 def test_time_in_which_several_things_happen_counts_once():

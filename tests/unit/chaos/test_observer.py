@@ -10,9 +10,9 @@ import threading
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.chaos import observer
-from ansible_collections.ringrift.p2p.tests.pages import measured
+from ansible_collections.ringrift.p2p.tests.lab.chaos import observer
 from ansible_collections.ringrift.p2p.tests.unit import web
+from ansible_collections.ringrift.p2p.tools.pages import measured
 
 FOLDER = str(pathlib.Path(observer.__file__).parent)
 sys.path.insert(0, FOLDER)

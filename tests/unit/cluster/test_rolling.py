@@ -15,7 +15,7 @@ import time
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import guard
 from ansible_collections.ringrift.p2p.plugins.modules import orchestrator_service
-from ansible_collections.ringrift.p2p.tests.chaos import observer
+from ansible_collections.ringrift.p2p.tests.lab.chaos import observer
 from ansible_collections.ringrift.p2p.tests.unit.orchestrator.real_cluster import LIMIT
 
 pytestmark = pytest.mark.slow

@@ -30,7 +30,7 @@ from ansible_collections.ringrift.p2p.tests.unit.orchestrator.real_cluster impor
 
 pytestmark = pytest.mark.slow
 
-FIELDLIKE = Path(__file__).resolve().parents[2] / "fieldlike"
+FIELDLIKE = Path(__file__).resolve().parents[2] / "fixtures/fieldlike"
 SCALE = 0.01
 
 

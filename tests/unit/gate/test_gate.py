@@ -11,8 +11,8 @@ import subprocess
 import sys
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.gate import run as gate
-from ansible_collections.ringrift.p2p.tests.matrix import run as matrix
+from ansible_collections.ringrift.p2p.tools.gate import run as gate
+from ansible_collections.ringrift.p2p.tools.matrix import run as matrix
 
 TESTS = pathlib.Path(__file__).parents[2]
 

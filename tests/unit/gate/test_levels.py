@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.ringrift.p2p.tests.gate import run as gate
 from ansible_collections.ringrift.p2p.tests.unit import conftest
+from ansible_collections.ringrift.p2p.tools.gate import run as gate
 
 ROOT = Path(__file__).resolve().parents[3]
 MAKEFILE = (ROOT / "Makefile").read_text(encoding="utf-8")
@@ -23,13 +23,13 @@ NO_CHECKS = {"help", "docs", "images", "build", "clean", "lint", "unit", "weekly
 # The programs here generate files, or are started by other checks.
 HELPERS = (
     "tests/unit",
-    "tests/fieldlike",
-    "tests/pages",
-    "tests/released",
-    "tests/attack/planted.py",
-    "tests/chaos/observer.py",
-    "tests/bench/*_bench.py",
-    "tests/bench/split_run.py",
+    "tests/fixtures/fieldlike",
+    "tools/pages",
+    "tests/fixtures/released",
+    "tests/lab/attack/planted.py",
+    "tests/lab/chaos/observer.py",
+    "tools/bench/*_bench.py",
+    "tools/bench/split_run.py",
 )
 
 
@@ -62,7 +62,7 @@ def test_every_scenario_is_run(commands):
 
 
 def test_every_program_is_run(commands):
-    pathspecs = ["tests/*.py", *(f":!{helper}" for helper in HELPERS)]
+    pathspecs = ["tests/*.py", "tools/*.py", *(f":!{helper}" for helper in HELPERS)]
     listed = ["git", "grep", "-l", "--untracked", "^if __name__ ==", "--", *pathspecs]
     programs = subprocess.check_output(listed, cwd=ROOT, text=True).split()
     assert programs

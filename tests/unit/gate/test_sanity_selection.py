@@ -8,7 +8,7 @@ from __future__ import annotations
 import subprocess
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.sanity import run as sanity
+from ansible_collections.ringrift.p2p.tools.sanity import run as sanity
 
 
 def git(root, *words):

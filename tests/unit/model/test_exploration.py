@@ -13,7 +13,7 @@ import pytest
 
 pytestmark = pytest.mark.slow
 
-MODEL = Path(__file__).resolve().parents[2] / "model"
+MODEL = Path(__file__).resolve().parents[2] / "simulation" / "model"
 sys.path.insert(0, str(MODEL))
 
 

@@ -10,12 +10,12 @@ import json
 import pathlib
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES
 from real_cluster import REPOSITORY, Cluster
 
 pytestmark = pytest.mark.slow
 
-SAMPLES = pathlib.Path(REPOSITORY) / "tests" / "released" / "stored"
+SAMPLES = pathlib.Path(REPOSITORY) / "tests" / "fixtures" / "released" / "stored"
 VOTERS = ["v1", "v2", "v3"]
 FOLDER = "data/p2p_embedded"
 

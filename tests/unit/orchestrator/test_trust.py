@@ -22,7 +22,7 @@ from real_cluster import LIMIT, REPOSITORY, Cluster
 from ringrift_node._node import signing
 from ringrift_p2p import authentication
 
-sys.path.append(os.path.join(REPOSITORY, "tests", "attack"))
+sys.path.append(os.path.join(REPOSITORY, "tests", "lab", "attack"))
 import half_open
 
 pytestmark = pytest.mark.slow

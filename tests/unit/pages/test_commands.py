@@ -22,9 +22,9 @@ from pathlib import Path
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report
-from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
 from ansible_collections.ringrift.p2p.tests.unit import chat
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
+from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
 pytestmark = pytest.mark.slow
 
@@ -142,7 +142,7 @@ def cluster(tmp_path_factory):
 def given(tmp_path_factory):
     """What a reader puts in the place of other words in capitals."""
     folder = tmp_path_factory.mktemp("given")
-    shutil.copytree(ROOT / "tests" / "fieldlike" / "ai_service", folder / "software" / "ai-service")
+    shutil.copytree(ROOT / "tests" / "fixtures" / "fieldlike" / "ai_service", folder / "software" / "ai-service")
     git = ["git", "-C", str(folder / "software"), "-c", "user.name=reader", "-c", "user.email=reader@example.com"]
     for words in (["init", "-q", "-b", "main"], ["add", "-A"], ["commit", "-q", "-m", "all"], ["tag", "v2"]):
         subprocess.run([*git, *words], check=True)

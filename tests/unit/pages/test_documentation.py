@@ -16,7 +16,7 @@ import yaml
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _mac_commands
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _report
-from ansible_collections.ringrift.p2p.tests.pages import make, sample_report
+from ansible_collections.ringrift.p2p.tools.pages import make, sample_report
 
 ROOT = Path(__file__).resolve().parents[3]
 FILES = subprocess.run(
@@ -89,7 +89,7 @@ def test_links_of_the_archive_end_in_it():
     assert not lost
 
 
-@pytest.mark.parametrize("name", ["tests/promises.md", "tests/fieldlike/incidents.md"])
+@pytest.mark.parametrize("name", ["tests/promises.md", "tests/fixtures/fieldlike/incidents.md"])
 def test_the_tests_that_a_table_names_exist(name):
     sources = {path: (ROOT / path).read_text(encoding="utf-8") for path in FILES if Path(path).match("test_*.py")}
     there = {Path(path).name for path in sources} | set(re.findall(r"def (test_\w+)", "\n".join(sources.values())))

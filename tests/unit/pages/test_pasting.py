@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.pages import commands
+from ansible_collections.ringrift.p2p.tools.pages import commands
 
 PAGE = """\
 Run `make demo`, not `stabilize`, with `-l vast`. Then run `ansible-playbook

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A name that is added after a release does not collide with that release's users' own names.
 
-The names come from the source (`tests/released/names.py`), so these tests cover each new setting, tag, variable and
-file on a node. CONTRIBUTING.md has the rules that make them pass.
+The names come from the source (`tests/fixtures/released/names.py`), so these tests cover each new setting, tag,
+variable and file on a node. CONTRIBUTING.md has the rules that make them pass.
 """
 
 from __future__ import annotations
@@ -20,11 +20,11 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store imp
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _providers, _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths, _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags
-from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
-from ansible_collections.ringrift.p2p.tests.released import names, source, stored
-from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES, since
+from ansible_collections.ringrift.p2p.tests.fixtures.released import names, source, stored
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES, since
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_task_context as context
+from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
 # This release began to reject typos, such as p2p_pasued. That protection outweighs the names that it added.
 FIRST_STRICT = "3074bc2"

@@ -8,8 +8,8 @@ from __future__ import annotations
 import json
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.released import hosts, source
-from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
+from ansible_collections.ringrift.p2p.tests.fixtures.released import hosts, source
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES
 
 # {host: groups that it has left on purpose, and why}
 LEFT = {"local-mac": ["p2p"]}  # Runs don't manage Macs.

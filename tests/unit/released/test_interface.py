@@ -8,8 +8,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.released import interface as released
-from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES
+from ansible_collections.ringrift.p2p.tests.fixtures.released import interface as released
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES
 
 ROOT = Path(__file__).parents[3]
 

@@ -14,10 +14,10 @@ import json
 import os
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
-from ansible_collections.ringrift.p2p.tests.released import source
+from ansible_collections.ringrift.p2p.tests.fixtures.released import source
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.roles.test_flow import with_outdated_node
+from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
 pytestmark = pytest.mark.slow
 

@@ -10,15 +10,15 @@ import shutil
 import sys
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
-from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES, since
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES, since
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.roles import test_flow
+from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
 pytestmark = pytest.mark.slow
 
-RELEASED = fake_nodes.ROOT / "tests" / "released"
+RELEASED = fake_nodes.ROOT / "tests" / "fixtures" / "released"
 # Any test may ask for the playbooks of another release.
 FIRST = RELEASES[0]
 ALL = pytest.mark.parametrize("release", RELEASES)

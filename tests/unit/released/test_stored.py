@@ -28,9 +28,9 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausin
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _cluster_secrets
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _notify, _plan_file, _report_files, _webhook
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _secrets_file
-from ansible_collections.ringrift.p2p.tests.released import source
-from ansible_collections.ringrift.p2p.tests.released import stored as released
-from ansible_collections.ringrift.p2p.tests.released.releases import RELEASES, since
+from ansible_collections.ringrift.p2p.tests.fixtures.released import source
+from ansible_collections.ringrift.p2p.tests.fixtures.released import stored as released
+from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES, since
 from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils.generation import test_killed as killed
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import report_cases as cases
 

@@ -16,7 +16,7 @@ import time
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _unfinished_runs
-from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
+from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
 INSTRUCTIONS = (fake_nodes.ROOT / "docs" / "assistant.md").read_text(encoding="utf-8")
 # `set -m` gives the run its own process group. macOS has no `setsid`.

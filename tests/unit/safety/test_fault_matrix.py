@@ -8,7 +8,7 @@ from __future__ import annotations
 import random
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.safety import fault_matrix
+from ansible_collections.ringrift.p2p.tests.simulation import fault_matrix
 
 FAULTS_PER_CELL = 2
 

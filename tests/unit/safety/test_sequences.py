@@ -13,10 +13,10 @@ import pytest
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
 
-from ansible_collections.ringrift.p2p.tests.sequences import cluster as simulated
-from ansible_collections.ringrift.p2p.tests.sequences import steps
-from ansible_collections.ringrift.p2p.tests.sequences.cluster import MAC, SETTING, VOTERS, WORKERS
-from ansible_collections.ringrift.p2p.tests.sequences.machine import NEVER
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import steps
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC, SETTING, VOTERS, WORKERS
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NEVER
 
 FIRST, SECOND, THIRD = VOTERS
 (WORKER,) = WORKERS

@@ -16,8 +16,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import (
     restore,
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import LocalNode
-from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
-from ansible_collections.ringrift.p2p.tests.safety.fault_matrix import STARTUP_METHODS, Run
+from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
+from ansible_collections.ringrift.p2p.tests.simulation.fault_matrix import STARTUP_METHODS, Run
 
 # The clock does not begin at zero, so that a time can't be mistaken for a duration.
 START, LONGEST = 1000.0, 700.0

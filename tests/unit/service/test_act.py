@@ -17,7 +17,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager impo
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart import Restart
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Watchdogs
 from ansible_collections.ringrift.p2p.plugins.modules import orchestrator_service
-from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
+from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import REFUSED, part, stopped_node
 
 VOTERS = ["a", "b", "c", "d", "e"]

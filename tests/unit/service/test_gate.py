@@ -15,8 +15,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import local
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.manager import ServiceState
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Survey
-from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
-from ansible_collections.ringrift.p2p.tests.safety.simulated_node import CRASHES, INIT, KEEPER, VOTERS, Process
+from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
+from ansible_collections.ringrift.p2p.tests.simulation.simulated_node import CRASHES, INIT, KEEPER, VOTERS, Process
 from ansible_collections.ringrift.p2p.tests.unit.service import recorded_node
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import (
     BROKEN,

@@ -10,7 +10,7 @@ from signal import SIGKILL
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.operation import StepFailure
-from ansible_collections.ringrift.p2p.tests.safety.simulated_node import CRASHES
+from ansible_collections.ringrift.p2p.tests.simulation.simulated_node import CRASHES
 from ansible_collections.ringrift.p2p.tests.unit.service import recorded_node
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import BROKEN, RecordedNode, failed, part
 

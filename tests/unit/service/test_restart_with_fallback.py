@@ -11,8 +11,8 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import local_processes
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart_with_fallback import RestartWithFallback
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Survey
-from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
-from ansible_collections.ringrift.p2p.tests.safety.fault_matrix import (
+from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
+from ansible_collections.ringrift.p2p.tests.simulation.fault_matrix import (
     FAILS,
     KEEPS_FAILING,
     STARTUP_METHODS,
@@ -22,7 +22,7 @@ from ansible_collections.ringrift.p2p.tests.safety.fault_matrix import (
     Run,
     play,
 )
-from ansible_collections.ringrift.p2p.tests.safety.simulated_node import CRASHES, INIT, NEVER_JOINS, SimulatedNode
+from ansible_collections.ringrift.p2p.tests.simulation.simulated_node import CRASHES, INIT, NEVER_JOINS, SimulatedNode
 
 RESTORE = {"state": "restarted", "restore": {"generation": "first", "run": None}, "on_failure": "reapply"}
 

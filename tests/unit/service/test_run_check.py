@@ -15,8 +15,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import optio
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.operation import StepFailure
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart_with_fallback import RestartWithFallback
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.run_check import RunCheck
-from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
-from ansible_collections.ringrift.p2p.tests.safety.fault_matrix import STARTUP_METHODS, Run
+from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
+from ansible_collections.ringrift.p2p.tests.simulation.fault_matrix import STARTUP_METHODS, Run
 
 PAUSE = {"who": "anna", "why": "hands off", "since": "2026-01-25T03:00:00Z"}
 

@@ -12,7 +12,7 @@ from signal import SIGKILL
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import http
-from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
+from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
 from ansible_collections.ringrift.p2p.tests.unit.service import recorded_node
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import (
     BROKEN,

@@ -16,7 +16,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import keepe
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _restart_effects
 from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
-from ansible_collections.ringrift.p2p.tests.safety import simulated_node
+from ansible_collections.ringrift.p2p.tests.simulation import simulated_node
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import RecordedNode
 
 DROP_IN = "# A comment.\n[Service]\nExecStart=\nExecStart=/usr/bin/python3 /etc/ringrift/keeper /etc/ringrift/start\n"

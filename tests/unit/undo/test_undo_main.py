@@ -14,7 +14,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries i
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.managed_files import STATE_FOLDER
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import probe_runner
 from ansible_collections.ringrift.p2p.plugins.module_utils._undo import program
-from ansible_collections.ringrift.p2p.tests.safety.simulated_node import Process, Store
+from ansible_collections.ringrift.p2p.tests.simulation.simulated_node import Process, Store
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import BROKEN, RecordedNode
 
 OBSERVATION = {

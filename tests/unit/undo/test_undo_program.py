@@ -13,8 +13,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store imp
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import on_start
 from ansible_collections.ringrift.p2p.plugins.module_utils._undo import program
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
-from ansible_collections.ringrift.p2p.tests.safety import simulated_node as simulated
-from ansible_collections.ringrift.p2p.tests.safety.fault_matrix import KEEPS_FAILING, STARTUP_METHODS, Fault, Run
+from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
+from ansible_collections.ringrift.p2p.tests.simulation.fault_matrix import KEEPS_FAILING, STARTUP_METHODS, Fault, Run
 
 
 def repaired(method, disable=False):

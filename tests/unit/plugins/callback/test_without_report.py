@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.tests.bench import fake_nodes
+from ansible_collections.ringrift.p2p.tools.bench import fake_nodes
 
 pytestmark = pytest.mark.slow
 PAUSE = {"who": "me", "why": "a new rack", "since": "now"}

@@ -19,7 +19,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema i
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
 
-NVIDIA_SMI = (pathlib.Path(__file__).parents[3] / "fieldlike/nvidia_smi.py").read_text(encoding="utf-8")
+NVIDIA_SMI = (pathlib.Path(__file__).parents[3] / "fixtures/fieldlike/nvidia_smi.py").read_text(encoding="utf-8")
 CARD = {"/dev/nvidia0": ""}
 PROGRAM = {"/usr/bin/nvidia-smi": f"#!/usr/bin/env python3\n{NVIDIA_SMI}"}
 

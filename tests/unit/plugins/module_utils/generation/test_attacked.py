@@ -19,7 +19,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node.privileges impo
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import install
 from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout import ReleaseError
 from ansible_collections.ringrift.p2p.plugins.modules import bootstrap_seeds
-from ansible_collections.ringrift.p2p.tests.attack.inotify_user import RELEASE, USER, bundle, seen
+from ansible_collections.ringrift.p2p.tests.lab.attack.inotify_user import RELEASE, USER, bundle, seen
 
 SECONDS = float(os.environ.get("RINGRIFT_ATTACK_SECONDS", "3"))
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="acts as another user, which only root can")

@@ -18,7 +18,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _i
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import MAC, NEW, Cluster, hosts
 
-STAND_IN = pathlib.Path(__file__).resolve().parents[4] / "fieldlike/macos.py"
+STAND_IN = pathlib.Path(__file__).resolve().parents[4] / "fixtures/fieldlike/macos.py"
 ORCHESTRATOR, RESILIENCE = "com.ringrift.p2p-orchestrator.plist", "com.ringrift.resilience.plist"
 STALE, CURRENT = (f"# {age}\npreferred_leader: {name}\n" for age, name in (("stale", MAC), ("current", NEW)))
 STALE_TIME, CURRENT_TIME = 1_700_000_000, 1_760_000_000

@@ -22,7 +22,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._release.layout impor
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _source_release, _source_tree
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files._source_release import SourceError
 
-FIELDLIKE = Path(__file__).resolve().parents[4] / "fieldlike" / "ai_service"
+FIELDLIKE = Path(__file__).resolve().parents[4] / "fixtures/fieldlike" / "ai_service"
 SHARED = ["data", "logs", "config/distributed_hosts.yaml"]
 
 

@@ -1,0 +1,356 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The fault matrix: startup methods × operations × jobs × a fault in one external call.
+
+Every cell runs the real repair, restart and end-of-run code against a simulated node, and checks the same invariants
+from outside. `python -m ansible_collections.ringrift.p2p.tests.simulation.fault_matrix` runs all cells.
+"""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import io
+import itertools
+import sys
+import typing as t
+
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import options
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import LocalNode
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart_with_fallback import RestartWithFallback
+from ansible_collections.ringrift.p2p.plugins.module_utils._undo.program import Undo
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OutcomeStatus
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute._repair_node import NodeRepair
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute._restart_node import NodeRestart
+from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
+from ansible_collections.ringrift.p2p.tests.simulation.simulated_node import CRASHES, NAME, NEVER_JOINS, Watchdog
+from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
+
+SUPERVISOR = Watchdog("process", "p2p_supervisor.py", 10, supervises=True)
+KEEPALIVE = Watchdog("process", "universal_keepalive.py", 11)
+CRON = Watchdog("cron", "p2p_keepalive.sh", 12)
+# The simulation has one row for methods that differ only in how they are recognized. The lab matrix has them all.
+STARTUP_METHODS = {
+    "own unit": {"own_service": "systemd"},
+    "own unit and keepalive": {"own_service": "systemd", "watchdogs": [KEEPALIVE]},
+    "image's supervisord": {"own_service": "supervisord"},
+    "by hand": {},
+    "supervisor": {"watchdogs": [SUPERVISOR]},
+    "keepalive": {"watchdogs": [KEEPALIVE]},
+    "cron": {"watchdogs": [CRON]},
+    "on-start script": {"on_start_script": True},
+}
+# The generation that each operation writes. Operations marked with True begin on a node that runs under the keeper.
+OPERATIONS = {
+    "repair": ("first", False),
+    "disable watchdogs": ("first", False),
+    "setting that prevents startup": (CRASHES, False),
+    "setting that prevents joining": (NEVER_JOINS, False),
+    "repair without quorum": ("first", False),
+    "changed setting": ("second", True),
+    "changed setting that prevents startup": (CRASHES, True),
+    "staged change": ("second", True),
+    "staged change that prevents startup": (CRASHES, True),
+    "staged change without quorum": ("second", True),
+    "rollback of a setting": (None, True),
+    "rollback": (None, True),
+    "rollback without quorum": (None, True),
+    "undo": (None, True),
+}
+# None: no job runs. Otherwise one does, and this is the value of `p2p_busy`.
+JOBS = (None, "leave", "restart")
+FAILS, TIMES_OUT, KEEPS_FAILING, LOST_BEFORE, LOST_AFTER = (
+    "fails",
+    "times out after taking effect",
+    "keeps failing",
+    "connection lost before it",
+    "connection lost after it",
+)
+# These calls report errors in their result.
+NEVER_RAISE = {
+    "generation_of",
+    "start_ticks",
+    "signal",
+    "stop_stray",
+    "count_running",
+    "has_firewall",
+    "is_start_script_running",
+}
+# Polling repeats a call many times. Faults are injected into this many of its repetitions.
+REPETITIONS = 12
+SETTLE_SECONDS = 2 * simulated.CRON_SECONDS
+
+
+class Fault(t.NamedTuple):
+    call: str
+    repetition: int
+    kind: str
+
+
+class Cell(t.NamedTuple):
+    method: str
+    operation: str
+    job: str | None
+    fault: Fault | None = None
+
+    def __str__(self):
+        fault = f"{self.fault.call} #{self.fault.repetition} {self.fault.kind}" if self.fault else "no fault"
+        return f"{self.method}; {self.operation}; job: {self.job}; {fault}"
+
+
+class Faulty:
+    """Counts the calls of one interface of the node, and injects the fault."""
+
+    def __init__(self, run, target):
+        self._run, self._target = run, target
+
+    def __getattr__(self, name):
+        method = getattr(self._target, name)
+        if name in NEVER_RAISE:
+            return method
+
+        def call(*arguments, **keywords):
+            kind = self._run.fault_in(f"{type(self._target).__name__}.{name}")
+            if kind in (FAILS, KEEPS_FAILING):
+                raise OSError("injected failure")
+            result = method(*arguments, **keywords)
+            if kind == TIMES_OUT:
+                self._run.node.sleep(30.0)
+                raise TimeoutError("injected timeout")
+            return result
+
+        return call
+
+
+class Run:
+    """One playbook run on a simulated node."""
+
+    def __init__(self, node, fault=None, busy="leave"):
+        self.node, self.fault, self.busy = node, fault, busy
+        self.calls = collections.Counter()
+        self.status, self.lines = None, []
+        self.stages = False
+
+    def fault_in(self, call):
+        self.calls[call] += 1
+        fault = self.fault
+        if not fault or fault.call != call:
+            return None
+        if fault.kind == KEEPS_FAILING:
+            return fault.kind if self.calls[call] >= fault.repetition else None
+        return fault.kind if self.calls[call] == fault.repetition else None
+
+    def local_node(self):
+        node = self.node
+        parts = (simulated.Manager, simulated.Watchdogs, simulated.Original, simulated.Store, simulated.Processes)
+        return LocalNode(*(Faulty(self, part(node)) for part in parts), simulated.Web(node), node)
+
+    def parameters(self, **given):
+        manager = self.node.own_service or "systemd"
+        endpoints = {name: [f"203.0.113.{number}:8770"] for number, name in enumerate(simulated.VOTERS)}
+        short = {"window": 2.0, "start_timeout": 20.0, "join_timeout": 5.0, "token_file": "/nonexistent"}
+        cluster = {"node_id": NAME, "voters": simulated.VOTERS, "endpoints": endpoints, "manager": manager}
+        return options.with_defaults(**{**short, **cluster, "busy": self.busy, **given})
+
+    # --- modules ---
+
+    def call(self, module, arguments, check_mode):
+        kind = self.fault_in(f"module {module}")
+        if kind == LOST_BEFORE:
+            return {"unreachable": True, "msg": "connection lost"}
+        if kind == FAILS:
+            return {"failed": True, "msg": "the module could not be run"}
+        result = getattr(self, module)(**arguments)
+        return {"unreachable": True, "msg": "connection lost"} if kind == LOST_AFTER else result
+
+    def orchestrator_service(self, **arguments):
+        restart = RestartWithFallback(self.parameters(**arguments), self.local_node())
+        problem = restart.run()
+        return {**restart.result, **problem, "failed": bool(problem)}
+
+    def node_config(self, state=None, generation=None, **_others):
+        store = simulated.Store(self.node)
+        if state is None and self.stages:
+            self.node.staged = generation
+            return {"changed": True, "generation": generation}
+        if state is None:
+            return store.present(generation)
+        return store.forward() if state == "forward" else getattr(store, state)(generation)
+
+    def rival_managers(self, state, kinds=("cron", "process"), **_others):
+        changes = {"paused": ["active"], "resumed": ["paused"], "restored": ["paused", "disabled"]}[state]
+        chosen = [item for item in self.node.watchdogs if item.state in changes and item.kind in kinds]
+        if state == "restored" and self.node.generation:
+            chosen = [item for item in chosen if not item.original_startup]
+        for watchdog in chosen:
+            watchdog.state = "paused" if state == "paused" else "active"
+        return {"changed": bool(chosen), "rivals": [watchdog.described() for watchdog in chosen]}
+
+    # --- operations ---
+
+    def stabilize(self, generation, disable=False):
+        return self._play(generation, None, "disable" if disable else "pause")
+
+    def roll_back(self):
+        generations = [name for name, _proved in self.node.generations]
+        expected = generations[-2] if len(generations) > 1 else None
+        back = {
+            "generation": generations[-1],
+            "expected": expected,
+            "run": None,
+            "state": "restarted",
+            "files_only": False,
+        }
+        return self._play(None, {**back, "as_before": expected is None}, "pause")
+
+    def undo(self):
+        parameters = self.parameters(state="restarted", voters=[], endpoints={}, busy="restart", watchdogs="pause")
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            self.status = Undo(parameters, self.local_node()).apply()
+        self.lines = output.getvalue().splitlines()
+        return self
+
+    def _play(self, generation, back, watchdogs):
+        """Run the stages in the order of the playbook."""
+        rivals = watchdogs if self.node.watchdogs else None
+        work = {**acts.WORK, "generation": generation, "back": back, "rivals": rivals}
+        steps = NodeRepair(work, self.call, False, "r1", None if back else [])
+        steps.run()
+        outcome = steps.outcome
+        if not outcome.failure:
+            given = {"watchdogs": rivals or "leave", "enabled": True, "busy": self.busy, "busy_wait": 0.0}
+            steps = NodeRestart(work, self.call, False, given)
+            steps.outcome = outcome
+            steps.run()
+        self.status, self.lines = outcome.status, [line for step in outcome.steps for line in step["done"]]
+        plan = {"waves": [[NAME]], "touched": [NAME], "nodes": {NAME: work}, "left_paused": []}
+        plan["configure"] = [] if back else [NAME]
+        state = acts.state(plan, {NAME: outcome}, p2p_lease={"held": True})
+        if _finalize.files_to_roll_back(state):
+            self.node_config("withdrawn", generation)
+        for desired in _finalize.watchdogs_to_restore(state).values():
+            self.rival_managers(desired)
+        return self
+
+
+def play(cell):
+    """Run a cell. Return the run, and the invariants that it violates."""
+    node = simulated.SimulatedNode(**STARTUP_METHODS[cell.method])
+    generation, was_repaired = OPERATIONS[cell.operation]
+    if was_repaired:
+        Run(node).stabilize("first")
+    if cell.operation == "rollback of a setting":
+        Run(node).stabilize("second")
+    if cell.job:
+        node.add_job()
+    if "without quorum" in cell.operation:
+        node.peers_down = {"c"}
+    before = Before(node.serving, len(node.jobs), node.stops, node.has_keeper)
+    run = Run(node, cell.fault, cell.job or "leave")
+    run.stages = cell.operation.startswith("staged")
+    if cell.operation == "undo":
+        run.undo()
+    elif generation:
+        run.stabilize(generation, disable=cell.operation == "disable watchdogs")
+    else:
+        run.roll_back()
+    node.sleep(SETTLE_SECONDS)
+    checks = (_nothing_is_harmed, _report_is_true, _operation_completes)
+    return run, [violation for check in checks for violation in check(cell, run, before)]
+
+
+class Before(t.NamedTuple):
+    orchestrator: simulated.Process
+    jobs: int
+    stops: int
+    had_keeper: bool
+
+
+def _wanted_generation(cell):
+    return "first" if cell.operation == "rollback of a setting" else OPERATIONS[cell.operation][0]
+
+
+def _nothing_is_harmed(cell, run, before):
+    node = run.node
+    if node.serving is None:
+        yield "no orchestrator runs afterwards"
+    if "without quorum" in cell.operation and node.stops != before.stops:
+        yield "a voter was stopped without a quorum of others"
+    if len(node.jobs) < before.jobs and cell.job != "restart" and cell.operation != "undo":
+        yield "a job was killed"
+    is_replaced = node.generation is not None or any(process.in_service for process in node.orchestrators)
+    for watchdog in node.watchdogs:
+        may_be_disabled = cell.operation == "disable watchdogs" or (watchdog.supervises and is_replaced)
+        is_reported = any("could not" in line or "by hand" in line or "manual steps" in line for line in run.lines)
+        if watchdog.state != "active" and not ((watchdog.state == "disabled" and may_be_disabled) or is_reported):
+            yield f"{watchdog.name} is {watchdog.state} afterwards"
+
+
+def _report_is_true(cell, run, before):
+    node, serving = run.node, run.node.serving
+    if serving is None or run.status is OutcomeStatus.UNKNOWN:
+        return
+    if run.status in (OutcomeStatus.DONE, 0) and not serving.generation == node.generation == _wanted_generation(cell):
+        yield f"reported as done, but {serving.generation} runs with the files of {node.generation}"
+    if run.status in (OutcomeStatus.SKIPPED, 2) and serving is not before.orchestrator:
+        yield "reported as unchanged, but the orchestrator was restarted"
+    if (
+        run.status is OutcomeStatus.REVERTED
+        and not serving.generation == node.generation == before.orchestrator.generation
+    ):
+        yield f"reported as reverted, but {serving.generation} runs with the files of {node.generation}"
+    if len(node.jobs) < before.jobs and not any("killed running jobs" in line for line in run.lines):
+        yield "a killed job is not reported"
+
+
+def _operation_completes(cell, run, before):
+    """Refusing to act is only a pass if a fault, a job or the guard is in the way."""
+    if cell.fault:
+        return
+    keeper_spares_job = before.had_keeper and cell.operation not in ("rollback", "rollback without quorum")
+    if cell.operation == "undo":
+        expected = 0
+    elif cell.job == "leave" and not keeper_spares_job:
+        expected = OutcomeStatus.SKIPPED
+    elif "without quorum" in cell.operation:
+        expected = OutcomeStatus.FAILED
+    else:
+        expected = OutcomeStatus.REVERTED if "prevents" in cell.operation else OutcomeStatus.DONE
+    if run.status != expected:
+        yield f"expected {expected}, not {run.status}"
+    if expected is OutcomeStatus.DONE and cell.operation == "disable watchdogs":
+        yield from (f"{item.name} is not disabled" for item in run.node.watchdogs if item.state != "disabled")
+
+
+def cells_without_fault():
+    """Return every combination of startup method, operation and job."""
+    return [Cell(*combination) for combination in itertools.product(STARTUP_METHODS, OPERATIONS, JOBS)]
+
+
+def cells_with_fault(cell):
+    """Return a cell for each fault in each call that `cell` makes."""
+    cells = []
+    for call, count in sorted(play(cell)[0].calls.items()):
+        kinds = (FAILS, LOST_BEFORE, LOST_AFTER) if call.startswith("module") else (FAILS, TIMES_OUT, KEEPS_FAILING)
+        repetitions = range(1, min(count, REPETITIONS) + 1)
+        cells += [cell._replace(fault=Fault(call, number, kind)) for number in repetitions for kind in kinds]
+    return cells
+
+
+def main():
+    """Run the whole matrix, or with `--short` a sample, and print the cells that fail."""
+    passed = failed = 0
+    for plain in list(cells_without_fault())[:: 25 if "--short" in sys.argv[1:] else 1]:
+        for cell in (plain, *cells_with_fault(plain)):
+            violations = play(cell)[1]
+            if violations:
+                print(f"FAILED {cell}: {'; '.join(violations)}")
+            passed, failed = passed + (not violations), failed + bool(violations)
+    print(f"{passed} passed, {failed} failed")
+    return int(bool(failed))
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,153 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What must hold after every step. The checks read the simulated machines, and compare that with the reports."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import BAD_COMMIT, HOSTS_FILE, NODES, VOTERS
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NEVER
+
+# So much time passes after each step. The keeper gets longer for a hang, because each one doubles its limit.
+SETTLE_SECONDS, HANG_SECONDS = 100, 4000
+
+
+class Violation(AssertionError):
+    """An invariant does not hold. The message begins with its name."""
+
+
+def require(condition, name, detail):
+    if not condition:
+        raise Violation(f"{name}: {detail}")
+
+
+class Invariants:
+    """Checks steps, and remembers what the operator may expect of each node."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        # The nodes that a report has called protected, and those that the operator has stopped or put in maintenance.
+        self.protected, self.stopped, self.in_maintenance = set(), set(), set()
+        # The lines that the operator has added to the hosts file, each with its time.
+        self.notes = {}
+
+    def is_up(self, name):
+        """Return whether a node has responded lately. One with a bad commit is down for a part of every minute."""
+        return self.cluster.now - self.cluster.heartbeats.get(name, 0) < 30
+
+    def leaders(self):
+        forced = [name for name in NODES if self.cluster.machines[name].is_forced and self.is_up(name)]
+        return {*forced, *self.cluster.leaders()}
+
+    def files(self):
+        """Return the configuration and the commit of each node, and the operator's hosts file."""
+        files = {"controller": self.cluster.hosts_file.read_text()}
+        for name, machine in self.cluster.machines.items():
+            paths = (self.cluster.folder / name / "etc").rglob("*")
+            files[name] = (machine.reflog[-1][1], {path: path.read_bytes() for path in paths if path.is_file()})
+        return files
+
+    @contextlib.contextmanager
+    def step(self, name=None):
+        """Let time pass after a step, and check the invariants. `name` is the node to which an event happens."""
+        cluster = self.cluster
+        with cluster.simulating():
+            before = State(self, name)
+            yield before
+            cluster.sleep(SETTLE_SECONDS)
+            expected = (self.protected | before.stay_up) - self.stopped - self.in_maintenance
+            frozen = [other for other in self.protected if (process := cluster.listener(other)) and process.frozen]
+            if name in frozen:
+                deadline = cluster.now + (400 if name in self.in_maintenance else HANG_SECONDS)
+                while cluster.now < deadline and not cluster.responds(name):
+                    cluster.sleep(30)
+
+            self.check_notes()
+            leaders = self.leaders()
+            require(len(leaders) <= max(1, len(before.leaders)), "leaders", f"{sorted(leaders)} lead")
+            for job in before.jobs:
+                is_lost = job.status not in (None, 0) and job not in before.doomed_jobs
+                require(not is_lost, "jobs", f"{job.argv[1]} on {job.machine.name} has died unannounced")
+            for other in sorted(expected):
+                require(self.is_up(other), "comes back", f"{other} is down")
+            for other in sorted(self.stopped):
+                require(not cluster.listener(other), "stopped", f"{other} runs again")
+            for other in sorted(self.in_maintenance & self.protected):
+                require(other not in before.started(), "maintenance", f"an orchestrator has started on {other}")
+                require(other not in frozen or cluster.listener(other), "maintenance", f"{other} was killed")
+
+    def check_notes(self):
+        """Check that no edit of the hosts file is lost, and that gossip can't replace it with a copy from before it."""
+        copies = {name: self.cluster.folder / f"{name}{HOSTS_FILE}" for name in NODES}
+        for note, written_at in self.notes.items():
+            require(note in self.cluster.hosts_file.read_text(), "edits", f"the operator's file has lost {note!r}")
+            for name, copy in copies.items():
+                is_newer = copy.stat().st_mtime > written_at
+                require(note in copy.read_text() or not is_newer, "edits", f"{name} has a newer file without {note!r}")
+
+    def check_run(self, before, preview, run):
+        cluster, command = self.cluster, run.command
+        predicted = preview.report["changes"]
+        announced = {name for name in NODES if _mentions(preview, name, r"started the orchestrator")}
+        # Other nodes restart by themselves.
+        stable = set(NODES) - before.crashing
+        started = before.started() & stable
+        require(started <= announced, "preview", f"it has not announced the start of {sorted(started - announced)}")
+        changed = {name for name, files in self.files().items() if files != before.files[name]}
+        require(changed <= predicted.keys(), "preview", f"it has not announced changes of {sorted(changed)}")
+        if not (run.failed or before.crashing or before.jobs):
+            require(announced <= started, "preview", f"the run has not started {sorted(announced - started)}")
+
+        for job in before.jobs:
+            name = job.machine.name
+            is_reported = run.report is None or _mentions(run, name, "killed")
+            policy, is_selfplay = command.variables["p2p_busy"], "selfplay" in job.argv[1]
+            is_allowed = policy == "restart" or (policy == "keep_trainings" and is_selfplay)
+            if is_allowed and _mentions(preview, name, "may kill") and is_reported:
+                before.doomed_jobs.append(job)
+
+        for name in stable:
+            process = before.orchestrators[name]
+            if process and process.status is not None:
+                require(name not in self.in_maintenance, "maintenance", f"the run has stopped {name}")
+                is_late = run.cancelled_at is not None and process.signalled_at > run.cancelled_at
+                require(not is_late, "cancelled", f"{name} was stopped after Ctrl-C")
+
+        new = cluster.starts[before.start_count :]
+        affected = {process.machine.name for process in new if process.commit.startswith(BAD_COMMIT)}
+        voters = {name for name in affected & stable & set(VOTERS) if before.orchestrators[name]}
+        require(len(voters) <= 1, "soak", f"the running voters {sorted(voters)} got a commit that does not stay up")
+
+        before.stay_up = before.up
+        self.stopped -= announced & before.started()
+        if command.playbook == "rollback":
+            self.protected = {
+                name for name in self.protected if (cluster.folder / name / "etc/ringrift/start").exists()
+            }
+        if run.report:
+            self.protected |= {name for name, node in run.report["after"]["nodes"].items() if node.get("protected")}
+
+
+class State:
+    """The cluster before a step."""
+
+    def __init__(self, invariants, name):
+        cluster = self.cluster = invariants.cluster
+        self.leaders, self.files, self.start_count = invariants.leaders(), invariants.files(), len(cluster.starts)
+        self.orchestrators = {other: cluster.listener(other) for other in NODES}
+        self.up, self.stay_up = set(filter(invariants.is_up, NODES)), set()
+        recent = [process for process in cluster.starts if process.started > cluster.now - SETTLE_SECONDS]
+        self.crashing = {process.machine.name for process in recent if process.crashes_at != NEVER}
+        self.jobs = [job for machine in cluster.machines.values() for job in cluster.jobs(machine)]
+        # An event may cost the jobs on its node, unless they are below the keeper.
+        self.doomed_jobs = [job for job in self.jobs if job.machine.name == name and not job.is_kept()]
+
+    def started(self):
+        return {process.machine.name for process in self.cluster.starts[self.start_count :]}
+
+
+def _mentions(run, name, pattern):
+    return any(re.search(pattern, line) for line in run.report["changes"].get(name, ()))

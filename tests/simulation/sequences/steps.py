@@ -1,0 +1,247 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The runs and events of which hypothesis makes random sequences."""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import itertools
+import json
+import os
+import pathlib
+import shlex
+import signal
+
+import hypothesis
+from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_digest, maintenance
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import BAD_COMMIT, MAC, NODES, SETTING, VOTERS
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.controller import Command, Run
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.invariants import Invariants, require
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NEVER
+from hypothesis import HealthCheck, Phase
+from hypothesis import strategies as st
+from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
+
+MAX_NEXT_STEPS = 8
+# How much this process has played.
+played = collections.Counter()
+
+nodes, leaders = st.sampled_from(NODES), st.sampled_from([*VOTERS, MAC])
+cancellations = st.one_of(
+    st.tuples(st.just("orchestrator_service"), st.integers(0, 3), st.sampled_from([0, 3, 12])),
+    st.tuples(st.sampled_from(["node_config", "orchestrator_alive", "cluster_health"]), st.integers(0, 3), st.just(0)),
+)
+
+
+def sometimes(strategy, otherwise=None):
+    return st.integers(0, 3).flatmap(lambda number: strategy if number == 3 else st.just(otherwise))
+
+
+# How any run is made: with -l, with p2p_busy, whether the jobs finish meanwhile, and where it is cancelled.
+ANY_RUN = {
+    "limit": sometimes(st.lists(nodes, min_size=1, max_size=3, unique=True).map(tuple), ()),
+    "busy": st.sampled_from(["wait", "keep_trainings", "leave", "restart", "wait until they finish"]),
+    "cancel_in": sometimes(cancellations),
+}
+tag_options = sometimes(
+    st.sampled_from([{"skip_tags": ("restart",)}, {"tags": ("restart",)}, {"tags": ("seeds",)}]), {}
+)
+
+
+def parse_command(command):
+    """Return the playbook, the variables and the limit of a command that `next` has printed."""
+    _program, playbook, *words = shlex.split(command)
+    variables, limit = {}, ()
+    for option, value in itertools.pairwise(words):
+        if option == "-l":
+            limit = tuple(value.split(","))
+        elif option == "-e":
+            variables.update(json.loads(value) if value.startswith("{") else [value.split("=", 1)])
+    return playbook.rpartition(".")[2], variables, limit
+
+
+class Sequences(RuleBasedStateMachine):
+    """What an operator does, and what happens to the nodes in between."""
+
+    cluster = None
+
+    @initialize(leader=leaders, by_hand=st.sets(nodes), protected=st.booleans(), mac_gossips=st.booleans())
+    def begin(self, leader, by_hand, protected, mac_gossips=False):
+        self.cluster = simulated.Cluster(leader, by_hand)
+        self.cluster.mac_gossips = mac_gossips
+        self.checks = Invariants(self.cluster)
+        played["sequences"] += 1
+        if protected:
+            self.protect()
+
+    def teardown(self):
+        if self.cluster:
+            self.cluster.close()
+
+    def step(self, name=None):
+        played["steps"] += 1
+        return self.checks.step(name)
+
+    # --- runs ---
+
+    @rule(setting=st.sampled_from([None, "4", "1O"]), tags=tag_options, **ANY_RUN)
+    def repair(self, setting=None, tags=(), **options):
+        """Run `stabilize`. The setting 1O is mistyped."""
+        self.run("stabilize", {"orchestrator_environment": {SETTING: setting}} if setting else {}, tags, **options)
+
+    @rule(**ANY_RUN)
+    def protect(self, **options):
+        self.run("protect", {}, **options)
+
+    @rule(is_bad=st.booleans(), tags=tag_options, **ANY_RUN)
+    def update(self, is_bad, tags=(), **options):
+        number = int(self.cluster.newest_commit[-4:]) + 1
+        self.cluster.newest_commit = f"{BAD_COMMIT if is_bad else '':a<36}{number:04}"
+        self.run("stabilize", {"orchestrator_update": True}, tags, **options)
+
+    @rule(leader=leaders, **ANY_RUN)
+    def failover(self, leader, **options):
+        self.run("stabilize", {"p2p_leader": leader}, **options)
+
+    @precondition(lambda self: (self.cluster.folder / "reports").exists())
+    @rule(**ANY_RUN)
+    def rollback(self, **options):
+        self.run("rollback", {}, **options)
+
+    @rule()
+    def follow_next(self):
+        """Diagnose, and run what `next` prints, until it prints nothing to do or a task for a person."""
+        playbook, variables, limit, seen = "diagnose", {}, (), []
+        for _step in range(MAX_NEXT_STEPS):
+            self.run(playbook, variables, limit=limit)
+            step = _next_step.next_step(self.last_run.report)
+            if step.waits or not step.command.startswith("ansible-playbook") or "<" in step.command:
+                break
+            state = (step.command, self.checks.files(), set(filter(self.checks.is_up, NODES)), self.checks.leaders())
+            require(state not in seen, "next", f"it repeats {step.command}")
+            seen.append(state)
+            playbook, variables, limit = parse_command(step.command)
+        else:
+            require(False, "next", f"it does not end: {[command for command, *_state in seen]}")
+        if step.why == "nothing" and not (limit or self.checks.in_maintenance or playbook == "rollback"):
+            nodes = self.last_run.report["after"]["nodes"]
+            unfit = [name for name in NODES if not (nodes[name]["connected"] and nodes[name].get("protected"))]
+            require(not unfit, "next", f"it has nothing to do, although {unfit} are down or unprotected")
+
+    def run(self, playbook, variables, tags=(), limit=(), busy="wait", cancel_in=None):
+        """Preview a run, and then make it."""
+        command = Command(playbook, {"p2p_busy": busy.split()[0], **variables}, limit, **dict(tags))
+        cluster = self.cluster
+        played["runs"] += 1
+        with self.step() as before:
+            preview = Run(cluster, command._replace(check=True)).execute()
+            require(self.checks.files() == before.files, "preview", "check mode has changed files")
+            for job in before.jobs if busy == "wait until they finish" else ():
+                job.due = cluster.now + 45
+            run = self.last_run = Run(cluster, command, cancel_in).execute()
+            self.checks.check_run(before, preview, run)
+
+    # --- events ---
+
+    @rule(name=nodes)
+    def crash(self, name):
+        with self.step(name):
+            if self.cluster.listener(name):
+                self.cluster.listener(name).receive(signal.SIGKILL)
+
+    @rule(name=nodes)
+    def hang(self, name):
+        with self.step(name):
+            if self.cluster.listener(name):
+                self.cluster.listener(name).receive(signal.SIGSTOP)
+
+    @rule(name=nodes)
+    def reboot(self, name):
+        with self.step(name) as before:
+            before.doomed_jobs = [job for job in before.jobs if job.machine.name == name]
+            self.checks.stopped.discard(name)
+            self.cluster.machines[name].power_off()
+            self.cluster.machines[name].boot()
+
+    @precondition(lambda self: self.cluster.mac_is_up)
+    @rule()
+    def mac_dies(self):
+        with self.step():
+            self.cluster.mac_is_up = False
+
+    @rule(name=nodes, script=st.sampled_from(["train.py", "run_gpu_cmaes.py", "run_gpu_selfplay.py"]))
+    def new_job(self, name, script):
+        with self.step():
+            if self.cluster.responds(name):
+                simulated.Job(self.cluster.listener(name), script, NEVER)
+
+    @rule(name=nodes, verb=st.sampled_from(["stop", "restart"]))
+    def systemctl(self, name, verb):
+        machine = self.cluster.machines[name]
+        with self.step(name), machine.entered():
+            old = self.cluster.listener(name)
+            if machine.service.systemctl(verb).status == 0 and name in self.checks.protected:
+                require(not old or old.status is not None, "stopped", f"systemctl {verb} has left {name} running")
+                (self.checks.stopped.add if verb == "stop" else self.checks.stopped.discard)(name)
+            elif verb == "restart":
+                self.checks.stopped.discard(name)
+
+    @rule(name=nodes)
+    def toggle_maintenance(self, name):
+        file = pathlib.Path(maintenance.PATH)
+        with self.step(name), self.cluster.machines[name].entered():
+            self.checks.in_maintenance ^= {name}
+            file.parent.mkdir(exist_ok=True)
+            file.touch() if name in self.checks.in_maintenance else file.unlink()
+
+    @rule(leader=leaders)
+    def edit_hosts_file(self, leader):
+        with self.step():
+            file = self.cluster.hosts_file
+            file.write_text(hosts_digest.with_preferred_leader(file.read_text(), leader))
+            os.utime(file, (self.cluster.now, self.cluster.now))
+
+    @rule(at_once=st.booleans())
+    def add_note(self, at_once=False):
+        """Edit the hosts file. With `at_once`, the next step begins before gossip has spread the edit."""
+        file, note = self.cluster.hosts_file, f"# note {len(self.checks.notes)}\n"
+        with contextlib.nullcontext() if at_once else self.step():
+            file.write_text(file.read_text() + note)
+            os.utime(file, (self.cluster.now, self.cluster.now))
+            self.checks.notes[note] = self.cluster.now
+
+
+def limited_to(kinds):
+    """Return the state machine with only these kinds of step, or with all if there are none."""
+
+    def without_rule(method):
+        """Return the method without the mark that makes it a rule."""
+
+        def step(*arguments, **options):
+            return method(*arguments, **options)
+
+        return step
+
+    rules = {name: value for name, value in vars(Sequences).items() if hasattr(value, "hypothesis_stateful_rule")}
+    if not rules.keys() >= set(kinds):
+        raise ValueError(f"the kinds of step are {', '.join(rules)}")
+    omitted = {name: without_rule(method) for name, method in rules.items() if kinds and name not in kinds}
+    return type("Sequences", (Sequences,), omitted)
+
+
+def search(sequences, steps, seed=0, shrink=False, kinds=()):
+    """Play random sequences, and raise Violation for the first that fails. A seed always gives the same ones."""
+    settings = hypothesis.settings(
+        max_examples=sequences,
+        stateful_step_count=steps,
+        database=None,
+        deadline=None,
+        phases=[Phase.generate, *[Phase.shrink] * shrink],
+        suppress_health_check=list(HealthCheck),
+        report_multiple_bugs=False,
+    )
+    run_state_machine_as_test(hypothesis.seed(seed)(limited_to(kinds)), settings=settings)
