@@ -22,10 +22,10 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import lease
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store import Store
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import (
+    gate_jobs,
     job_processes,
     keeper,
     local_processes,
-    restart,
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.voters import Voters
 from ansible_collections.ringrift.p2p.plugins.modules import orchestrator_service
@@ -380,7 +380,7 @@ class TestJobs:
         assert node.pid == before and node.orders() == orders
 
     def test_jobs_are_waited_for_as_long_as_told(self, node, monkeypatch):
-        monkeypatch.setattr(restart, "JOBS_INTERVAL", 0.2)
+        monkeypatch.setattr(gate_jobs, "JOBS_INTERVAL", 0.2)
         node.build().up()
         node.start_jobs("train")
         began = time.monotonic()
@@ -405,7 +405,7 @@ class TestJobs:
         assert answer["guard"]["allowed"] and answer["left"] and answer["jobs"] == {"selfplay": 1}
 
     def test_such_a_job_is_waited_for_and_the_voters_are_asked_again(self, node, monkeypatch):
-        monkeypatch.setattr(restart, "JOBS_INTERVAL", 0.2)
+        monkeypatch.setattr(gate_jobs, "JOBS_INTERVAL", 0.2)
         node.build().up()
         check_guard, asked = Voters.check_guard, []
 
