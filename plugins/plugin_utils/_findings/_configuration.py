@@ -14,10 +14,10 @@ Cause = t.Literal[
     "FILE_CONTRADICTION.voter_count", "FILE_CONTRADICTION.coordinator", "FILE_CONTRADICTION.nat_missing",
     "FILE_CONTRADICTION.nat_wrong", "FILE_CONTRADICTION.moved", "FILE_CONTRADICTION.tailscale_missing",
     "FILE_MISSPELT.corrected", "FILE_MISSPELT.may_be_intended", "FILE_BY_HAND", "HOSTS_FILE_OLDER.than_voters",
-    "HOSTS_FILE_OLDER.than_workers", "HOSTS_FILE_SPREADING", "CONFIG_DRIFT", "RESTART_PENDING", "REVISION_SKEW.nodes",
-    "REVISION_SKEW.leader_differs", "REVISION_SKEW.leader_not_updated", "REVISION_SKEW.only_leader_is_old",
-    "ENGINE_UNSAFE.old_raft", "ENGINE_UNSAFE.swim_over_tcp", "ENGINE_UNSAFE.watchdog_kills",
-    "ENGINE_UNSAFE.invalid_address", "ENGINE_UNSAFE.loopback_address",
+    "HOSTS_FILE_OLDER.than_workers", "HOSTS_FILE_SPREADING", "CONFIG_DRIFT.files", "CONFIG_DRIFT.update",
+    "RESTART_PENDING", "REVISION_SKEW.nodes", "REVISION_SKEW.leader_differs", "REVISION_SKEW.leader_not_updated",
+    "REVISION_SKEW.only_leader_is_old", "ENGINE_UNSAFE.old_raft", "ENGINE_UNSAFE.swim_over_tcp",
+    "ENGINE_UNSAFE.watchdog_kills", "ENGINE_UNSAFE.invalid_address", "ENGINE_UNSAFE.loopback_address",
 ]  # fmt: skip
 
 _OLD_LEADER = Entry(
@@ -131,11 +131,19 @@ CAUSES: dict[Cause, Entry] = {
         "The node's file still differs from yours, or something keeps rewriting it.",
         first=node_command("cat <path>"),
     ),
-    "CONFIG_DRIFT": Entry(
+    "CONFIG_DRIFT.files": Entry(
         "medium",
         "The node's configuration differs from the desired state",
         "`stabilize` rewrites the managed files as one generation.",
         "A connected node may only get the files when a run restarts it. Otherwise, something may revert them.",
+        repair="configure",
+        first=f"{STABILIZE_NODE} --check --diff",
+    ),
+    "CONFIG_DRIFT.update": Entry(
+        "medium",
+        "The requested update is not installed yet",
+        "`stabilize` checks out the requested revision and restarts the orchestrator.",
+        "See BUSY, and the `why` lines at the end of the run.",
         repair="configure",
         first=f"{STABILIZE_NODE} --check --diff",
     ),

@@ -165,6 +165,8 @@ def _label(group: FindingGroup, snapshot: ClusterSnapshot) -> str:
     states = {_node_table.state_of(snapshot["nodes"][name]) for name in group["nodes"] if name in snapshot["nodes"]}
     if code in Trait.NO_ACCESS.codes or code in ("PROBE_FAILED", "GPU_UNKNOWN", "QUORUM_UNKNOWN", "CONTROLLER_OFFLINE"):
         return "UNKNOWN"
+    if group["cause_name"] == "CONFIG_DRIFT.update":
+        return "OUTDATED"
     if group["severity"] != "low" and (code in Trait.WORKLOAD.codes or code == "GPU_COORDINATOR"):
         return "NO WORK"
     if code == "LEADER_DOWN" or (code in Trait.QUORUM.codes and _snapshot.quorum_status(snapshot) == "failed"):

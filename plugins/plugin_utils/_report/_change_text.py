@@ -17,6 +17,7 @@ from ._types import Report
 
 # New files are described by the causes that they fix, and otherwise as a change of the startup.
 NEW_FILES, PROTECTED = "changed the startup of", "added recovery from crashes and hangs to"
+UPDATED = "updated the code on"
 FIXES: dict[RepairKind, str] = {
     "seeds": "set reachable seeds on",
     "relays": "assigned relays to",
@@ -58,7 +59,7 @@ def lines(report: Report) -> list[str]:
     if len(edits) > 1:
         summary = (CONTROLLER, f"corrected {len(edits)} values in the hosts file")
         others = [summary, *(other for other in others if other not in edits)]
-    order = [*FIXES.values(), *STEPS.values()]
+    order = [UPDATED, *FIXES.values(), *STEPS.values()]
     grouped = sorted(_console.group_by_text(usual), key=lambda group: order.index(group[1]))
     return [
         *_in_full(prominent),
@@ -80,9 +81,11 @@ def _has_ended(change: str, changes: list[str]) -> bool:
 def _fixes(report: Report, node: str) -> list[str]:
     """Return the causes on a node that its new files have fixed, or would fix in check mode."""
     remaining = set() if report["run"]["check_mode"] else set(map(_history.key, report["after"]["findings"]))
-    kinds = {
-        CATALOGUE[finding["code"]].tag
+    fixed = [
+        finding
         for finding in report["before"]["findings"]
         if finding["node"] == node and finding["repair"] and _history.key(finding) not in remaining
-    }
-    return [words for kind, words in FIXES.items() if kind in kinds]
+    ]
+    kinds = {CATALOGUE[finding["code"]].tag for finding in fixed}
+    updated = [UPDATED for finding in fixed if finding["cause_name"] == "CONFIG_DRIFT.update"]
+    return updated + [words for kind, words in FIXES.items() if kind in kinds]

@@ -169,6 +169,9 @@ def _without_severe_facts(report: Report) -> str:
     if verdict == "degraded":
         if report["reached"] and _verdict.has_no_usable_gpu(after):
             return "The nodes are connected, but the check found no usable GPU."
+        unmet = {finding["cause_name"] for finding in after["findings"] if finding.get("problem")}
+        if unmet == {"CONFIG_DRIFT.update"}:
+            return "All nodes are connected, but the update is not installed on all of them."
         return "All nodes are connected, but the cluster needs repairs."
     counts = {
         "minor finding": len(_report.counted_findings(after)),

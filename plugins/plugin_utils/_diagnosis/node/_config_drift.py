@@ -47,9 +47,10 @@ def _drift(node: str, observation: Observation, target: NodeTarget) -> list[Find
     revision = target["revision"]
     if revision and orchestrator["revision"] != revision:
         checked_out = str(orchestrator["revision"])[:12]
-        evidence.append(f"revision {checked_out} is checked out instead of {revision[:12]}")
+        update = f"revision {checked_out} is checked out instead of {revision[:12]}"
+        return [_findings.make("CONFIG_DRIFT.update", node, [update, *evidence])]
     if evidence:
-        return [_findings.make("CONFIG_DRIFT", node, evidence)]
+        return [_findings.make("CONFIG_DRIFT.files", node, evidence)]
     planned, generation = target["generation"], running["generation"]
     if running["pid"] and planned and generation != planned:
         started_with = f"configuration generation {generation}" if generation else "its original configuration"

@@ -220,6 +220,20 @@ def test_a_repair_shows_the_causes_that_it_fixes_and_only_what_is_severe_afterwa
     assert unrelated[0]["summary"] not in text
 
 
+def test_an_update_is_called_an_update_and_not_a_repair():
+    node = cases.names(22)[6]
+    problem = f"{node} is connected, but not as it should be (CONFIG_DRIFT)"
+    outdated = {**_findings.make("CONFIG_DRIFT.update", node, ["x"]), "problem": problem}
+    before = {**cases.diagnosis(22, findings=[outdated]), "problems": [problem], "reached": False}
+    assert _screen.repair_lines(before) == [f"OUTDATED {node}: The requested update is not installed yet"]
+    changes = {node: ["wrote generation 1: /x"]}
+    preview = _screen.report_lines(_report.build(before, None, changes, {**cases.RUN, "check_mode": True}))
+    assert f"planned  updated the code on {node}" in preview
+    assert "All nodes are connected, but the update is not installed on all of them." in preview
+    result = _screen.report_lines(_report.build(before, cases.diagnosis(22), changes, cases.RUN))
+    assert f"changed  updated the code on {node}" in result
+
+
 def test_the_end_shows_why_a_run_stopped_and_what_a_check_would_do():
     report = _report.build(cases.sick(), None, {}, cases.RUN, ["restarts stopped: the guard refused"])
     assert "why      restarts stopped: the guard refused" in _screen.report_lines(report)

@@ -231,7 +231,7 @@ def test_a_check_of_nodes_that_no_run_may_repair_says_what_is_missing():
 
 def test_a_critical_manual_finding_comes_before_a_difference_in_configuration():
     nodes = cases.names(22)
-    findings = [_findings.make("CONFIG_DRIFT", name, ["/etc/ringrift/start differs"]) for name in nodes[2:20]]
+    findings = [_findings.make("CONFIG_DRIFT.files", name, ["/etc/ringrift/start differs"]) for name in nodes[2:20]]
     findings.append(any_finding("UNREACHABLE", nodes[1], ["timed out"]))
     look = {**cases.RUN, "diagnose_only": True}
     report = _report.build(cases.diagnosis(22, nodes[1:2], findings), None, {}, look)
