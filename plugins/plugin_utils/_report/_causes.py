@@ -10,7 +10,7 @@ import typing as t
 
 from .._base import _text
 from .._findings._catalogue import CATALOGUE, CAUSES, OUTAGE_SYMPTOMS, SEVERE, Code, Trait, prevents_joining
-from . import _history, _layout, _node_table, _report, _snapshot
+from . import _headline, _history, _layout, _node_table, _report, _snapshot
 from ._report import FindingGroup
 from ._types import ClusterSnapshot, ReportedFinding
 
@@ -119,9 +119,22 @@ def repair_lines(snapshot: ClusterSnapshot, width: int | None) -> list[str]:
     for group in causes_and_symptoms(snapshot)[0]:
         nodes = [name for name in group["nodes"] if name not in group["skipped"]]
         if group["repair"] and nodes and group["severity"] != "info":
-            names = _names({**group, "nodes": nodes}, MAX_REPAIR_NAMES) or _report.CLUSTER
-            lines += _layout.labelled(_label(group, snapshot), [_text.one_line(f"{names}: {group['summary']}")], width)
+            lines += _sentence(_label(group, snapshot), {**group, "nodes": nodes}, width)
     return lines
+
+
+def remaining_lines(
+    groups: t.Iterable[FindingGroup], snapshot: ClusterSnapshot, verdict: t.Container[str], width: int | None
+) -> list[str]:
+    """Return the severe causes that remain after a repair, each as one sentence, unless the verdict states it."""
+    severe = [group for group in groups if group["severity"] in SEVERE and group["code"] != "BUSY"]
+    unstated = [group for group in severe if _headline.sentence_of(group) not in verdict]
+    return [line for group in unstated for line in _sentence(_label(group, snapshot), group, width)]
+
+
+def _sentence(label: str, group: FindingGroup, width: int | None) -> list[str]:
+    names = _names(group, MAX_REPAIR_NAMES) or _report.CLUSTER
+    return _layout.labelled(label, [_text.one_line(f"{names}: {group['summary']}")], width)
 
 
 def _who_fixes(group: FindingGroup) -> str:

@@ -17,23 +17,27 @@ from ._types import Report
 
 # New files are described by the causes that they fix, and otherwise as a change of the startup.
 NEW_FILES, PROTECTED = "changed the startup of", "added recovery from crashes and hangs to"
-UPDATED = "updated the code on"
+UPDATED, CLEARED_LOCKS, STARTED, RESTARTED = "updated the code on", "cleared stale locks on", "started", "restarted"
 FIXES: dict[RepairKind, str] = {
     "seeds": "set reachable seeds on",
     "relays": "assigned relays to",
     "gpu_roles": "corrected the role of",
 }
+# The means are only shown for a node on which no purpose was reached.
+PURPOSES, MEANS = (UPDATED, *FIXES.values(), CLEARED_LOCKS, PROTECTED), (NEW_FILES, STARTED, RESTARTED)
 # Shorter words for the usual steps, by how a step's sentence begins. An empty text leaves the step to the report.
 STEPS = {
     r"(wrote|staged|reapplied) generation": NEW_FILES,
     r"rolled back": "restored the previous files of",
-    r"reset /|moved into quarantine": "cleared stale locks on",
+    r"reset /|moved into quarantine": CLEARED_LOCKS,
     EDITED_SOURCE: "edited the seed lists in RingRift's source on",
+    r"cleared the former leader": "cleared the former leader on",
     r"started (the keeper|a watcher)": PROTECTED,
     r"replaced \w+ .*\(": "replaced the supervisor of",
     r"pointed current to": "installed a release on",
-    r"started the orchestrator(?! with)": "started",
-    r"restarted the orchestrator": "restarted",
+    r"started the orchestrator(?! with)": STARTED,
+    r"restarted the orchestrator": RESTARTED,
+    rf"{KILLED_JOBS} \d+ selfplay jobs?$": "gave up self-play games on",
     r"resumed |unpacked release|fetched the next|discarded the staged|stopped the watcher|enabled the service": "",
 }
 
@@ -46,7 +50,7 @@ def lines(report: Report) -> list[str]:
             words = next((words for start, words in STEPS.items() if re.match(start, change)), None)
             if UNTRACKED_TRAINING in change:
                 prominent.append((node, f"a training outlives the restart; {UNTRACKED_TRAINING}"))
-            if change.startswith(KILLED_JOBS) or KILLED_ORCHESTRATOR in change:
+            if (change.startswith(KILLED_JOBS) and not words) or KILLED_ORCHESTRATOR in change:
                 prominent.append((node, change))
             elif words == NEW_FILES:
                 usual += [(node, fix) for fix in _fixes(report, node) or [NEW_FILES]]
@@ -54,7 +58,8 @@ def lines(report: Report) -> list[str]:
                 usual.append((node, words))
             elif words is None and not _has_ended(change, changes):
                 others.append((node, change))
-    usual = [(node, words) for node, words in usual if words != NEW_FILES or (node, PROTECTED) not in usual]
+    described = {node for node, words in usual if words in PURPOSES}
+    usual = [(node, words) for node, words in usual if words not in MEANS or node not in described]
     edits = [(node, change) for node, change in others if node == CONTROLLER and change.startswith("hosts file, ")]
     if len(edits) > 1:
         summary = (CONTROLLER, f"corrected {len(edits)} values in the hosts file")

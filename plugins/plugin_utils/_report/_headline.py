@@ -147,8 +147,13 @@ def _finding_facts(snapshot: ClusterSnapshot) -> t.Iterator[Fact]:
             rank = Rank.OUTAGE
         else:
             rank = Rank.CRITICAL_FOR_CLUSTER if of_cluster else Rank.CRITICAL_FOR_NODES
-        where = "" if of_cluster else f"{_text.join_names(group['nodes'], 3)}: "
-        yield Fact(rank, group["headline"] or f"{where}{group['summary']}.")
+        yield Fact(rank, sentence_of(group))
+
+
+def sentence_of(group: _report.FindingGroup) -> str:
+    """Return the sentence with which a result states a cause."""
+    where = "" if group["nodes"] == [_report.CLUSTER] else f"{_text.join_names(group['nodes'], 3)}: "
+    return _text.one_line(group["headline"] or f"{where}{group['summary']}.")
 
 
 def _facts_of_run(report: Report) -> t.Iterator[Fact]:

@@ -64,10 +64,11 @@ def report_lines(
     is_brief = report["reached"] and not report["changes"] and not run["diagnose_only"]
     blocks, minor = _causes.split(after, 1 if is_brief else _causes.MAX_BLOCKS)
     has_repaired = report["reached"] and bool(report["changes"]) and not run["check_mode"]
+    remaining = []
     if has_repaired:
-        # The verdict counts the other findings, and `diagnose` shows them.
-        blocks = [group for group in blocks if group["severity"] in _catalogue.SEVERE or group["code"] == "BUSY"]
-        minor = []
+        # The verdict counts the other findings, and `diagnose` shows them with their evidence.
+        remaining = _causes.remaining_lines(blocks, after, _headline.findings_lines(report), width)
+        blocks, minor = [group for group in blocks if group["code"] == "BUSY"], []
     # A preview has printed its causes above its plan.
     shows_causes = run["diagnose_only"] or not (run["check_mode"] and any(report["work"].values()))
     causes = [line for group in blocks * shows_causes for line in _causes.block_lines(group, after, width)]
@@ -99,7 +100,7 @@ def report_lines(
         _report.summary_line(report, path),
     ]
     table = [] if causes and len(table) + len(causes) > MAX_TABLE_AND_CAUSES else table
-    body = [*causes, *_labelled(details, width), *_labelled(files, None)]
+    body = [*remaining, *causes, *_labelled(details, width), *_labelled(files, None)]
     return _joined([*body, *ending]) if is_brief else _joined(table, body, ending)
 
 

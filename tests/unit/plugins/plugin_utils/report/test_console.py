@@ -194,6 +194,18 @@ def test_huge_evidence_is_bounded_but_paths_and_reasons_are_not():
             ["staged generation 4, which is written later", "wrote generation 4: /etc/x"],
             ["changed the startup of a, b"],
         ),
+        (
+            ["wrote generation 4: /etc/x", "reset /tmp/p2p.pid: PID 7 does not exist", "started the orchestrator"],
+            ["cleared stale locks on a, b"],
+        ),
+        (
+            ["killed running jobs: 2 selfplay jobs", "restarted the orchestrator"],
+            ["restarted a, b", "gave up self-play games on a, b"],
+        ),
+        (
+            ["killed running jobs: 2 selfplay jobs and 1 training job"],
+            ["a, b: killed running jobs: 2 selfplay jobs and 1 training job"],
+        ),
         (["paused cron x (/etc/crontab:1)", "resumed cron x (/etc/crontab:1)"], []),
         (["paused cron x (/etc/crontab:1)"], ["a, b: paused cron x (/etc/crontab:1)"]),
         (
@@ -207,8 +219,12 @@ def test_changes_are_in_the_operators_words_and_are_never_cut(steps, lines):
 
 
 def test_a_repair_shows_the_causes_that_it_fixes_and_only_what_is_severe_afterwards():
-    node, other = cases.names(22)[6:8]
-    unrelated = [_findings.make("RELAY_SHORTAGE", None, ["x"]), _findings.make("PORT_TAKEN", other, ["x"])]
+    node, other, third = cases.names(22)[6:9]
+    unrelated = [
+        _findings.make("RELAY_SHORTAGE", None, ["x"]),
+        _findings.make("PORT_TAKEN", other, ["x"]),
+        _findings.make("TRAINING_KILLED.at_start", third, ["x"]),
+    ]
     before = cases.diagnosis(22, [node], [_findings.make("SEEDS_OVERLAY_ONLY", node), *unrelated])
     (cause,) = _screen.repair_lines(before)
     assert cause.startswith(f"DOWN     {node}: The node is not on Tailscale")
@@ -216,7 +232,8 @@ def test_a_repair_shows_the_causes_that_it_fixes_and_only_what_is_severe_afterwa
     text = "\n".join(_screen.report_lines(_report.build(before, after, {node: ["wrote generation 1: /x"]}, cases.RUN)))
     assert f"changed  set reachable seeds on {node}" in text
     assert "22 of 22 nodes connected (21 before)" in text
-    assert f"AT RISK  {other}" in text
+    for finding in unrelated[1:]:
+        assert text.count(f"{finding['node']}: {finding['summary']}") == 1
     assert unrelated[0]["summary"] not in text
 
 
