@@ -10,7 +10,7 @@ import typing as t
 
 from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._cluster.view import ClusterState
-from ...module_utils._observation.schema import Observation
+from ...module_utils._observation.schema import Observation, TailscalePeer
 from .._base import _providers
 from .._base._host import Host
 from .._base._node_plan import NodePlan
@@ -57,6 +57,9 @@ class ClusterView(t.NamedTuple):
     # The leader whose condition and log are checked. While the voters name a managed one, it can be an unmanaged one.
     checked_leader: str | None
     leader_log: LeaderLog
+    self_reports: t.Mapping[str, SelfReport]
+    # By address: what an observed node's Tailscale knows about a peer, and that node's time.
+    tailscale_peers: t.Mapping[str, tuple[TailscalePeer, float]]
     # What the earlier checks have handed to this one, and what this one hands to the next.
     earlier: Activity
     activity: Activity
@@ -69,7 +72,7 @@ class ClusterView(t.NamedTuple):
 
     def report_of(self, name: str | None) -> SelfReport | None:
         """Return what a node has reported about itself."""
-        return report_of(name, self.observed)
+        return self.self_reports.get(name or "")
 
 
 class NodeView(t.NamedTuple):
@@ -126,6 +129,7 @@ def build(
 
     leader = state["leader"] or cluster["preferred_leader"]
     checked_leader = _checked_leader(leader, cluster, state)
+    self_reports = _self_reports(observed)
     earlier = context.activity or _activity.empty()
     return ClusterView(
         cluster=cluster,
@@ -145,7 +149,9 @@ def build(
         disconnected=_failure_detector.disconnected_nodes(state),
         leader=leader,
         checked_leader=checked_leader,
-        leader_log=_leader_log.summarize(context.local_logs, checked_leader, report_of(checked_leader, observed)),
+        leader_log=_leader_log.summarize(context.local_logs, checked_leader, self_reports.get(checked_leader or "")),
+        self_reports=self_reports,
+        tailscale_peers=_tailscale_peers(observed),
         earlier=earlier,
         activity=earlier,
     )
@@ -157,10 +163,21 @@ def _checked_leader(named: str | None, cluster: Cluster, state: ClusterState) ->
     return next(unmanaged, named)
 
 
-def report_of(name: str | None, observations: Observations) -> SelfReport | None:
-    """Return what a node has reported about itself. Of several reports, the most complete is preferred."""
-    reports = [report for item in observations.values() if (report := item["self_reports"].get(name or ""))]
-    return max(reports, key=_completeness, default=None)
+def _tailscale_peers(observations: Observations) -> dict[str, tuple[TailscalePeer, float]]:
+    # A node that has lost its control server has outdated records. Of the others, the first one counts.
+    witnesses = [observation for observation in observations.values() if observation["overlay"]["online"]]
+    records = ((peer, witness["time"]) for witness in reversed(witnesses) for peer in witness["overlay"]["peers"])
+    return {address: record for record in records for address in record[0]["addresses"]}
+
+
+def _self_reports(observations: Observations) -> dict[str, SelfReport]:
+    """Return what each node has reported about itself. Of several reports, the most complete is preferred."""
+    reports: dict[str, SelfReport] = {}
+    for observation in observations.values():
+        for name, report in observation["self_reports"].items():
+            if report:
+                reports[name] = max(reports.get(name, report), report, key=_completeness)
+    return reports
 
 
 def _completeness(report: SelfReport) -> tuple[bool, bool, bool]:

@@ -155,10 +155,7 @@ def _expiring_key(
 def _as_peer(name: str, view: ClusterView) -> tuple[TailscalePeer, float] | None:
     """Return what an observed node's Tailscale knows about a member, and that node's time."""
     expected = _expected_address(view.cluster["hosts"][name]) if name in view.cluster["hosts"] else None
-    # A node that has lost its control server has outdated records.
-    witnesses = (observation for observation in view.observed.values() if observation["overlay"]["online"])
-    records = ((peer, witness["time"]) for witness in witnesses for peer in witness["overlay"]["peers"])
-    return next((record for record in records if expected in record[0]["addresses"]), None)
+    return view.tailscale_peers.get(expected or "")
 
 
 def check_peers(view: ClusterView) -> t.Iterator[Finding]:
