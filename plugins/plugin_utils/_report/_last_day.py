@@ -132,8 +132,9 @@ def _describe(series: t.Sequence[PastCheck]) -> str:
     shown = [cause for cause in causes if cause != UNKNOWN][:MAX_CAUSES]
     down = f"{nodes} {status} ({', '.join(shown)})" if shown else f"{nodes} {status}"
     # There may have been no leader, two, or one that the check could not see.
-    lacked_leader = any(not check["had_leader"] for check in series)
-    return "; ".join([down] * bool(count) + ["no confirmed leader"] * lacked_leader)
+    lacking = sum(not check["had_leader"] for check in series)
+    leader = "no confirmed leader" if lacking == len(series) else "at times no confirmed leader"
+    return "; ".join([down] * bool(count) + [leader] * bool(lacking))
 
 
 def _spans(spans: t.Sequence[str]) -> str:

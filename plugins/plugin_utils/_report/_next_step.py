@@ -123,8 +123,10 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     if manual:
         return _manual_step(manual[0])
     if missing:
-        names = _text.compact_names(missing)
-        return NextStep(f"Runs do not manage {names}. Start the orchestrator there, or set `status: offline` for it.")
+        return NextStep(
+            f"Runs do not manage {_text.compact_names(missing)}. Start the orchestrator there, or set "
+            "`status: offline` for it. Check again after a start, because a former leader returns as a second leader."
+        )
     return NextStep("nothing")
 
 

@@ -181,6 +181,15 @@ def test_the_history_does_not_present_an_unknown_state_as_an_outage(monkeypatch)
     ]
 
 
+def test_an_outage_that_lasts_beyond_a_failover_does_not_claim_that_there_is_still_no_leader():
+    history = [
+        {"time": moment, "down": [A], "down_count": 1, "had_leader": had_leader, "causes": []}
+        for moment, had_leader in ((100.0, False), (200.0, True))
+    ]
+    outage = _last_day.lines(history, {"nodes": {}}, 200.0, complete=True)[1]
+    assert outage.endswith(f" to now: {A} down; at times no confirmed leader")
+
+
 def test_a_problem_in_every_third_check_opens_one_alert_and_the_daily_message_has_it(monkeypatch):
     state, messages = _alerts.parse_state(None), []
     for number, made in enumerate(checks([[A] * (number % 3 == 2) for number in range(49)], monkeypatch)):
