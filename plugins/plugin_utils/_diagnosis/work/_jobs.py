@@ -90,8 +90,8 @@ def job_states(view: ClusterView, work: Work) -> dict[str, dict[str, Period]]:
         if "jobs" not in node["errors"]:
             # The same CPU time also proves that the job stood still between the checks, however far apart they are.
             since = {state: min(work.now, period["since"]) for state, period in result.get(name, {}).items()}
-            states = (_activity.job_state(job) for job in node["job_times"] if job["cpu_ticks"] and name in work.nodes)
-            result[name] = {state: Period(since=since.get(state, work.now), seen=work.now) for state in states}
+            current = [_activity.job_state(job) for job in node["job_times"] if job["cpu_ticks"] and name in work.nodes]
+            result[name] = {state: Period(since=since.get(state, work.now), seen=work.now) for state in current}
     return {name: states for name, states in result.items() if states}
 
 

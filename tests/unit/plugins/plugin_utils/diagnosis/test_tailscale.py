@@ -72,7 +72,7 @@ def test_a_key_that_expires_within_a_week_is_reported_while_the_node_still_works
     assert result["problems"] == [] and result["work"]["restart"] == []
 
 
-NODE, OWN = "lambda-3", ["100.64.0.4", "fd7a:115c:a1e0::4"]
+NODE, OWN = "lambda-3", ("100.64.0.4", "fd7a:115c:a1e0::4")
 NO_RELAY = "Tailscale could not connect to any relay server. Check your Internet connection."
 UPDATE = "An update from version 1.80.0 to 1.82.0 is available."
 

@@ -32,7 +32,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.report imp
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
-NODES, WORKER = world.NODES, world.WORKER
+NODES, WORKER = tuple(world.NODES), world.WORKER
 FULL_DISK = next(key for key in world.PROBLEMS if key.startswith("DISK_LOW"))
 MAINTENANCE = {"reason": "a new disk", "from_setting": False}
 
