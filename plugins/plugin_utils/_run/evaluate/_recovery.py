@@ -205,6 +205,8 @@ def _validate_survivors(
     valid_names = f"reachable voters: {', '.join(reachable) or 'none'}"
     if not survivors:
         lost = [name for name in former if name not in reachable]
+        if not lost:
+            return ["all voters are up, so there is nothing to recover"]
         command = _voters.removal_command(lost, reachable or ["LEFT"], former)
         return [f"list the surviving voters in p2p_survivors: `{command}`"]
     errors = []

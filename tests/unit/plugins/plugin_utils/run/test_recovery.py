@@ -116,6 +116,7 @@ def test_wrong_names_of_survivors_are_reported_with_the_right_ones(observed):
 def test_a_recovery_is_refused_if_there_is_quorum():
     observed = healthy.cluster(TEXT)
     assert "still form a quorum" in refused(observed, p2p_survivors=VOTERS[:3])
+    assert "nothing to recover" in refused(observed, p2p_survivors=[])
 
 
 def test_an_interrupted_recovery_can_be_repeated(observed):
