@@ -11,6 +11,7 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import shlex
 import signal
 
@@ -119,6 +120,9 @@ class Sequences(RuleBasedStateMachine):
         for _step in range(MAX_NEXT_STEPS):
             self.run(playbook, variables, limit=limit)
             step = _next_step.next_step(self.last_run.report)
+            # The simulated Mac stays dead, so the operator takes the failover that is offered beside its start.
+            if failover := re.search(r"`(ansible-playbook \S+ -e p2p_leader=[^`]+)`", step.why):
+                step = step._replace(command=failover[1])
             if step.waits or not step.command.startswith("ansible-playbook") or "<" in step.command:
                 break
             state = (step.command, self.checks.files(), set(filter(self.checks.is_up, NODES)), self.checks.leaders())

@@ -97,9 +97,10 @@ def printed() -> list[str]:
     findings = [
         text for entry in _catalogue.CAUSES.values() for text in (entry.first, entry.remedy, entry.if_unresolved)
     ]
-    messages = [text for path, texts in MESSAGES.items() if path.name != "_catalogue.py" for text in texts]
+    # The constants beside the catalogue's entries are only the beginnings of commands.
+    messages = [text for path, texts in MESSAGES.items() if path.name != "_entry.py" for text in texts]
     for text in [*findings, *ROLES, *messages]:
-        found += [text] if re.match(COMMAND, text) else commands(text)
+        found += [text] if re.match(rf"{COMMAND}\S", text) else commands(text)
     return list(dict.fromkeys([*found, *AGAIN]))
 
 
@@ -159,6 +160,7 @@ def given(tmp_path_factory):
             "<survivors>": "A,B",
             "<lost-voters>": "C,D,E",
             "<reason>": "WHY",
+            "<run>": "0",
             "<folder>": str(folder / "software" / "ai-service"),
             "FOLDER": str(folder / "software" / "ai-service"),
             "VAULT": str(folder / "vault.yml"),

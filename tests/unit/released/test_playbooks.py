@@ -89,8 +89,15 @@ def test_runs_are_paused_as_the_manuals_say(cluster):
     assert cluster.run("playbook", str(cluster.folder / "playbooks" / "resume.yml"))["status"] == 0
 
 
-@pytest.mark.parametrize("release", since("b07dc504"))
-@pytest.mark.parametrize("playbook, options", [("stabilize", ["--tags", "seeds"]), ("protect", [])])
+@pytest.mark.parametrize(
+    "release, playbook, options",
+    [
+        ("b07dc504", "stabilize", ["--tags", "seeds"]),
+        # These releases already asked for the setting in any playbook outside the collection.
+        *((commit, "stabilize", ["--tags", "seeds", "-e", "p2p_use_tags=true"]) for commit in since("d022365e")),
+        *((commit, "protect", []) for commit in since("b07dc504")),
+    ],
+)
 def test_a_copied_playbook_makes_no_repair_that_it_was_not_asked_for(cluster, playbook, options):
     done = cluster.run("playbook", str(cluster.folder / "playbooks" / f"{playbook}.yml"), *options)
     assert report(cluster)["after"]["nodes"]["lambda-3"]["findings"] == ["CONFIG_DRIFT"], done["output"]

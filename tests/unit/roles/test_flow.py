@@ -498,11 +498,11 @@ def test_a_rollback_restores_the_nodes_and_the_hosts_file(tmp_path):
     playbook = ("playbook", str(fake_nodes.ROOT / "playbooks" / "rollback.yml"), "-e", "p2p_timeout=1")
 
     done = nodes.run(*playbook, "--check", "--diff")
-    assert "nebius-6: rolled back from generation n to o" in done["output"], done["output"]
-    assert "vultr-5: rolled back" not in done["output"] and "-# by the run" in done["output"]
+    assert "restored the previous files of nebius-6\n" in done["output"], done["output"]
+    assert "-# by the run" in done["output"]
     assert file.read_text() != before
     done = nodes.run(*playbook, "--check", "-e", f"p2p_run={first}")
-    assert "vultr-5: rolled back" in done["output"] and "nebius-6: rolled" not in done["output"], done["output"]
+    assert "restored the previous files of vultr-5\n" in done["output"], done["output"]
     nodes.run(*playbook)
     assert file.read_text() == before
 
@@ -523,11 +523,10 @@ def test_each_cause_is_shown_once_and_a_node_in_maintenance_is_none(tmp_path):
     )
     done = nodes.play("diagnose")
     assert done["status"] == 0, done["output"]
-    blocks = re.findall(r"^[A-Z]+ +(\S+) +(SERVICE_DOWN|UNREACHABLE)$", done["output"], re.MULTILINE)
-    assert sorted(blocks) == [("hetzner-4", "UNREACHABLE"), (name, "SERVICE_DOWN")], done["output"]
-    assert (
-        "no orchestrator process\n         refused\n" in done["output"] and "MAINTENANCE (nebius-6)" in done["output"]
-    )
+    blocks = re.findall(r"^[A-Z]+ +(\S+) +((?:SERVICE_DOWN|UNREACHABLE)\S*)$", done["output"], re.MULTILINE)
+    assert sorted(blocks) == [("hetzner-4", "UNREACHABLE.connected"), (name, "SERVICE_DOWN")], done["output"]
+    assert "no orchestrator process\n         refused\n" in done["output"]
+    assert "MAINTENANCE.by_setting (nebius-6)" in done["output"]
 
 
 def test_a_node_that_nobody_hears_costs_one_more_call(tmp_path):

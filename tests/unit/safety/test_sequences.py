@@ -9,6 +9,7 @@ import os
 import re
 
 import pytest
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
 
 if os.geteuid() != 0:
     pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
@@ -93,6 +94,10 @@ def test_following_next_ends_in_a_protected_cluster_or_a_task(play, event):
     play.begin(leader=MAC, by_hand={WORKER, THIRD}, protected=False)
     getattr(play, event)(*[WORKER] * (event != "mac_dies"))
     play.follow_next()
+    if event == "mac_dies":
+        # A failover ends with the warning about the Mac's return, and the next check continues.
+        assert "second leader" in _next_step.next_step(play.last_run.report).why
+        play.follow_next()
     assert WORKER in play.checks.protected and len(play.checks.leaders()) == 1
 
 
