@@ -63,7 +63,7 @@ class ActionModule(_task_context.RunAction):
         source = _task_context.hosts_file_path(self, task_vars)
         heartbeat_wait = None
         has_rival_leaders = len(_heartbeat_wait.claimed_leaders(views)) > 1 and not settled
-        if awaited or has_rival_leaders or _heartbeat_wait.queue_readers(observed):
+        if awaited or has_rival_leaders or _heartbeat_wait.queue_readers(setup, observed):
             heartbeat_wait = _heartbeat_wait.plan_wait(
                 _regular_file.read(source),
                 source,

@@ -102,7 +102,7 @@ def plan_wait(
     ]
     if not reachable:
         return None
-    readers = queue_readers(observed)
+    readers = queue_readers(setup, observed)
     querying_node = next((name for name in (*readers, *reachable) if name in responding), reachable[0])
     watchers = [name for name in responding if name in setup["watch"]]
     # Querying these again would only add timeouts. Their heartbeats decide.
@@ -129,7 +129,7 @@ def plan_wait(
     }
 
 
-def queue_readers(observed: t.Mapping[str, ObserveResult]) -> list[str]:
+def queue_readers(setup: RunSetup, observed: t.Mapping[str, ObserveResult]) -> list[str]:
     """Return the nodes that reach RingRift's leader, if the one that was to read its work queue does not."""
     observations = _inputs.observations(observed)
     readers = []
@@ -139,7 +139,8 @@ def queue_readers(observed: t.Mapping[str, ObserveResult]) -> list[str]:
             return []
         if any(view and view["role"] == "leader" and other in reports for other, view in observation["others"].items()):
             readers.append(name)
-    return readers
+    # A leader that has no route for its queue gives neither a queue nor an error, whoever asks.
+    return [] if set(readers).intersection(setup["askers"][:1]) else readers
 
 
 def _wait_condition(

@@ -65,11 +65,18 @@ def test_another_node_reads_the_queue_if_the_first_cannot_be_checked(cluster):
 
 @pytest.mark.parametrize("has_failed", [False, True])
 def test_a_queue_that_was_read_or_has_failed_is_not_read_again(cluster, has_failed):
+    cluster.observed[VOTERS[0]] = {}
     if has_failed:
         cluster[VOTERS[-1]]["self_reports"][MAC]["queue_error"] = "timed out"
     else:
         cluster[VOTERS[-1]]["work_queues"] = {MAC: QUEUE}
-    assert not _heartbeat_wait.queue_readers(cluster.observed)
+    assert not _heartbeat_wait.queue_readers(setup_of(cluster), cluster.observed)
+
+
+def test_a_leader_without_a_route_for_its_queue_is_not_asked_again(cluster):
+    assert not _heartbeat_wait.queue_readers(setup_of(cluster), cluster.observed)
+    cluster[VOTERS[0]]["self_reports"] = {}
+    assert _heartbeat_wait.queue_readers(setup_of(cluster), cluster.observed)
 
 
 @pytest.mark.parametrize(("age", "only_diagnoses", "seconds"), [(4, True, 20), (4, False, 180), (900, True, 180)])
