@@ -282,8 +282,8 @@ class ConnectResult(t.NamedTuple):
     error: str | None = None
     # The connection was refused, or there is no route. A timeout does not count as a refusal.
     refused: bool = False
-    # No machine has responded, so a refusal does not show that nothing listens there.
-    lacks_route: bool = False
+    # A machine has responded with the refusal. A missing route does not show that nothing listens there.
+    is_port_closed: bool = False
 
 
 def try_connect(address: str, timeout: float) -> ConnectResult:
@@ -313,8 +313,8 @@ def _open(address: str, timeout: float, keep: bool = False) -> tuple[ConnectResu
         sock = _connect(address, time.monotonic() + timeout)
     except (OSError, ValueError) as error:
         refused = isinstance(error, OSError) and error.errno in _REFUSAL_ERRNOS
-        lacks_route = refused and not isinstance(error, ConnectionRefusedError)
-        return ConnectResult(False, f"{address}: {str(error) or type(error).__name__}", refused, lacks_route), None
+        is_port_closed = isinstance(error, ConnectionRefusedError)
+        return ConnectResult(False, f"{address}: {str(error) or type(error).__name__}", refused, is_port_closed), None
     if not keep:
         sock.close()
     return ConnectResult(True), sock

@@ -18,6 +18,7 @@ from .observed_node import ObservedNode
 from .schema import Health, ProbeName
 
 if t.TYPE_CHECKING:
+    from .._cluster.http import ConnectResult
     from .._cluster.probe import NodeReport, ObserverWatch
 
 
@@ -77,26 +78,39 @@ def _query_other_node(
     node: ObservedNode, name: str, addresses: t.Sequence[str], watch: ObserverWatch
 ) -> NodeReport | None:
     """Sample another node, and record if nothing listens there. A blocked process lets connections time out instead."""
-    from .._cluster import http, probe
-
-    report = _sample_other_node(addresses, watch, node.parameters.get("read_queue", True))
-    if not (report and report.view["answers"]):
-        attempts = [http.try_connect(candidate, probe.CANDIDATES_TIMEOUT) for candidate in addresses]
-        if all(attempt.refused for attempt in attempts) and not all(attempt.lacks_route for attempt in attempts):
+    attempts = _connect_until_open(addresses)
+    report = _sample_other_node(attempts, watch, node.parameters.get("read_queue", True))
+    # A machine that is off would only let more attempts time out.
+    is_machine_up = any(attempt.opened or attempt.is_port_closed for attempt in attempts.values())
+    if is_machine_up and not (report and report.view["answers"]):
+        latest = _connect_until_open(addresses).values()
+        if all(attempt.refused for attempt in latest) and any(attempt.is_port_closed for attempt in latest):
             node.observation["not_listening"].append(name)
     return report
 
 
-def _sample_other_node(addresses: t.Sequence[str], watch: ObserverWatch, reads_queue: bool = True) -> NodeReport | None:
-    """Sample another node over the window, at the first of its addresses that accepts a connection.
+def _connect_until_open(addresses: t.Sequence[str]) -> dict[str, ConnectResult]:
+    """Try the addresses in order until one accepts a connection. Return the result of each attempt."""
+    from .._cluster import http, probe
 
-    The result is None if none does, and the node did not respond to the samples either.
+    attempts = {}
+    for candidate in addresses:
+        attempts[candidate] = http.try_connect(candidate, probe.CANDIDATES_TIMEOUT)
+        if attempts[candidate].opened:
+            break
+    return attempts
+
+
+def _sample_other_node(
+    attempts: t.Mapping[str, ConnectResult], watch: ObserverWatch, reads_queue: bool
+) -> NodeReport | None:
+    """Sample another node over the window, at the address that has accepted a connection.
+
+    The result is None if none has, and the node did not respond to the samples at its first address either.
     """
     from .._cluster import http, probe
 
-    reachable = next(
-        (candidate for candidate in addresses if http.try_connect(candidate, probe.CANDIDATES_TIMEOUT).opened), None
-    )
+    reachable = next((candidate for candidate, attempt in attempts.items() if attempt.opened), None)
     blocked_since = None
     if reachable:
         queried_at = time.monotonic()
@@ -105,7 +119,7 @@ def _sample_other_node(addresses: t.Sequence[str], watch: ObserverWatch, reads_q
         watch.uptime = float(uptime) if isinstance(uptime, (int, float)) else 0.0
         blocked_since = queried_at if time.monotonic() - queried_at >= probe.CANDIDATES_TIMEOUT else None
     report = probe.sample_view(
-        reachable or addresses[0], watch, blocked_since, bool(reachable), reads_queue=reads_queue
+        reachable or next(iter(attempts)), watch, blocked_since, bool(reachable), reads_queue=reads_queue
     )
     return report if reachable or report.view["answers"] else None
 

@@ -13,8 +13,8 @@ import typing as t
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import probe, view
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import network
 from ansible_collections.ringrift.p2p.tests.unit import web
+from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils.other_node import sample_other_node
 
 
 @contextlib.contextmanager
@@ -469,13 +469,13 @@ def test_a_node_that_is_asked_from_afar_says_itself_since_when_it_could_have_hea
 
     with answering(up_for_long) as address:
         started = time.monotonic()
-        said = network._sample_other_node([address], probe.ObserverWatch("a", ["b", "never-heard-of"], 30.0))
+        said = sample_other_node([address], probe.ObserverWatch("a", ["b", "never-heard-of"], 30.0))
         assert time.monotonic() - started < 25.0
     assert said.view["peers"]["b"]["moved"]
 
 
 def test_a_node_is_only_known_to_be_mute_if_it_accepts_connections() -> None:
-    assert network._sample_other_node([unused()], probe.ObserverWatch("a", ["a"], 0.0)) is None
+    assert sample_other_node([unused()], probe.ObserverWatch("a", ["a"], 0.0)) is None
     with answering(lambda path, headers: 503) as address:
-        said = network._sample_other_node([unused(), address], probe.ObserverWatch("a", ["a"], 0.0))
+        said = sample_other_node([unused(), address], probe.ObserverWatch("a", ["a"], 0.0))
     assert said is not None and not said.view["answers"]

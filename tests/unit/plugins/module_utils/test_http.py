@@ -121,8 +121,8 @@ def test_a_name_that_is_not_found_in_time_is_no_answer(monkeypatch):
 
 def test_a_refused_connection_is_an_error_text():
     assert _http.get_json("127.0.0.1:1", "/health", 1)[:2] == (None, None)
-    opened, problem, refused, lacks_route = _http.try_connect("127.0.0.1:1", 1)
-    assert not opened and "127.0.0.1:1" in problem and refused and not lacks_route
+    opened, problem, refused, is_port_closed = _http.try_connect("127.0.0.1:1", 1)
+    assert not opened and "127.0.0.1:1" in problem and refused and is_port_closed
 
 
 def test_tcp_tells_an_open_port(server):

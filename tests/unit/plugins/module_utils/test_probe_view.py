@@ -13,8 +13,8 @@ import types
 
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import probe, stall_watch, view
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import network
 from ansible_collections.ringrift.p2p.tests.unit import web
+from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils.other_node import sample_other_node
 
 
 @contextlib.contextmanager
@@ -114,7 +114,7 @@ def test_a_stall_that_began_before_the_check_is_measured_on_another_node(monkeyp
     for name, seconds in (("CANDIDATES_TIMEOUT", 0.3), ("SAMPLE_TIMEOUT", 0.5)):
         monkeypatch.setattr(probe, name, seconds)
     with stalling(1.2) as address:
-        report = network._sample_other_node([address], probe.ObserverWatch("a", ["a", "b"], 2.0))
+        report = sample_other_node([address], probe.ObserverWatch("a", ["a", "b"], 2.0))
     assert len(report.stalls) == 1 and report.stalls[0] >= 1.1
 
 
@@ -139,7 +139,7 @@ def test_a_node_that_accepts_no_connection_does_not_prolong_the_check(monkeypatc
     monkeypatch.setattr(probe.http, "sample_node", time_out)
     monkeypatch.setattr(probe.http, "get_json", lambda *_arguments: (None, None, "timed out"))
     monkeypatch.setattr(probe.http, "try_connect", lambda *_arguments: probe.http.ConnectResult(accepts))
-    report = network._sample_other_node(["127.0.0.1:1"], probe.ObserverWatch("mac", ["a", "mac"], 180.0, **options))
+    report = sample_other_node(["127.0.0.1:1"], probe.ObserverWatch("mac", ["a", "mac"], 180.0, **options))
     assert (report is not None, sum(delays)) == (accepts, seconds)
 
 

@@ -118,6 +118,31 @@ def test_a_missing_route_does_not_show_that_nothing_listens(monkeypatch):
     assert not_listening("127.0.0.1:1") == []
 
 
+@pytest.mark.parametrize(
+    ("before", "after", "is_proven"),
+    [
+        ("closed", "closed", True),
+        ("open", "closed", True),
+        ("closed", "open", False),
+        ("closed", "timeout", False),
+        ("timeout", None, False),
+    ],
+)
+def test_only_a_refusal_after_the_samples_counts_and_a_silent_machine_is_not_tried_again(
+    monkeypatch, before, after, is_proven
+):
+    results = {
+        "open": http.ConnectResult(True),
+        "closed": http.ConnectResult(False, "refused", refused=True, is_port_closed=True),
+        "timeout": http.ConnectResult(False, "timed out"),
+    }
+    pending = [results[name] for name in (before, after) if name]
+    monkeypatch.setattr(http, "try_connect", lambda *_arguments: pending.pop(0))
+    monkeypatch.setattr(network, "_sample_other_node", lambda *_arguments: None)
+    assert not_listening("127.0.0.1:1") == ([MAC] if is_proven else [])
+    assert not pending
+
+
 @pytest.mark.parametrize(("platform", "without_process"), [("darwin", False), ("linux", None)])
 def test_the_process_of_an_agent_is_found(tmp_path, monkeypatch, platform, without_process):
     name = f"mac-{tmp_path.name}"
