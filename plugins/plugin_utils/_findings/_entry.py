@@ -51,7 +51,7 @@ class Entry(t.NamedTuple):
     fails_run: bool = False
     # Time may resolve it, so another check is a useful next step.
     waits: bool = False
-    # It is a past event, from which the node has recovered.
+    # It is a past event, so no action resolves it. A severe one is still shown, and is the next step while it is new.
     is_over: bool = False
     # A disconnected node stays so, however often it is restarted.
     prevents_joining: bool = False

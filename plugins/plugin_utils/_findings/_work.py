@@ -188,6 +188,7 @@ CAUSES: dict[Cause, Entry] = {
         "A kill stays reported for up to 24 hours. RingRift resolves symbolic links for the NNUE trainings that it "
         "starts, so their data's real path must not contain these words.",
         first=SHOW_LOG,
+        is_over=True,
     ),
     "TRAINING_KILLED.at_start": Entry(
         "high",
@@ -196,6 +197,7 @@ CAUSES: dict[Cause, Entry] = {
         "running, for example in tmux. For those that the orchestrator starts, run `protect`.",
         "A kill stays reported for up to 24 hours.",
         first=SHOW_LOG,
+        is_over=True,
     ),
     "RECURRING_ERROR.logged": Entry(
         "low",

@@ -87,8 +87,9 @@ def causes_and_symptoms(snapshot: ClusterSnapshot) -> tuple[list[FindingGroup], 
 def split(snapshot: ClusterSnapshot, max_blocks: int = MAX_BLOCKS) -> tuple[list[FindingGroup], list[FindingGroup]]:
     """Return the groups that get a block, and the others. A minor one gets a block once, if nothing is worse."""
     groups = causes_and_symptoms(snapshot)[0]
-    # The line about the last 24 hours has the events that are over.
-    active = [group for group in groups if not (group["muted"] or CAUSES[group["cause_name"]].is_over)]
+    # The line about the last 24 hours has the minor events that are over.
+    current = [group for group in groups if group["severity"] in SEVERE or not CAUSES[group["cause_name"]].is_over]
+    active = [group for group in current if not group["muted"]]
     blocks = [group for group in active if group["severity"] not in ("low", "info")]
     blocks = blocks or [group for group in active if group["severity"] == "low" and group["new"]]
     blocks = blocks[: max(max_blocks, sum(group["severity"] in SEVERE for group in blocks))]

@@ -219,7 +219,7 @@ class _OpenFindings:
 
     def __init__(self, report: Report) -> None:
         groups = [group for group in grouped(report["after"]) if not group["muted"]]
-        groups = [group for group in groups if not _catalogue.CAUSES[group["cause_name"]].is_over]
+        groups = [group for group in groups if _needs_step(group)]
         gone = {name for group in groups if group["code"] == "MACHINE_GONE" for name in group["nodes"]}
         # A machine that no longer exists does not need to be made reachable.
         self.groups = [
@@ -292,6 +292,12 @@ class _OpenFindings:
         has_no_work = first and first["repair"] == "configure" and not self.has_work
         is_relevant = first in self.manual and (first["severity"] in _catalogue.SEVERE or first["out"])
         return first if is_relevant or has_no_work else None
+
+
+def _needs_step(group: FindingGroup) -> bool:
+    """Return whether a group may be the next step. A past event outlasts its remedy, and would hide all later steps."""
+    is_severe_news = group["severity"] in _catalogue.SEVERE and group["new"] > 0
+    return is_severe_news or not _catalogue.CAUSES[group["cause_name"]].is_over
 
 
 def _severity_rank(group: FindingGroup) -> int:

@@ -170,7 +170,7 @@ def test_every_finding_is_wrapped_and_loses_no_word(code, width):
     assert all(len(_layout.wrap(line, 1)) == 1 for line in too_long), too_long
     text = " ".join(" ".join(lines).replace(f"  {code}", "", 1).split())
     entry = _findings.CAUSES[code]
-    if entry.is_over:
+    if entry.is_over and entry.severity != "high":
         assert entry.summary not in text and f"minor {code}" in " ".join(" ".join(lines).split())
     elif entry.severity != "info":
         # The evidence of a routine repair is left to the report.

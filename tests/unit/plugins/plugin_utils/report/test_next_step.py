@@ -14,6 +14,8 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_findin
 
 PLAYBOOK = "ansible-playbook ringrift.p2p."
 NO_RESTART = ["--skip-tags", "restart"]
+PAST_EVENTS = [cause for cause, entry in _catalogue.CAUSES.items() if entry.is_over]
+SEVERE_PAST_EVENTS = ("TRAINING_KILLED.at_start", "TRAINING_KILLED.as_selfplay")
 
 
 def next_command(stopped=(), **run):
@@ -167,9 +169,24 @@ def test_a_repair_leads_to_the_restart_of_a_leader_that_still_refuses_the_node()
     assert step_with({"RIVAL_MANAGER": OTHER, "NO_WORK.refused": WORKER}).why.startswith("NO_WORK")
 
 
-@pytest.mark.parametrize("cause", [cause for cause, entry in _catalogue.CAUSES.items() if entry.is_over])
+@pytest.mark.parametrize("cause", [cause for cause in PAST_EVENTS if cause not in SEVERE_PAST_EVENTS])
 def test_an_event_that_is_over_needs_no_step(cause):
     assert step_with({cause: WORKER}, diagnose_only=True).why == "nothing"
+
+
+@pytest.mark.parametrize("cause", SEVERE_PAST_EVENTS)
+@pytest.mark.parametrize(
+    ("others", "later_command"), [([], ""), (["UNPROTECTED"], f"{PLAYBOOK}protect")], ids=["alone", "unprotected"]
+)
+def test_a_severe_event_is_the_next_step_once_and_then_makes_way(cause, others, later_command):
+    diagnosis = cases.diagnosis(22, findings=[any_finding(name, WORKER) for name in (cause, *others)])
+    report = _report.build(diagnosis, None, {}, {**cases.RUN, "diagnose_only": True})
+    for finding in report["after"]["findings"]:
+        finding["new"] = True
+    assert _next_step.next_step(report).why.startswith(cause)
+    for finding in report["after"]["findings"]:
+        finding["new"] = False
+    assert _next_step.next_step(report).command == later_command
 
 
 @pytest.mark.parametrize("causes", [{"STALE_LOCK": WORKER}, {"UNPROTECTED": WORKER}])
