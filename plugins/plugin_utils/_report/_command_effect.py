@@ -19,7 +19,8 @@ _READ_ONLY_PROGRAM = re.compile(
 
 def is_preview(command: str) -> bool:
     """Return whether a command runs a playbook in check mode."""
-    return command.startswith("ansible-playbook ") and "--check" in command.split()
+    words = command.split()
+    return words[:1] == ["ansible-playbook"] and "--check" in words
 
 
 def changes_something(command: str) -> bool:
