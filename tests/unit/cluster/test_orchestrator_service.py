@@ -548,16 +548,25 @@ class TestHealer:
         command = node.cluster.command("a")
         started = []
 
+        def is_listening():
+            time.sleep(0.01)
+            try:
+                socket.create_connection(("127.0.0.1", node.cluster.ports["a"]), 1).close()
+            except ConnectionError:
+                return False
+            except socket.timeout:
+                # On a busy machine, these connections fill the listen queue.
+                pass
+            return True
+
         def watch():
             while not ends.is_set():
-                with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", node.cluster.ports["a"]), 1):
-                    time.sleep(0.01)
+                if is_listening():
                     continue
                 started.append(subprocess.Popen(command, stdin=subprocess.DEVNULL))
                 # Ours comes up once the other one has the port, or was ended before it had it.
-                while started[0].poll() is None:
-                    with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", node.cluster.ports["a"])):
-                        break
+                while started[0].poll() is None and not is_listening():
+                    pass
                 node.cluster.unset("slow-start")
                 return
 
