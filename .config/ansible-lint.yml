@@ -21,10 +21,5 @@ exclude_paths:
   - plugins/plugin_utils/**/*.py
   - tests/**/*.py
   - tools/**/*.py
-  # The playbooks of earlier releases, which must stay as they were.
+  # Users' playbooks for the first release, which must stay as they were.
   - tests/fixtures/released/c23ed4a/
-  - tests/fixtures/released/3074bc2/
-  - tests/fixtures/released/30be9b4/
-  - tests/fixtures/released/4a573d14/
-  - tests/fixtures/released/b07dc504/
-  - tests/fixtures/released/d022365e/

@@ -20,7 +20,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation.store imp
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _providers, _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _paths, _role_options
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _tags
-from ansible_collections.ringrift.p2p.tests.fixtures.released import names, source, stored
+from ansible_collections.ringrift.p2p.tests.fixtures.released import names, records, source, stored
 from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES, since
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import test_task_context as context
@@ -58,7 +58,7 @@ def todays_names():
 
 def added(kind, release):
     """Return today's names of one kind that neither this release nor an earlier one had."""
-    known = set().union(*map(names.recorded, RELEASES[: RELEASES.index(release) + 1]))
+    known = records.up_to("names", release)
     return sorted(line.removeprefix(f"{kind} ") for line in todays_names() - known if line.startswith(f"{kind} "))
 
 

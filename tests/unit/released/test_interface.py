@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.tests.fixtures.released import interface as released
+from ansible_collections.ringrift.p2p.tests.fixtures.released import records
 from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES
 
 ROOT = Path(__file__).parents[3]
@@ -31,8 +32,7 @@ CHANGED = {
 
 @pytest.mark.parametrize("release", RELEASES)
 def test_a_released_interface_is_kept(release):
-    snapshot = released.SNAPSHOTS / f"{release}.txt"
-    promised = set(snapshot.read_text(encoding="utf-8").splitlines())
+    promised = records.added_by("interface", release)
     if release != RELEASES[0]:
         # There, run_report was for users, too.
         promised = released.without_steps(promised, ROOT)

@@ -10,6 +10,7 @@ import shutil
 import sys
 
 import pytest
+from ansible_collections.ringrift.p2p.tests.fixtures.released import source
 from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES, since
 from ansible_collections.ringrift.p2p.tests.unit.ansible_run import run_ansible
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
@@ -39,7 +40,8 @@ def cluster(tmp_path, release):
     """Five nodes, one with other files than it should have, and the playbooks beside the collection."""
     nodes = test_flow.with_outdated_node(tmp_path, LAMBDA, changed_files=["/etc/ringrift/start"])
     nodes.says("node_config", {**WROTE, "done": ["wrote it"]})
-    shutil.copytree(RELEASED / release, tmp_path / "playbooks")
+    source.extract(release, tmp_path, ":(glob)playbooks/*.yml")
+    shutil.copytree(RELEASED / FIRST, tmp_path / "playbooks", dirs_exist_ok=True)
     (tmp_path / "playbooks" / "collections").symlink_to(fake_nodes.ROOT / "playbooks" / "collections")
     return nodes
 

@@ -26,7 +26,17 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import reque
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.original_startup import OriginalStartup
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, watchdog_detection
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _cluster_secrets
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _notify, _plan_file, _report_files, _webhook
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
+    _alerts,
+    _history,
+    _notify,
+    _plan_file,
+    _report_files,
+    _unfinished_runs,
+    _webhook,
+)
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _unfinished_rollback
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _schedule
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _secrets_file
 from ansible_collections.ringrift.p2p.tests.fixtures.released import source
 from ansible_collections.ringrift.p2p.tests.fixtures.released import stored as released
@@ -53,6 +63,7 @@ GENERATIONS = {
     "4a573d14": ["fourth-2", "fourth-1"],
     "b07dc504": ["fifth-2", "fifth-1"],
     "d022365e": ["sixth-2", "sixth-1"],
+    "80c3f4b0": ["seventh-2", "seventh-1"],
 }
 
 
@@ -288,6 +299,45 @@ def test_the_keepers_journal_is_read(place, monkeypatch):
     assert [job["script"] for job in journal.lost_jobs(node)] == ["train.py"]
 
 
+@pytest.mark.parametrize("sample", since("80c3f4b0"), indirect=True)
+def test_open_alerts_keep_their_severities_and_times(place):
+    stored = json.loads((place / "checks/told.json").read_text())
+    assert stored["severities"]
+    state = _alerts.parse_state(stored)
+    assert all(state[key] == stored[key] for key in stored.keys() - {"format"})
+
+
+@pytest.mark.parametrize("sample", since("80c3f4b0"), indirect=True)
+def test_the_checks_and_findings_of_the_last_report_are_continued(place):
+    stored = json.loads((place / "checks/latest/report.json").read_text())
+    history = _history.parse(stored)
+    assert len(history["checks"]) == len(history["runs"]) == 3
+    assert history["findings"] == stored["history"]["findings"]
+    assert history["activity"]["idle"] == stored["history"]["activity"]["idle"]
+    assert history["activity"]["leaders_list"]["disabled"] == stored["history"]["activity"]["leaders_list"]["disabled"]
+
+
+@pytest.mark.parametrize("sample", since("80c3f4b0"), indirect=True)
+def test_an_interrupted_rollback_is_continued(place):
+    started = _unfinished_rollback.read(f"{place}/killed", [])
+    assert started["undoes"] == started["nodes"]["vast-1"]["since"] == "20260201T030000.000000Z"
+    assert started["nodes"]["vast-1"]["preview"]["generation"] == "seventh-1"
+
+
+@pytest.mark.parametrize("sample", since("80c3f4b0"), indirect=True)
+def test_a_run_that_was_killed_before_its_report_is_noticed(place):
+    (sentence,) = _unfinished_runs.describe(f"{place}/killed", os.getpid(), forget=True)
+    assert "rollback" in sentence and "was killed" in sentence
+    assert not list(place.glob("killed/.unfinished-*"))
+
+
+@pytest.mark.parametrize("sample", since("80c3f4b0"), indirect=True)
+def test_a_scheduled_check_is_found_again(place):
+    controller = _schedule.Controller(False, 501, "/home/alice", "/home/alice/p2p", "ansible-playbook", "", {})
+    assert _schedule.edit_crontab(controller, (place / "schedule/crontab").read_text(), "", 0) == ("", [])
+    assert (place / "schedule" / f"{_schedule.LABEL}.plist").exists()
+
+
 def test_stored_leases_and_pauses_can_be_read(place, sample):
     found = lease.read_lease(f"{place}/restart.lease")
     other = {**found["holder"], "run_id": "another"}
@@ -301,8 +351,6 @@ def test_stored_leases_and_pauses_can_be_read(place, sample):
 @pytest.mark.parametrize("commit", RELEASES)
 def test_earlier_releases_read_what_todays_stores(commit, tmp_path):
     """An earlier controller is refused by today's lease and pause, and the other way round."""
-    if not source.is_known(commit):
-        pytest.skip(f"this clone does not have {commit}")
     clock = {**lease.node_clock(), "boot_id": "one"}
     holder = {**dict.fromkeys(lease.HOLDER_KEYS, "one"), "run_id": "r1", "pid": 1, "pid_start": 1}
     lease.write_lease(f"{tmp_path}/restart.lease", lease.new_lease(None, "acquire", holder, clock, 900.0))
