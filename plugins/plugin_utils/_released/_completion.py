@@ -56,6 +56,7 @@ _DEFAULTS: dict[tuple[object, str], t.Callable[[Partial], object]] = {
     (NodeState, "connected"): lambda given: given.get("answers") is not False,
     (NodeDiagnosis, "status"): lambda given: "ok" if given.get("connected") else "failed",
     (DiagnosisSummary, "quorum_status"): lambda given: "ok" if given["state"]["quorum"]["ok"] else "failed",
+    (Report, "observed"): lambda given: list(given["after"]["nodes"]),
 }
 
 
@@ -73,7 +74,9 @@ def complete(record: t.Callable[..., _Record], partial: Partial | None) -> _Reco
 
 @functools.lru_cache(maxsize=None)
 def _required(record: t.Any) -> dict[str, t.Any]:
-    return {key: hint for key, hint in _validation.field_types(record).items() if key in record.__required_keys__}
+    # `__required_keys__` overlooks NotRequired in an annotation that is evaluated late.
+    required = {key for key in record.__required_keys__ if "NotRequired[" not in str(record.__annotations__[key])}
+    return {key: hint for key, hint in _validation.field_types(record).items() if key in required}
 
 
 def _complete_value(hint: t.Any, value: t.Any) -> object:
@@ -139,18 +142,22 @@ def context(settings: Partial) -> DiagnosisContext:
 
 
 def report(partial: Partial) -> Report:
-    """Return a report with a complete description of its run."""
+    """Return a complete report. Any release may have written it."""
     completed = {**partial, "run": _report.complete_run(partial["run"])}
-    if after := partial.get("after"):
-        findings = [_with_cause_and_problem(finding, partial.get("problems") or ()) for finding in after["findings"]]
-        completed["after"] = {**after, "findings": findings}
-    return t.cast(Report, completed)
+    for moment in ("before", "after"):
+        if snapshot := partial.get(moment):
+            problems = partial.get("problems") or ()
+            findings = [_with_cause_and_problem(finding, problems) for finding in snapshot["findings"]]
+            completed[moment] = {**snapshot, "findings": findings}
+    return complete(Report, completed)
 
 
 def _with_cause_and_problem(stored: t.Any, problems: t.Iterable[str]) -> Finding:
     """Return a finding with the keys that reports of earlier releases lack."""
     finding: Finding = stored.copy()
-    finding.setdefault("cause_name", _catalogue.causes_of(finding["code"])[0])
+    causes = _catalogue.causes_of(finding["code"])
+    if finding.get("cause_name") not in causes:
+        finding["cause_name"] = causes[0]
     if finding["code"] == "UNREACHABLE" and "cause" not in finding and finding["evidence"]:
         finding = {**_findings.with_cause(finding, failure(finding["evidence"][0]).cause), "remedy": finding["remedy"]}
     matching = [line for line in problems if finding["code"] in line and (finding["node"] or "") in line]

@@ -22,6 +22,7 @@ from .._findings._findings import Finding
 from .._observation._facts import Observations
 from .._plan import _reachability
 from . import _gpus, _history, _last_day, _protection, _resolution, _snapshot, _verdict
+from ._retired_keys import with_retired_keys
 from ._run_types import ClusterSummary, PlanSummary, RestartRecord
 from ._types import (
     REPORT_SCHEMA,
@@ -182,7 +183,7 @@ def build(
     observed = set(last["nodes"]) if observations is None else set(observations) | unreachable
     history: FindingHistory = {"runs": [], "findings": {}}
     if "activity" in last:
-        history["activity"] = last["activity"]
+        history["activity"] = with_retired_keys(last["activity"])
     return with_history(
         {
             "schema": REPORT_SCHEMA,
@@ -237,7 +238,7 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
     report["history"] = {
         "runs": [*past["runs"], point][-_history.MAX_RUNS :],
         "findings": records,
-        "activity": activity,
+        "activity": with_retired_keys(activity),
         "checks": checks,
         "repeats": past["repeats"],
     }

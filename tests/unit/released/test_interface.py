@@ -5,17 +5,19 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
 from ansible_collections.ringrift.p2p.tests.fixtures.released import interface as released
-from ansible_collections.ringrift.p2p.tests.fixtures.released import records
+from ansible_collections.ringrift.p2p.tests.fixtures.released import observation_keys, records
 from ansible_collections.ringrift.p2p.tests.fixtures.released.releases import RELEASES
 
 ROOT = Path(__file__).parents[3]
 
 # Lines that later releases changed on purpose, and why nothing that worked before stops working.
 CHANGED = {
+    "module node_info returns observation.coordinator_environment.RINGRIFT_IS_COORDINATOR": "a variable, never a key",
     "role orchestrator: orchestrator_restart_seconds = 10": "not given, it is as the unit has it, and 10 by default",
     "role orchestrator: orchestrator_sandbox = true": "not given, the embedded orchestrator still has one",
     "module orchestrator_service: stop_timeout = 60": "a slow orchestrator has longer before it is killed",
@@ -36,5 +38,8 @@ def test_a_released_interface_is_kept(release):
     if release != RELEASES[0]:
         # There, run_report was for users, too.
         promised = released.without_steps(promised, ROOT)
-    broken = sorted(promised - released.interface(ROOT) - set(CHANGED))
+    # The documentation of node_info refers to the types for the keys within its parts.
+    keys = {re.sub(r"\[]|\.\*", "", path) for path in observation_keys.observation_keys()}
+    offered = released.interface(ROOT) | {f"module node_info returns {path}" for path in keys}
+    broken = sorted(promised - offered - set(CHANGED))
     assert not broken, "\n".join(["These lines of the released interface no longer hold:", *broken])
