@@ -16,7 +16,9 @@ description:
     versions fit the checked-out commit still fit. Nothing is installed, and the new code is not run.
   - The work tree doesn't change. M(ringrift.p2p.node_config) moves it as part of a generation.
   - Fails if tracked files have local changes other than edited lists of seeds, or if the checkout has commits that its
-    remote doesn't have.
+    remote doesn't have. Files that remain from a commit that was checked out earlier are not local changes.
+  - If git has run as root in a user's checkout, the folders that it has created in the repository are given to that
+    user. Fails if root has made a file or folder unreadable for the user.
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
@@ -88,7 +90,7 @@ EXAMPLES = r"""
 RETURN = r"""
 done:
   description: The old and the new revision, and the number of commits between them. Empty if the checkout already has
-    the new revision.
+    the new revision and its files.
   returned: success
   type: list
   elements: str

@@ -35,6 +35,8 @@ class PathState(_RequiredStateKeys, total=False):
     # These keys describe a git checkout. The branch is None if HEAD is detached.
     revision: str
     branch: str | None
+    # This marks a checkout in which files remain from another commit.
+    mixed: bool
     # This describes a path of kind `other`, for example "directory".
     what: str
     # If this is set, a diff never shows the content.
@@ -63,8 +65,11 @@ UNIT_FOLDERS = ("/etc/systemd/system/", "/usr/lib/systemd/system/", "/lib/system
 
 
 def are_equal(path: str, first: PathState, second: PathState) -> bool:
-    """Return whether two states of `path` are equal. Two links are equal if they point to the same absolute path."""
-    if first["kind"] != second["kind"]:
+    """Return whether two states of `path` are equal. Two links are equal if they point to the same absolute path.
+
+    `first` is the current state. If only that is a mixed checkout, it has to be switched even to its own commit.
+    """
+    if first["kind"] != second["kind"] or (first.get("mixed") and not second.get("mixed")):
         return False
     if first["kind"] == "link":
         return link_target(path, first) == link_target(path, second)
@@ -103,7 +108,8 @@ def diff(path: str, before: PathState, after: PathState, content: t.Callable[[st
         if state["kind"] == "link":
             return f"link to {state['target']}\n"
         if state["kind"] == "checkout":
-            return f"{state['revision']} ({state['branch'] or 'detached'})\n"
+            note = ", with files of another commit" if state.get("mixed") and label == "current" else ""
+            return f"{state['revision']} ({state['branch'] or 'detached'}){note}\n"
         if state["kind"] != "file":
             return ""
         if sensitive:

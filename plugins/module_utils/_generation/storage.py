@@ -89,8 +89,7 @@ class Storage:
         """Read the current state of `path`. With `checkout`, the path is read as a git checkout."""
         if checkout:
             try:
-                position = Checkout(path).position()
-                return {"kind": "checkout", "revision": position["revision"], "branch": position["branch"]}
+                return _checkout_state(Checkout(path))
             except ReleaseError as exc:
                 raise GenerationError(str(exc)) from exc
         try:
@@ -238,8 +237,10 @@ class Storage:
                     self._stage(path, staged, state)
                     self._put_in_place(path, staged, state)
             except (OSError, GenerationError, ReleaseError) as exc:
-                backup = self._path("blobs", state.get("sha256", "none"))
-                errors.append(f"{path} could not be restored ({exc}); a copy of its content is in {backup}")
+                error = f"{path} could not be restored ({exc})"
+                if "sha256" in state:
+                    error += f"; a copy of its content is in {self._path('blobs', state['sha256'])}"
+                errors.append(error)
         if errors:
             raise GenerationError(errors)
         if self.finish is not None:
@@ -339,6 +340,12 @@ class Storage:
         with contextlib.suppress(OSError):
             for digest in history.referenced_digests(old_history) - history.referenced_digests(new_history):
                 files.remove(self._path("blobs", digest))
+
+
+def _checkout_state(checkout: Checkout) -> PathState:
+    position = checkout.position()
+    state: PathState = {"kind": "checkout", "revision": position["revision"], "branch": position["branch"]}
+    return {**state, "mixed": True} if checkout.differing_files().stale else state
 
 
 def _staging_path(path: str) -> str:

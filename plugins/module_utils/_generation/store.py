@@ -8,11 +8,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import time
 import typing as t
 
 from .._node import files, privileges
+from .._release.checkout import Checkout
+from .._release.layout import ReleaseError
 from .._starts import on_start_edit
 from .._starts.discovery import script_reader
 from . import entries, history, path_states, preflight, restored_state, text_edits
@@ -222,7 +225,7 @@ class Store:
     def _states_of_transition(self, transition: Transition) -> tuple[PathStates, PathStates]:
         """Return the current and the restored states of a transition. Raises GenerationError if one can't be restored.
 
-        A source file that has been updated in the meantime is skipped, because its old copy would not fit the new code.
+        A source file is skipped if its old copy does not fit the code, either as it is now or after the transition.
         """
         before: PathStates = {}
         after: PathStates = {}
@@ -230,7 +233,9 @@ class Store:
             if state["kind"] == "lost":
                 continue
             current_state = self.storage.state_of(path, state["kind"] == "checkout")
-            if not state.get("seeds") or self.storage.only_seeds_differ(current_state, state):
+            if not state.get("seeds") or (
+                self.storage.only_seeds_differ(current_state, state) and self._fits_checkouts(path, transition.states)
+            ):
                 for flag in DIFF_FLAGS:
                     if state.get(flag):
                         current_state[flag] = True
@@ -240,6 +245,15 @@ class Store:
             raise GenerationError(errors)
         return before, after
 
+    def _fits_checkouts(self, path: str, states: PathStates) -> bool:
+        """Return whether the stored copy of a source file belongs to the commit to which its checkout is moved."""
+        source = self.storage.content(states[path]["sha256"])
+        for folder, state in states.items():
+            if state["kind"] == "checkout" and path.startswith(f"{folder}/"):
+                with contextlib.suppress(ReleaseError):
+                    return Checkout(folder).fits(path, source, state["revision"])
+        return True
+
     def _restore_errors(self, before: PathStates, after: PathStates) -> list[str]:
         """Return the reasons why earlier states can't be restored."""
         errors: list[str] = []
@@ -248,6 +262,11 @@ class Store:
                 errors.append(f"{path} is a {before[path]['what']} now; move it away, then repeat the run")
             if state["kind"] == "link" and not os.path.lexists(path_states.link_target(path, state)):
                 errors.append(f"{path} pointed to {state['target']}, which is gone; install it, then repeat the run")
+            if state["kind"] == "checkout" and not path_states.are_equal(path, before[path], state):
+                try:
+                    Checkout(path).check_switch(state["revision"], state["branch"])
+                except ReleaseError as exc:
+                    errors.append(str(exc))
             if state["kind"] == "file":
                 try:
                     self.storage.content(state["sha256"])
@@ -300,7 +319,9 @@ class Store:
         path = entry["path"]
         revision, link, command_of = entry.get("revision"), entry.get("link"), entry.get("command_of")
         if revision is not None:
-            return {"kind": "checkout", "revision": revision, "branch": entry.get("branch")}
+            # A checkout that only gets its files restored stays on its branch.
+            branch = entry.get("branch") or (before["branch"] if before["revision"] == revision else None)
+            return {"kind": "checkout", "revision": revision, "branch": branch}
         if link is not None:
             state: PathState = {"kind": "link", "target": link}
             target = path_states.link_target(path, state)

@@ -288,6 +288,9 @@ class Software(t.TypedDict):
     running_revision: str | None
     dirty: bool | None
     changes: list[str]
+    # In a checkout, these are the changes beyond seed lists: edits, and files that remain from another commit.
+    edited_files: list[str]
+    stale_files: list[str]
     self_updating: list[SelfUpdate]
     interpreter: str | None
     # The virtual environment that should run it, if the Python for which it was made no longer exists.

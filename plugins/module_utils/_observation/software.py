@@ -132,8 +132,11 @@ def _add_revision(result: Software, node: ObservedNode, folder: str) -> None:
             if node.main and node.main.get("started_at"):
                 # The start time may be up to a second too early.
                 result["running_revision"] = checkout.revision_at(float(node.main["started_at"]) + 1)
-            ignores_seeds = node.parameters.get("ignore_seed_edits")
-            _add_changes(result, checkout.changed_files()[0] if ignores_seeds else checkout.changes())
+            found = checkout.differing_files()
+            seeds_only = [] if node.parameters.get("ignore_seed_edits") else found.seeds_only
+            _add_changes(result, sorted([*found.edited, *found.stale, *seeds_only]))
+            result["edited_files"] = found.edited[: releases.MAX_REPORTED_CHANGES]
+            result["stale_files"] = found.stale[: releases.MAX_REPORTED_CHANGES]
     except (TimeoutError, ReleaseError) as exc:
         node.errors["orchestrator"] = str(exc)
 

@@ -12,39 +12,31 @@ from __future__ import annotations
 import contextlib
 import os
 import pathlib
-import pwd
 import re
 import shutil
 import tempfile
 import typing as t
 
-from .._node import command, secrets
-from .._node.files import Files
 from .._node.privileges import acting_as
-from . import installed
+from .._node.users import user_name
+from . import differences, installed, switch
 from .layout import ReleaseError
+from .repository import Repository, work_tree
+from .switch import BRANCH_PREFIX
 
 if t.TYPE_CHECKING:
     from .requirements import Requirements
 
+__all__ = ["Checkout", "work_tree"]
+
 FETCH_TIMEOUT = 600.0
-GIT_TIMEOUT = 120.0
 # This timeout is for commands that only read a few lines.
 SHORT_GIT_TIMEOUT = 5.0
-_GIT_SETTINGS = (
-    "safe.directory=*",
-    "core.fsmonitor=false",
-    "core.hooksPath=/dev/null",
-    "core.quotePath=false",
-    "log.showSignature=false",
-)
-# Read-only commands must not write the index. Git LFS downloads are skipped, because no code is stored there.
-_GIT_ENVIRONMENT = {"GIT_OPTIONAL_LOCKS": "0", "GIT_TERMINAL_PROMPT": "0", "GIT_LFS_SKIP_SMUDGE": "1"}
 _COMMIT = re.compile(r"[0-9a-f]{40}([0-9a-f]{24})?\Z")
+_SHORT_COMMIT = re.compile(r"[0-9a-f]{7,39}\Z")
+_FETCH = ("fetch", "--quiet", "--no-auto-gc", "--no-recurse-submodules")
 # A fetch reads or changes these parts of a repository, besides its objects.
 _METADATA = ("HEAD", "config", "packed-refs", "shallow", "refs", "reftable")
-_BRANCH_PREFIX = "refs/heads/"
-SAVED_BRANCH_PREFIX = "ringrift-saved-"
 # The mode of a symbolic link in a git tree, and how many links in a row are followed.
 _LINK_MODE = "120000"
 _MAX_LINKS = 8
@@ -64,55 +56,8 @@ class ResolvedRevision(t.TypedDict):
     revision: str
 
 
-def work_tree(files: Files, path: str) -> str | None:
-    """Return the work tree of the git checkout that contains `path`, looking at most two folders up."""
-    parent = os.path.dirname(path)
-    candidates = (path, parent, os.path.dirname(parent))
-    return next((folder for folder in candidates if files.exists(os.path.join(folder, ".git"))), None)
-
-
-class Checkout:
-    """The git checkout that contains `path`. All methods raise ReleaseError, with the last lines of git's output."""
-
-    def __init__(self, path: str, files: Files | None = None) -> None:
-        self.path, self.files = path, files or Files("/")
-        tree = work_tree(self.files, path)
-        if tree is None:
-            raise ReleaseError(f"{path} is not in a git checkout")
-        self.tree = tree
-        try:
-            self.actor = installed.actor_for(self.files, self.tree, f"{self.tree}/.git")
-        except PermissionError as exc:
-            raise ReleaseError(str(exc)) from exc
-
-    def git(
-        self,
-        *arguments: str,
-        timeout: float = GIT_TIMEOUT,
-        environment: t.Mapping[str, str] | None = None,
-        strip: bool = True,
-    ) -> str:
-        """Run a git command without hooks, and return its output. `environment` is added to git's usual environment."""
-        options = [argument for setting in _GIT_SETTINGS for argument in ("-c", setting)]
-        variables = {**installed.clean_environment(), **_GIT_ENVIRONMENT, **(environment or {})}
-        with contextlib.suppress(KeyError):
-            variables["HOME"] = pwd.getpwuid(self.actor.uid or os.geteuid()).pw_dir
-        argv = ["git", *options, "-C", self.files.real(self.tree), *arguments]
-        try:
-            result = command.run(argv, timeout, environment=variables, actor=self.actor)
-        except OSError as exc:
-            raise ReleaseError(f"{self.tree}: git {arguments[0]}: {exc}") from exc
-        if result.status:
-            if "safe.directory" in result.errors:
-                raise ReleaseError(
-                    f"{self.tree} has files of several users, which git before 2.38 refuses. Allow it on the node with "
-                    f"`git config --system --add safe.directory {self.tree}`"
-                )
-            # Anything that git prints after an empty line is general advice.
-            errors = result.errors.strip().partition("\n\n")[0]
-            lines = [line.strip() for line in errors.splitlines()] if errors else [f"status {result.status}"]
-            raise ReleaseError(f"{self.tree}: git {arguments[0]}: {secrets.mask_text(' / '.join(lines[-4:]))}")
-        return result.output.strip() if strip else result.output
+class Checkout(Repository):
+    """The git checkout from which an orchestrator runs."""
 
     def position(self) -> HeadPosition:
         """Return the checked-out commit and branch."""
@@ -136,8 +81,7 @@ class Checkout:
 
     def changes(self) -> list[str]:
         """List the tracked files that have changed."""
-        names = self.git("diff", "--name-only", "--no-ext-diff", "--ignore-submodules", "-z", "HEAD").split("\0")
-        return [name for name in names if name]
+        return sorted(differences.tracked_changes(self))
 
     def remote(self) -> str:
         """Return the remote of the current branch, or `origin`."""
@@ -147,33 +91,46 @@ class Checkout:
         return "origin"
 
     def resolve(self, name: str) -> ResolvedRevision:
-        """Resolve a branch or tag to its commit on the remote. A full commit ID is returned unchanged."""
-        if _COMMIT.match(name):
-            return {"reference": None, "revision": name}
-        references = [f"{_BRANCH_PREFIX}{name}", f"refs/tags/{name}^{{}}", f"refs/tags/{name}"]
+        """Resolve a branch or tag to its commit on the remote, or a short commit ID to the full one."""
+        commit = name if _COMMIT.match(name) else self._full_id(name, {})
+        if commit:
+            return {"reference": None, "revision": commit}
+        references = [f"{BRANCH_PREFIX}{name}", f"refs/tags/{name}^{{}}", f"refs/tags/{name}"]
         lines = self.git("ls-remote", self.remote(), *references, timeout=installed.REMOTE_TIMEOUT).splitlines()
         commits = {line.split()[1]: line.split()[0] for line in lines if len(line.split()) == 2}
         for reference in references:
             if reference in commits:
                 return {"reference": reference.replace("^{}", ""), "revision": commits[reference]}
-        raise ReleaseError(f"{self.tree}: the remote has no branch or tag {name!r}; for a commit, give the full ID")
+        commit = self._full_id_on_remote(name) if _SHORT_COMMIT.match(name) else None
+        if commit:
+            return {"reference": None, "revision": commit}
+        raise ReleaseError(f"{self.tree}: the remote has no branch or tag {name!r}, and no single commit with that ID")
 
-    def changed_files(self) -> tuple[list[str], list[str]]:
-        """Return the changed tracked files in two lists: those that somebody edited, and those with only seed edits."""
-        names = self.changes()
-        seeds_only = [name for name in names if name.endswith(".py") and self._only_seeds_differ(name)]
-        return [name for name in names if name not in seeds_only], seeds_only
+    def _full_id(self, prefix: str, environment: t.Mapping[str, str]) -> str | None:
+        """Return the ID of the only commit in the repository that begins with these digits."""
+        with contextlib.suppress(ReleaseError):
+            if _SHORT_COMMIT.match(prefix):
+                commit = self.git("rev-parse", "--verify", f"{prefix}^{{commit}}", environment=environment)
+                # A tag or a branch may have such a name too.
+                return commit if commit.startswith(prefix) else None
+        return None
 
-    def _only_seeds_differ(self, name: str) -> bool:
-        from .seed_edit import same_except_seeds
+    def _full_id_on_remote(self, prefix: str) -> str | None:
+        """Search the remote's commits. A remote only resolves full IDs, so they are downloaded, without their files."""
+        options = ["--tags", "--filter=tree:0", *(["--unshallow"] if self._is_shallow() else [])]
+        with self._scratch_repository() as scratch:
+            branches = f"+{BRANCH_PREFIX}*:refs/ringrift-p2p/branches/*"
+            self.git(*_FETCH, *options, self.remote(), branches, timeout=installed.REMOTE_TIMEOUT, environment=scratch)
+            return self._full_id(prefix, scratch)
 
-        current_text = self.files.text(f"{self.tree}/{name}")
-        try:
-            committed_text = self.git("show", f"HEAD:{name}")
-        except ReleaseError:
-            # The file is new.
-            return False
-        return current_text is not None and same_except_seeds(committed_text.encode(), current_text.encode())
+    def differing_files(self) -> differences.Differences:
+        """Return the files that differ from the checked-out commit."""
+        return differences.find(self)
+
+    def fits(self, path: str, source: bytes, revision: str) -> bool:
+        """Return whether `source` is what a revision has at an absolute path, apart from its seed lists."""
+        name = os.path.relpath(os.path.realpath(path), self.root)
+        return differences.fits(self, source, f"{revision}:{name}")
 
     def fetch(
         self,
@@ -191,18 +148,16 @@ class Checkout:
         # Imported here, because it is slow to import and only updates need it.
         from .requirements import Interpreter, check_update
 
-        edited_files = self.changed_files()[0]
+        edited_files = self.differing_files().edited
         if edited_files:
-            raise ReleaseError(
-                f"{self.tree} has local changes ({', '.join(edited_files[: installed.MAX_REPORTED_CHANGES])}). "
-                "Commit and push them, or discard them with git restore, then repeat the run"
-            )
-        with acting_as(self.actor):
-            folder = tempfile.mkdtemp(prefix="ringrift-p2p-")
-        try:
-            objects = self._scratch_repository(folder) if check_mode else {}
+            raise switch.edits_error(self, edited_files)
+        access = self.check_access()
+        with contextlib.ExitStack() as stack:
+            if not check_mode:
+                self.gain_access(access)
+            objects = stack.enter_context(self._scratch_repository()) if check_mode else {}
             self._fetch_objects(revision, reference, objects)
-            self._check_obstacles(revision, reference, objects)
+            steps = switch.plan(self, revision, reference, objects)
             # This check must follow the fetch, which brings the remote's branches up to date.
             published = ("--remotes", "--tags", revision)
             unpushed = int(self.git("rev-list", "--count", "HEAD", "--not", *published, environment=objects))
@@ -216,39 +171,44 @@ class Checkout:
             counts = self.git("rev-list", "--left-right", "--count", f"HEAD...{revision}", environment=objects).split()
             # A shallow clone may lack the commits in between.
             counts = [] if "0" not in counts and self._is_shallow() else counts
-        finally:
-            with acting_as(self.actor):
-                shutil.rmtree(folder, ignore_errors=True)
         before = self.position()
         moves = [
             f"{count} commits {direction}" for count, direction in zip(counts, ("back", "forward")) if count != "0"
         ]
-        return f"from {before['revision'][:12]} to {revision[:12]}, {' and '.join(moves)}".rstrip(", ")
-
-    def _git_path(self, name: str) -> str:
-        """Return the path of a file of the repository."""
-        return os.path.join(self.files.real(self.tree), self.git("rev-parse", "--git-path", name))
+        parts = [f"from {before['revision'][:12]} to {revision[:12]}", " and ".join(moves)]
+        if steps.found.stale:
+            parts.append(f"replacing {len(steps.found.stale)} files that remain from another commit")
+        if access.folders or steps.access.folders:
+            parts.append(f"giving the folders that root has created to {user_name(self.actor.uid)}")
+        return ", ".join(filter(None, parts))
 
     def _is_shallow(self) -> bool:
         return self.git("rev-parse", "--is-shallow-repository") == "true"
 
-    def _scratch_repository(self, folder: str) -> dict[str, str]:
-        """Copy the repository without its objects, so that check mode can really fetch. Return git's environment."""
-        sources, objects = {name: self._git_path(name) for name in _METADATA}, self._git_path("objects")
+    @contextlib.contextmanager
+    def _scratch_repository(self) -> t.Iterator[dict[str, str]]:
+        """Copy the repository without its objects, for a fetch that changes nothing. Yield git's environment."""
+        sources, objects = {name: self.git_path(name) for name in _METADATA}, self.git_path("objects")
         with acting_as(self.actor):
-            os.makedirs(f"{folder}/objects/info")
-            pathlib.Path(folder, "objects/info/alternates").write_text(objects, encoding="utf-8")
-            for name, source in sources.items():
-                if os.path.exists(source):
-                    (shutil.copytree if os.path.isdir(source) else shutil.copyfile)(source, f"{folder}/{name}")
-        return {"GIT_DIR": folder}
+            folder = tempfile.mkdtemp(prefix="ringrift-p2p-")
+        try:
+            with acting_as(self.actor):
+                os.makedirs(f"{folder}/objects/info")
+                pathlib.Path(folder, "objects/info/alternates").write_text(objects, encoding="utf-8")
+                for name, source in sources.items():
+                    if os.path.exists(source):
+                        (shutil.copytree if os.path.isdir(source) else shutil.copyfile)(source, f"{folder}/{name}")
+            yield {"GIT_DIR": folder}
+        finally:
+            with acting_as(self.actor):
+                shutil.rmtree(folder, ignore_errors=True)
 
     def _fetch_objects(self, revision: str, reference: str | None, environment: t.Mapping[str, str]) -> None:
         """Download a revision. The last attempt finds a commit that a shallow or single-branch clone leaves out."""
         remote = self.remote()
         tracked = f"refs/remotes/{remote}/"
         if reference:
-            attempts = [[remote, f"+{reference}:{reference.replace(_BRANCH_PREFIX, tracked)}"]]
+            attempts = [[remote, f"+{reference}:{reference.replace(BRANCH_PREFIX, tracked)}"]]
         else:
             depth = ["--depth=1"] if self._is_shallow() else []
             attempts = [["--tags", remote], [*depth, remote, f"+{revision}:{tracked}ringrift-{revision[:12]}"]]
@@ -257,8 +217,7 @@ class Checkout:
             try:
                 # Fetch even if the commit exists. A partial clone downloads a commit on demand, but does not update its
                 # branch.
-                options = ("--quiet", "--no-auto-gc", "--no-recurse-submodules")
-                self.git("fetch", *options, *arguments, timeout=FETCH_TIMEOUT, environment=environment)
+                self.git(*_FETCH, *arguments, timeout=FETCH_TIMEOUT, environment=environment)
                 errors.append(ReleaseError(f"{self.tree}: the remote has no commit {revision}"))
             except ReleaseError as exc:
                 errors.append(exc)
@@ -266,26 +225,6 @@ class Checkout:
                 self.git("cat-file", "-e", f"{revision}^{{commit}}", environment=environment)
                 return
         raise errors[0]
-
-    def _check_obstacles(self, revision: str, reference: str | None, environment: t.Mapping[str, str]) -> None:
-        """Raise ReleaseError if a lock or an untracked file would make `switch` fail."""
-        for name in filter(None, ("index", "HEAD", reference)):
-            lock = self._git_path(f"{name}.lock")
-            if os.path.lexists(lock):
-                raise ReleaseError(f"{lock} exists. If no git command is running there, remove it, then repeat the run")
-        options = ("--name-only", "--no-renames", "--diff-filter=A", "-z")
-        added = self.git("diff-tree", "-r", *options, "HEAD", revision, environment=environment).split("\0")
-        # A file is also in the way of a new folder with its name.
-        folders = {str(folder) for name in added for folder in pathlib.PurePath(name).parents}
-        root = self.files.real(self.tree)
-        candidates = {*filter(None, added), *(name for name in folders if not os.path.isdir(f"{root}/{name}"))}
-        existing = [f":(literal){name}" for name in sorted(candidates) if os.path.lexists(f"{root}/{name}")]
-        untracked = self.git("ls-files", "--others", "--", *existing).splitlines() if existing else []
-        if untracked:
-            raise ReleaseError(
-                f"{self.tree} has untracked files that {revision[:12]} would overwrite "
-                f"({', '.join(untracked[: installed.MAX_REPORTED_CHANGES])}). Move them away, then repeat the run"
-            )
 
     def _read_requirements(self, names: t.Sequence[str], commit: str, objects: t.Mapping[str, str]) -> Requirements:
         """Read the requirements files of a commit. `objects` is the environment that git needs to find it."""
@@ -307,22 +246,10 @@ class Checkout:
 
         return read_requirements(names, text, self.path)
 
+    def check_switch(self, revision: str, branch: str | None) -> None:
+        """Raise ReleaseError if `switch` would refuse. This changes nothing."""
+        switch.plan(self, revision, f"{BRANCH_PREFIX}{branch}" if branch else None)
+
     def switch(self, revision: str, branch: str | None) -> None:
-        """Move the work tree to a revision, on `branch` if one is given and otherwise with a detached HEAD.
-
-        Untracked files and local changes are kept. If they conflict with the revision, git refuses and nothing changes.
-        """
-        self._save_local_commits(revision, branch)
-        seeds_only = self.changed_files()[1]
-        if seeds_only:
-            self.git("checkout", "--quiet", "HEAD", "--", *seeds_only)
-        target = ["-B", branch, revision] if branch else ["--detach", revision]
-        self.git("checkout", "--quiet", "--no-overwrite-ignore", *target)
-
-    def _save_local_commits(self, revision: str, branch: str | None) -> None:
-        """Give a branch to commits that only HEAD or `branch` leads to, because a switch moves both."""
-        branch_tip = self.git("for-each-ref", "--format=%(objectname)", f"{_BRANCH_PREFIX}{branch}") if branch else ""
-        kept = [revision, "--remotes", "--tags", *([f"--exclude={branch}"] if branch else []), "--branches"]
-        for tip in dict.fromkeys([self.git("rev-parse", "HEAD"), *branch_tip.split()]):
-            if self.git("rev-list", "--max-count=1", tip, "--not", *kept):
-                self.git("branch", f"{SAVED_BRANCH_PREFIX}{tip[:12]}", tip)
+        """Move the work tree to a revision, and verify its files. Without a `branch`, HEAD is detached."""
+        switch.switch(self, revision, branch)

@@ -16,7 +16,7 @@ def run(parameters: t.Mapping[str, t.Any], check_mode: bool) -> dict[str, object
     """Return the result of the module `orchestrator_checkout`."""
     try:
         checkout = Checkout(parameters["path"])
-        if checkout.position()["revision"] == parameters["revision"]:
+        if checkout.position()["revision"] == parameters["revision"] and not checkout.differing_files().stale:
             return {"changed": False, "done": []}
         moves = checkout.fetch(
             parameters["revision"],

@@ -10,6 +10,7 @@ from .cluster import _hosts_file, _membership, _relays, _seeds, _tokens, _voters
 from .leader import _agreement, _condition, _remote_healers, _revision, _unmanaged
 from .leader import _stalls as _leader_stalls
 from .node import (
+    _checkout,
     _config_drift,
     _crashes,
     _failed_probes,
@@ -47,6 +48,7 @@ RULES: tuple[Rule, ...] = (
     _protection.check_hangs,
     _protection.check_keeper,
     _config_drift.find,
+    _checkout.find,
     # Is the machine fit for work?
     _machine.check_clock,
     _machine.check_disk,

@@ -7,7 +7,17 @@ from __future__ import annotations
 
 import typing as t
 
-from ._entry import DIAGNOSE, FETCH_HOSTS_FILE, PREVIEW, RESTART_NODE, STABILIZE_NODE, UPDATE_ALL, Entry, node_command
+from ._entry import (
+    DIAGNOSE,
+    FETCH_HOSTS_FILE,
+    PREVIEW,
+    RESTART_NODE,
+    STABILIZE_NODE,
+    UPDATE,
+    UPDATE_ALL,
+    Entry,
+    node_command,
+)
 
 Cause = t.Literal[
     "GPU_COORDINATOR", "FILE_CONTRADICTION.entry", "FILE_CONTRADICTION.no_address", "FILE_CONTRADICTION.repeated_voter",
@@ -18,6 +28,7 @@ Cause = t.Literal[
     "RESTART_PENDING", "REVISION_SKEW.nodes", "REVISION_SKEW.leader_differs", "REVISION_SKEW.leader_not_updated",
     "REVISION_SKEW.only_leader_is_old", "ENGINE_UNSAFE.old_raft", "ENGINE_UNSAFE.swim_over_tcp",
     "ENGINE_UNSAFE.watchdog_kills", "ENGINE_UNSAFE.invalid_address", "ENGINE_UNSAFE.loopback_address",
+    "CHECKOUT_DIFFERS.mixed", "CHECKOUT_DIFFERS.edited",
 ]  # fmt: skip
 
 _OLD_LEADER = Entry(
@@ -146,6 +157,19 @@ CAUSES: dict[Cause, Entry] = {
         "See BUSY, and the `why` lines at the end of the run.",
         repair="configure",
         first=f"{STABILIZE_NODE} --check --diff",
+    ),
+    "CHECKOUT_DIFFERS.mixed": Entry(
+        "high",
+        "The node's code is a mix of two commits",
+        "Update the node, even to the commit that it has. That replaces these files and restarts the orchestrator. "
+        "Don't commit them, because that would revert newer work.",
+        first=f"{UPDATE} -e orchestrator_revision=<commit>",
+    ),
+    "CHECKOUT_DIFFERS.edited": Entry(
+        "low",
+        "The node's checkout has edited files, so updates skip it",
+        "Set the edits aside with `git stash` on the node. If you need them, make them in your own working copy.",
+        first=f"{UPDATE} --check",
     ),
     "RESTART_PENDING": Entry(
         "medium",

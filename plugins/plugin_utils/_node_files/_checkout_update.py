@@ -39,10 +39,13 @@ def code_update(
     software, desired = observation["orchestrator"], revisions.get(settings["revision"])
     revision, reference = (desired["revision"], desired["reference"]) if desired else (None, None)
     refusal = observation["offered"]["error"] if observation["offered"] else None
+    if revision and not reference and software["revision"]:
+        # Another node has resolved a short commit ID, so this one need not.
+        refusal = None
     if software["release"] and software["folder"] != software["path"]:
         advice = "`ansible-playbook ringrift.p2p.rollback` returns to the checkout"
         refusal = f"it runs the release {software['release']}, not its checkout; {advice}"
-    due = revision != software["revision"]
+    due = revision != software["revision"] or bool(software["stale_files"])
     # If no node could resolve the revision, nothing shows that this one is up to date.
     unresolved = revision is None and software["kind"] == "field"
     return {

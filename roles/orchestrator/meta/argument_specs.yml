@@ -29,8 +29,8 @@ argument_specs:
         default: ""
       orchestrator_revision:
         description:
-          - With O(orchestrator_source=git) or O(orchestrator_update), a branch, a tag or the full ID of a commit. All
-            nodes get the same commit.
+          - With O(orchestrator_source=git) or O(orchestrator_update), a branch, a tag or the ID of a commit, which may be
+            shortened to 7 digits. All nodes get the same commit.
         type: str
         default: main
       orchestrator_update:

@@ -16,6 +16,7 @@ from ..._node_files import _paths
 from ..._observation._facts import file_digest, file_mode, is_upstream
 from .._types import NodeTarget
 from .._view import NodeView, for_each_node
+from ._checkout import describe_stale_files
 
 HOSTS_FILE_SUFFIX = "/config/distributed_hosts.yaml"
 
@@ -49,6 +50,8 @@ def _drift(node: str, observation: Observation, target: NodeTarget) -> list[Find
         checked_out = str(orchestrator["revision"])[:12]
         update = f"revision {checked_out} is checked out instead of {revision[:12]}"
         return [_findings.make("CONFIG_DRIFT.update", node, [update, *evidence])]
+    if revision and orchestrator["stale_files"]:
+        return [_findings.make("CONFIG_DRIFT.update", node, [describe_stale_files(orchestrator), *evidence])]
     if evidence:
         return [_findings.make("CONFIG_DRIFT.files", node, evidence)]
     planned, generation = target["generation"], running["generation"]
@@ -71,7 +74,8 @@ def runs_other_revision(observation: Observation, desired: str | None) -> bool:
     orchestrator = observation["orchestrator"]
     revision = desired or (None if orchestrator["self_updating"] else orchestrator["revision"])
     started = orchestrator["running_revision"] or orchestrator["revision"]
-    return bool(observation["running"]["pid"] and revision and started and started != revision)
+    is_mixed = desired and orchestrator["stale_files"]
+    return bool(observation["running"]["pid"] and revision and started and (started != revision or is_mixed))
 
 
 def _changed_files(observation: Observation, planned: t.Mapping[str, str]) -> list[str]:

@@ -119,3 +119,44 @@ def test_packages_are_looked_for_where_the_orchestrator_finds_them(observed):
         item["observation"]["orchestrator"]["imports"].update(paths)
     for node in judge(observed, offered(observed), orchestrator_update=True)["nodes"].values():
         assert [node["fetches"]["import_folders"], node["fetches"]["user_base"]] == list(paths.values())
+
+
+def findings_of(run_plan, node):
+    return {item["cause_name"]: item for item in run_plan["before"]["findings"] if item["node"] == node}
+
+
+def test_a_mixed_checkout_is_reported_with_a_command_that_keeps_its_commit(observed):
+    observed["lambda-3"]["observation"]["orchestrator"].update(stale_files=["ai-service/app/main.py"])
+    run_plan = judge(observed)
+    finding = findings_of(run_plan, "lambda-3")["CHECKOUT_DIFFERS.mixed"]
+    assert "ai-service/app/main.py" in finding["evidence"][0] and finding["severity"] == "high"
+    assert finding["first"].endswith(f"-e orchestrator_revision={OLD[:12]}")
+    assert run_plan["touched"] == []
+
+
+def test_an_update_to_its_own_commit_repairs_and_restarts_a_mixed_checkout(observed):
+    observed["lambda-3"]["observation"]["orchestrator"].update(stale_files=["ai-service/app/main.py"])
+    updates = offered(observed, **{name.replace("-", "_"): OLD for name in observed})
+    run_plan = judge(observed, updates, orchestrator_update=True)
+    assert list(findings_of(run_plan, "lambda-3")) == ["CONFIG_DRIFT.update"]
+    assert run_plan["waves"] == [["lambda-3"]]
+    work = run_plan["nodes"]["lambda-3"]
+    assert (work["fetches"]["revision"], work["files"][0]["revision"], work["state"]) == (OLD, OLD, "restarted")
+
+
+def test_edits_are_reported_unless_the_collection_has_made_them(observed):
+    observation = observed["lambda-3"]["observation"]
+    observation["written"]["files"]["/root/ringrift/ai-service/.env"] = "0" * 64
+    own = ["ai-service/.env", "ai-service/config/distributed_hosts.yaml"]
+    observation["orchestrator"].update(edited_files=[*own, "ai-service/app/main.py"])
+    finding = findings_of(judge(observed), "lambda-3")["CHECKOUT_DIFFERS.edited"]
+    assert finding["evidence"] == ["edited: ai-service/app/main.py"]
+
+
+def test_a_short_commit_id_that_one_node_has_resolved_counts_for_all(observed):
+    for item in observed.values():
+        item["observation"]["offered"] = {"name": NEW[:7], "reference": None, "revision": None, "error": "timed out"}
+    observed["lambda-3"]["observation"]["offered"].update(revision=NEW, error=None)
+    updates = _checkout_update.agreed_revisions(observed)
+    run_plan = judge(observed, updates, orchestrator_update=True, orchestrator_revision=NEW[:7])
+    assert [work["fetches"]["revision"] for work in run_plan["nodes"].values()] == [NEW] * len(observed)

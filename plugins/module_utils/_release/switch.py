@@ -1,0 +1,132 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Moves the files of a checkout to another commit, and verifies them. The preview and the run use the same plan."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import typing as t
+
+from .._node.privileges import acting_as
+from . import differences, ownership
+from .differences import MISSING, Differences
+from .layout import ReleaseError
+from .repository import Repository, listed
+
+BRANCH_PREFIX = "refs/heads/"
+SAVED_BRANCH_PREFIX = "ringrift-saved-"
+
+
+class SwitchPlan(t.NamedTuple):
+    """What a switch has to do besides `git checkout`, which refuses to overwrite any file that differs."""
+
+    found: Differences
+    access: ownership.Survey
+    # These files differ from the current commit, but already are as the new one has them.
+    ready: list[str]
+    # The new commit does not have these files.
+    deleted: list[str]
+
+
+def plan(
+    repository: Repository, revision: str, reference: str | None, environment: t.Mapping[str, str] | None = None
+) -> SwitchPlan:
+    """Plan a switch, or raise ReleaseError if it would fail. `environment` is what git needs to find the commit."""
+    for name in filter(None, ("index", "HEAD", reference, differences.TARGET_REFERENCE)):
+        lock = repository.git_path(f"{name}.lock")
+        if os.path.lexists(lock):
+            raise ReleaseError(f"{lock} exists. If no git command is running there, remove it, then repeat the run")
+    commit = repository.git("rev-parse", "--verify", f"{revision}^{{commit}}", environment=environment)
+    changes = differences.changes_to(repository, [commit], environment)
+    target, found = {change.name: change.other for change in changes}, differences.find(repository)
+    access = repository.check_access([*target, *found.stale, *found.seeds_only])
+
+    untracked = _untracked(repository, [change.name for change in changes if change.current == MISSING])
+    differing = [name for name in (*untracked, *found.edited, *found.stale) if name in target]
+    on_disk = differences.versions_on_disk(repository, differing)
+    ready = [name for name, version in on_disk.items() if version == target[name]]
+    conflicts = [name for name in found.edited if name in target and name not in ready]
+    if conflicts:
+        raise edits_error(repository, conflicts)
+    obstacles = [name for name in untracked if name not in {*ready, *found.stale}]
+    if obstacles:
+        raise ReleaseError(
+            f"{repository.tree} has untracked files that {revision[:12]} would overwrite ({listed(obstacles)}). "
+            "Move them away, then repeat the run"
+        )
+    return SwitchPlan(found, access, ready, [name for name, version in target.items() if version == MISSING])
+
+
+def edits_error(repository: Repository, names: t.Sequence[str]) -> ReleaseError:
+    """Return the refusal of edited files. It never advises a push, because they may be older than the remote's."""
+    preparation = f"run `{repository.chown_command()}`, and " if any(repository.check_access(names)) else ""
+    return ReleaseError(
+        f"{repository.tree} has local changes ({listed(names)}). On the node, {preparation}set them aside with "
+        "`git stash` as the checkout's owner, then repeat the run"
+    )
+
+
+def _untracked(repository: Repository, added: t.Sequence[str]) -> list[str]:
+    """Return the untracked and ignored files that are in the way of these new ones."""
+    # A file is also in the way of a new folder with its name.
+    folders = {str(folder) for name in added for folder in pathlib.PurePath(name).parents}
+    with acting_as(repository.actor):
+        candidates = {*added, *(name for name in folders if not os.path.isdir(f"{repository.root}/{name}"))}
+        existing = [name for name in sorted(candidates) if os.path.lexists(f"{repository.root}/{name}")]
+    return repository.git_on_files(["ls-files", "-z", "--others"], existing)
+
+
+def switch(repository: Repository, revision: str, branch: str | None) -> None:
+    """Move the work tree to a revision, on `branch` if one is given and otherwise with a detached HEAD.
+
+    Untracked files and edits are kept. If they conflict with the revision, nothing changes. Afterwards, every other
+    file is that of the revision, or ReleaseError is raised.
+    """
+    steps = plan(repository, revision, f"{BRANCH_PREFIX}{branch}" if branch else None)
+    repository.gain_access(steps.access)
+    _save_local_commits(repository, revision, branch)
+    _restore(repository, sorted({*steps.found.stale, *steps.found.seeds_only} - {*steps.ready}))
+    repository.git("update-ref", differences.TARGET_REFERENCE, revision)
+    repository.git_on_files(["update-index", "--add", "--remove"], steps.ready)
+    target = ["-B", branch, revision] if branch else ["--detach", revision]
+    repository.git("checkout", "--quiet", "--no-overwrite-ignore", *target)
+    _verify(repository, revision, steps)
+
+
+def _restore(repository: Repository, names: t.Sequence[str]) -> None:
+    """Make these files as the current commit has them, which may be not at all."""
+    tracked = repository.git_on_files(["ls-files", "-z"], names)
+    with acting_as(repository.actor):
+        for name in set(names).difference(tracked):
+            os.unlink(f"{repository.root}/{name}")
+    repository.git_on_files(["checkout", "--quiet", "HEAD"], tracked)
+
+
+def _verify(repository: Repository, revision: str, steps: SwitchPlan) -> None:
+    wrong = differences.tracked_changes(repository).keys() - set(steps.found.edited)
+    with acting_as(repository.actor):
+        paths = {name: f"{repository.root}/{name}" for name in steps.deleted}
+        wrong.update(name for name, path in paths.items() if os.path.isfile(path) or os.path.islink(path))
+    # The revision may have a link to a folder where such a file was.
+    wrong.difference_update(name for name in steps.deleted if _is_below_link(repository.root, name))
+    if wrong:
+        raise ReleaseError(
+            f"{repository.tree}: git could not make these files match {revision[:12]}: {listed(sorted(wrong))}. "
+            "Check their permissions and the free disk space, then repeat the run"
+        )
+
+
+def _is_below_link(root: str, name: str) -> bool:
+    return any(os.path.islink(root / folder) for folder in pathlib.PurePath(name).parents)
+
+
+def _save_local_commits(repository: Repository, revision: str, branch: str | None) -> None:
+    """Give a branch to commits that only HEAD or `branch` leads to, because a switch moves both."""
+    git = repository.git
+    branch_tip = git("for-each-ref", "--format=%(objectname)", f"{BRANCH_PREFIX}{branch}") if branch else ""
+    kept = [revision, "--remotes", "--tags", *([f"--exclude={branch}"] if branch else []), "--branches"]
+    for tip in dict.fromkeys([git("rev-parse", "HEAD"), *branch_tip.split()]):
+        if git("rev-list", "--max-count=1", tip, "--not", *kept):
+            git("branch", f"{SAVED_BRANCH_PREFIX}{tip[:12]}", tip)
