@@ -10,6 +10,7 @@ action_groups:
     - node_evidence
     - node_info
     - orchestrator_alive
+    - orchestrator_busy
     - orchestrator_processes
     - orchestrator_service
     - stale_locks

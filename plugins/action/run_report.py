@@ -177,6 +177,7 @@ class ActionModule(_task_context.ControllerAction):
             evidence=_evidence.for_report({name: state.node(name).evidence for name in state.outcomes}),
             jobs=judgement["jobs"],
         )
+        report["work"] = {**report["work"], **_waves.reported_jobs(state)}
         summary = {
             "connected_before": judgement["before"]["state"]["connected"],
             "connected_after": (again or judgement["before"])["state"]["connected"],

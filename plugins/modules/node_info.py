@@ -207,7 +207,8 @@ observation:
       C(service), C(protection), C(journal), C(start_mechanisms),
       C(next_start), C(orchestrator), C(offered), C(seeds), C(files), C(written), C(running), C(view), C(others),
       C(not_listening), C(health), C(health_error), C(status_error), C(port_owner),
-      C(jobs), C(job_times), C(games_unchanged_since), C(forced_leader), C(unexpected), C(candidates),
+      C(jobs), C(job_times), C(running_work), C(logs_work),
+      C(games_unchanged_since), C(forced_leader), C(unexpected), C(candidates),
       C(coordinator_environment), C(hosts_file), C(token), C(requires_token), C(stalls), C(work_queues),
       C(self_reports), C(halted),
       C(torch), C(clock_offset), C(errors).

@@ -162,7 +162,10 @@ options:
       - Any other descendant of the orchestrator that has run for five seconds is a job of the kind C(other), except
         known helpers such as C(tailscaled) and Python's resource tracker.
       - If the unit runs RingRift's orchestrator below C(/etc/ringrift/keeper), a restart only reloads the unit, which
-        ends no job at once. Then only selfplay jobs count, because that orchestrator ends them later.
+        ends no job at once. Then selfplay jobs count, because that orchestrator ends them later. So do the trainings
+        and gauntlets of the running orchestrator, because no other one delivers their results.
+      - Work inside the orchestrator counts, too. That is a gauntlet, the preparation of a training, and the hand-over
+        of its model. A job in a user's session, as in tmux, does not count unless a start would kill that session.
       - V(wait) waits up to O(busy_wait) seconds for the jobs to end, then skips the node. V(leave) skips it at once.
         The task doesn't fail then; check RV(left).
       - V(keep_trainings) gives up selfplay jobs, and treats all others like V(wait). A program only counts as self-play
@@ -173,7 +176,7 @@ options:
     choices: [wait, keep_trainings, leave, restart]
     default: wait
   busy_wait:
-    description: Seconds to wait for jobs to end.
+    description: Seconds to wait for jobs to end. With V(0), the node is skipped at once.
     type: float
     default: 600
   busy_waited:
@@ -181,6 +184,20 @@ options:
     type: float
     default: 0
     version_added: 1.5.0
+  urgent:
+    description: Whether to give up the results that only the running orchestrator can deliver. O(busy) still applies
+      to the processes that the restart would kill.
+    type: bool
+    default: false
+    version_added: 1.7.0
+  assumed_jobs:
+    description: The work inside the orchestrator that the leader's queue shows. It counts if the node's log shows no
+      work at all.
+    type: list
+    elements: str
+    choices: [gauntlet, other]
+    default: []
+    version_added: 1.7.0
   spares_jobs:
     description: Whether the orchestrator never ends other processes when it stops and starts. The embedded one doesn't.
       Then no jobs count.
@@ -378,10 +395,33 @@ handover:
   returned: always
   type: dict
 jobs:
-  description: The number of running jobs of each kind (C(training), C(selfplay), C(gauntlet), C(export), C(other)) when
+  description: The number of running jobs of each kind (C(training), C(selfplay), C(gauntlet), C(export), C(handover),
+    C(other)) when
     the node was last asked.
   returned: always
   type: dict
+awaited_jobs:
+  description: The jobs for which the task has last waited, or has skipped the node.
+  returned: always
+  type: list
+  elements: dict
+  version_added: 1.7.0
+  contains:
+    kind:
+      description: One of the kinds in RV(jobs).
+      type: str
+    seconds:
+      description: How long the job has run, or V(none) if that is unknown.
+      type: float
+    harm:
+      description: V(killed) if a restart kills its process, and otherwise V(result_lost).
+      type: str
+lost_jobs:
+  description: The jobs other than self-play that the restart has given up, in the form of RV(awaited_jobs).
+  returned: always
+  type: list
+  elements: dict
+  version_added: 1.7.0
 jobs_ended:
   description: How many of these jobs ended during the stop and the start; V(none) if that is unknown.
   returned: always

@@ -245,6 +245,9 @@ class Processes(Part):
         visible = [job for job in self.node.jobs if job.parent in (INIT, KEEPER, *parents)]
         return [Job(job.pid, job.pid, "training", job.parent == INIT) for job in visible]
 
+    def internal_jobs(self, orchestrator, jobs, read_loops):
+        return None
+
     def count_running(self, jobs):
         return sum(job.pid in [alive.pid for alive in self.node.jobs] for job in jobs)
 

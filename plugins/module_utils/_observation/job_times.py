@@ -39,15 +39,10 @@ def of_jobs(node: ObservedNode, jobs: t.Iterable[job_processes.Job]) -> list[Job
                 "start_ticks": job.start_ticks,
                 "started_at": procfs.ticks_to_epoch_seconds(job.start_ticks),
                 "kind": job.kind,
-                "cpu_ticks": sum(_cpu_ticks(node, pid) for pid in tree),
+                "cpu_ticks": sum(job_processes.cpu_ticks(pid, node.procfs) for pid in tree),
             }
         )
     return times
-
-
-def _cpu_ticks(node: ObservedNode, pid: int) -> int:
-    # The 12th to 15th fields after the program's name are the ticks of the process and its finished children.
-    return sum(map(int, (node.files.text(f"/proc/{pid}/stat") or "").rpartition(")")[2].split()[11:15]))
 
 
 def games_unchanged_since(node: ObservedNode) -> float | None:

@@ -12,7 +12,7 @@ import typing as t
 from .._cluster import self_report
 from .._node import address
 from .._release import installed
-from .._service import job_processes
+from .._service import internal_jobs, job_processes
 from . import host, job_times, journal, process
 from .observed_node import ObservedNode
 from .schema import Health, ProbeName
@@ -20,6 +20,7 @@ from .schema import Health, ProbeName
 if t.TYPE_CHECKING:
     from .._cluster.http import ConnectResult
     from .._cluster.probe import NodeReport, ObserverWatch
+    from .._cluster.view import Json
 
 
 def _start_query(
@@ -176,7 +177,9 @@ def _health_fields(health: t.Mapping[str, object]) -> Health:
 
 
 def jobs(node: ObservedNode) -> dict[str, int]:
-    """Count the running jobs that a restart of the node's orchestrator might kill, and record their CPU times."""
+    """Count the running jobs that a restart of the node's orchestrator might kill, and record all of its work."""
+    from .._cluster import http
+
     counts = {"training": 0, "selfplay": 0}
     if node.observation["orchestrator"]["kind"] == "embedded":
         # The embedded orchestrator does not kill other processes when it restarts.
@@ -184,4 +187,14 @@ def jobs(node: ObservedNode) -> dict[str, int]:
     orchestrators = [scanned["pid"] for scanned in node.processes if scanned["kind"] == "orchestrator"]
     running = job_processes.running(orchestrators, node.procfs)
     node.observation["job_times"] = job_times.of_jobs(node, running)
+
+    def read_loops() -> Json | None:
+        return http.get_json(process.own_address(node), internal_jobs.LOOPS_PATH, internal_jobs.LOOPS_TIMEOUT)[1]
+
+    internal = internal_jobs.running(node.main["pid"], running, read_loops, node.procfs) if node.main else None
+    # Self-play comes last, because a node may run very many such jobs.
+    listed = sorted(running, key=lambda job: (job.kind == "selfplay", job.start_ticks))[: job_times.MAX_JOBS]
+    of_users = job_processes.of_users(running, node.procfs)[: job_times.MAX_JOBS]
+    node.observation["running_work"] = [job.as_work() for job in (*listed, *(internal or ()))] + of_users
+    node.observation["logs_work"] = internal is not None
     return {**counts, **job_processes.count_jobs(running)}

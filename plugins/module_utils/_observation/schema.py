@@ -21,6 +21,7 @@ from .._node.files import FileState
 from .._node.maintenance import Maintenance
 from .._release.installed import Engines, Installer, OrchestratorKind, Torch
 from .._release.seeds import SeedList
+from .._service.busy import Work
 from .._service.service_status import Service
 from .._starts.mechanisms import CoordinatorSetting, MechanismKind, SelfUpdate, WatchdogKind
 from .._starts.node_name import Identity
@@ -550,6 +551,10 @@ class Observation(t.TypedDict):
     # kill.
     jobs: dict[str, int | None]
     job_times: list[JobTime]
+    # These are the oldest of those jobs, the work inside the orchestrator, and the jobs of users.
+    running_work: list[Work]
+    # The orchestrator's log shows its work. Otherwise, `running_work` may lack the work inside it.
+    logs_work: bool
     # The running self-play has written no game file since then. This is None if none runs.
     games_unchanged_since: float | None
     forced_leader: bool | None

@@ -1,17 +1,19 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The job check: an orchestrator is only stopped if `busy` gives up every job that this would kill."""
+"""The job check: an orchestrator is only stopped if `busy` gives up every job that this would harm."""
 
 from __future__ import annotations
 
+import functools
 import typing as t
 
-from . import gate_ways, local_processes, survival
+from .._cluster.view import Json
+from . import busy, gate_ways, internal_jobs, local_processes
 from .gate_context import Context
 from .gate_preparation import Preparation
 from .job_processes import Job, count_jobs
-from .operation import KILLED_JOBS, WAITING_POLICIES, describe_jobs
+from .operation import KILLED_JOBS, describe_jobs
 
 # Seconds between two checks for running jobs.
 JOBS_INTERVAL = 5.0
@@ -30,7 +32,7 @@ class JobCheck:
         """Prepare the check. With `keeper_may_restart`, the service is started again with its current files."""
         self.node, self._preparation, self._duplicates = node, preparation, duplicates
         self._keeper_may_restart = keeper_may_restart and not duplicates
-        self._waits = node.parameters["busy"] in WAITING_POLICIES
+        self._waits = busy.waits(node.parameters["busy"], node.parameters["busy_wait"] + node.parameters["busy_waited"])
         # The results of the last check.
         self.jobs: list[Job] = []
         self.way = gate_ways.Way()
@@ -41,7 +43,8 @@ class JobCheck:
         deadline = self.node.clock.now() + seconds
         while True:
             result["jobs"] = self.count()
-            jobs = self.blocking()
+            awaited = self.blocking()
+            result["awaited_jobs"], jobs = awaited or result["awaited_jobs"], busy.count(awaited)
             # Check mode doesn't wait. It assumes that the jobs end in time.
             if not jobs or (self.node.check_mode and self._waits):
                 return True
@@ -79,21 +82,50 @@ class JobCheck:
         )
         if self._keeper_may_restart:
             self.way = gate_ways.choose(state, orchestrators, bool(self.jobs))
+        if not node.parameters["spares_jobs"]:
+            self.jobs = [*self.jobs, *self._internal_jobs([*orchestrators, *self._duplicates])]
         return count_jobs(self.jobs)
 
-    def at_risk(self) -> list[Job]:
-        """Return the jobs that the operation would kill, now or later."""
-        return [job for job in self.jobs if not survival.survives(job.kind, job.adopted_by_init, self.way.keeps_jobs)]
+    def _internal_jobs(self, orchestrators: t.Sequence[local_processes.Orchestrator]) -> list[Job]:
+        """Return the jobs inside the orchestrators. The assumed ones count if no log shows any work."""
+        node, roots = self.node, local_processes.roots(orchestrators)
 
-    def blocking(self) -> dict[str, int]:
-        """Count the jobs at risk that `busy` does not give up."""
-        policy = self.node.parameters["busy"]
-        return count_jobs(
-            job for job in self.at_risk() if not survival.is_given_up("training" if job.may_train else job.kind, policy)
-        )
+        def read_loops() -> Json | None:
+            return node.web.get_json(node.voters.own_address, internal_jobs.LOOPS_PATH, internal_jobs.LOOPS_TIMEOUT)[1]
+
+        logged = []
+        for pid in dict.fromkeys(roots):
+            logged.append(node.retrying(functools.partial(node.processes.internal_jobs, pid, self.jobs, read_loops)))
+        if orchestrators and all(jobs is None for jobs in logged):
+            pid, ticks = orchestrators[0].pid, orchestrators[0].start_ticks
+            return [Job(pid, ticks, kind, is_internal=True) for kind in node.parameters["assumed_jobs"]]
+        return [job for jobs in logged for job in jobs or ()]
+
+    def harmed(self) -> list[busy.HarmedWork]:
+        """Return the jobs that the operation would harm, now or later."""
+        return busy.harmed((job.as_work() for job in self.jobs), self.way.keeps_jobs)
+
+    def killed(self) -> list[Job]:
+        """Return the jobs that would not outlive the operation."""
+        by_keeper = self.way.keeps_jobs
+        return [job for job in self.jobs if job.is_internal or busy.harm_to(job.as_work(), by_keeper) == "killed"]
+
+    def blocking(self) -> list[busy.HarmedWork]:
+        """Return the harmed jobs that the operation does not give up."""
+        parameters = self.node.parameters
+        return [work for work in self.harmed() if busy.delays(work, parameters["busy"], parameters["urgent"])]
+
+    def given_up(self) -> list[busy.HarmedWork]:
+        """Return the harmed jobs that the operation gives up, apart from self-play."""
+        policy, is_urgent = self.node.parameters["busy"], self.node.parameters["urgent"]
+        return [
+            work for work in self.harmed() if work["kind"] != "selfplay" and not busy.delays(work, policy, is_urgent)
+        ]
 
     def report_killed(self) -> None:
-        """Add the jobs that no longer run to the result."""
+        """Add the jobs that no longer run, and those whose results are lost, to the result."""
+        if self.node.progress.has_stopped:
+            self.node.result["lost_jobs"] = self.given_up()
         killed = [job for job in self.jobs if not self.node.processes.count_running([job])]
         self.node.result["jobs_ended"] = len(killed)
         if killed:

@@ -10,8 +10,9 @@ from signal import SIGKILL, SIGTERM
 
 from . import local_processes, stuck_shutdown
 from .gate_context import POLL, Context
+from .gate_jobs import JobCheck
 from .gate_preparation import Preparation
-from .gate_ways import Way
+from .job_processes import count_jobs
 from .local_node import NODE_ERRORS
 from .manager import ServiceState
 from .operation import StepFailure, describe_jobs
@@ -23,9 +24,10 @@ GRACE = 10.0
 class Stop:
     """One stop, in the way that the job check has chosen. Raises StepFailure."""
 
-    def __init__(self, node: Context, preparation: Preparation, way: Way, start_clears_locks: bool) -> None:
+    def __init__(self, node: Context, preparation: Preparation, jobs: JobCheck, start_clears_locks: bool) -> None:
         """Prepare the stop. If the start that follows clears the locks, a stuck process may be killed early."""
-        self.node, self._preparation, self._way = node, preparation, way
+        self.node, self._preparation, self._way = node, preparation, jobs.way
+        self._job_processes = count_jobs(job for job in jobs.jobs if not job.is_internal)
         self._may_kill_early = start_clears_locks and node.parameters["stop_timeout"] <= stuck_shutdown.STUCK_SECONDS
 
     def run(self, last_checks: t.Callable[[], None]) -> None:
@@ -66,7 +68,7 @@ class Stop:
 
     def _protect_jobs(self, state: ServiceState, orchestrators: t.Sequence[local_processes.Orchestrator]) -> None:
         """Move jobs out of units whose stop would kill them. Raises StepFailure if that isn't possible."""
-        jobs, service = self.node.result["jobs"], self.node.parameters["name"]
+        jobs, service = self._job_processes, self.node.parameters["name"]
         pids = [process.pid for process in orchestrators]
         try:
             safe_units = self.node.retrying(lambda: self.node.processes.move_jobs_out_of_units(pids, service))

@@ -17,14 +17,15 @@ idle node sometimes reports jobs.
 from __future__ import annotations
 
 import collections
+import contextlib
 import os
 import re
 import time
 import typing as t
 
 from .._node import command, procfs
+from .busy import Holder, JobKind, Work
 
-JobKind = t.Literal["selfplay", "gauntlet", "export", "training", "other"]
 # Words in command lines, and the kind of job that they mean. `train` comes late because it is part of many paths.
 KINDS: tuple[tuple[str, JobKind], ...] = (
     ("selfplay", "selfplay"),
@@ -46,6 +47,14 @@ MIN_SECONDS = 5.0
 # The orchestrator copies files and runs remote commands every few minutes, and repeats what has failed.
 MIN_TRANSFER_SECONDS = 300.0
 _TRANSFERS = re.compile(r"ssh|scp|sftp|rsync|aws|aria2c|curl|wget|git(-.*)?")
+# It uploads the model of a training that has just ended, and only then reports to the leader.
+_MODEL_UPLOAD = re.compile(r"\baws s3 cp \S*candidate_\S*\.pth s3://")
+# A terminal multiplexer keeps the command line of its first session, so a start may kill it like an orphaned job.
+_KILLED_MULTIPLEXER = re.compile(
+    r"(\S*/)?(tmux|screen) (?=.*python).*(selfplay|train|gauntlet|export_replay|gpu_parallel_games)", re.I | re.S
+)
+# A user's job has used at least this share of a core, or has opened a GPU. A script that watches trainings has not.
+MIN_CPU_SHARE = 0.05
 # Daemons that it starts, and queries that may hang for ever.
 _HELPERS = re.compile(
     r"tailscaled?|nvidia-smi|torch_shm_manager|autossh|ssh-agent|cloudflared|pgrep|pkill|ps|lsof|ss|df|systemctl"
@@ -61,7 +70,7 @@ START_SCRIPT = re.compile(r".*/(ringrift|ringrift-p2p/last-good)/(start|command)
 
 
 class Job(t.NamedTuple):
-    """A job's main process. Its workers don't count."""
+    """A job's main process. Its workers don't count. An internal job has the orchestrator's process."""
 
     pid: int
     start_ticks: int
@@ -70,6 +79,18 @@ class Job(t.NamedTuple):
     adopted_by_init: bool = False
     # Whether it may train a model although its kind is self-play.
     may_train: bool = False
+    # Whether its orchestrator has exited, and the keeper holds it.
+    adopted_by_keeper: bool = False
+    is_internal: bool = False
+    started_at: float | None = None
+
+    def as_work(self) -> Work:
+        """Return the job as the rules in `busy` take it."""
+        holder: Holder = "internal" if self.is_internal else "orchestrator"
+        if self.adopted_by_init or self.adopted_by_keeper:
+            holder = "init" if self.adopted_by_init else "keeper"
+        seconds = None if self.started_at is None else round(max(0.0, time.time() - self.started_at), 1)
+        return {"kind": self.kind, "holder": holder, "seconds": seconds, "may_train": self.may_train}
 
 
 def kind_of(argv: t.Sequence[str], executable: str | None = None) -> JobKind | None:
@@ -136,6 +157,9 @@ class _Descendants:
             process = procfs.process(pid, self._procfs_at)
             if process is None or pid in self._named:
                 continue
+            if _MODEL_UPLOAD.search(" ".join(process.argv or ())):
+                jobs.append(Job(pid, process.start_ticks, "handover", started_at=process.started_at))
+                continue
             source = procfs.descriptor_target(pid, 0, self._procfs_at) or ""
             # As in `exec python ... > >(tee log)`.
             writes_log = source.startswith("pipe:") and source in outputs
@@ -151,7 +175,7 @@ class _Descendants:
                 if is_infrastructure or below or runs_helper:
                     continue
             if pid not in self._counted and self._now - process.started_at >= MIN_SECONDS:
-                jobs.append(Job(pid, process.start_ticks, OTHER))
+                jobs.append(Job(pid, process.start_ticks, OTHER, started_at=process.started_at))
         return jobs, has_helper
 
     def _is_helper(self, process: procfs.Process) -> bool:
@@ -172,8 +196,8 @@ def _only_runs_commands(process: procfs.Process) -> bool:
     return _WRAPPERS.fullmatch(os.path.basename(script or "")) is not None
 
 
-def _named_jobs(orchestrators: t.Collection[int], proc_root: str) -> list[Job]:
-    """Return the jobs whose command line has one of the words."""
+def _named_processes(proc_root: str) -> dict[int, tuple[procfs.Process, JobKind]]:
+    """Return the Python processes whose command line has one of the words, each with its kind."""
     ancestors = set(procfs.ancestry(proc_root))
     candidates: dict[int, tuple[procfs.Process, JobKind]] = {}
     for pid in procfs.pids(proc_root):
@@ -184,13 +208,48 @@ def _named_jobs(orchestrators: t.Collection[int], proc_root: str) -> list[Job]:
         # Their interpreter's path may contain one of the words.
         if process and kind and not (command.is_keeper(process) or _HELPER_COMMANDS.search(" ".join(argv or ()))):
             candidates[pid] = process, kind
-    jobs = []
+    return candidates
+
+
+def _named_jobs(orchestrators: t.Collection[int], proc_root: str) -> list[Job]:
+    """Return the jobs whose command line has one of the words."""
+    candidates, jobs = _named_processes(proc_root), []
     for pid, (process, kind) in candidates.items():
         adopter = _adopter(process, proc_root)
         if process.ppid not in candidates and (adopter or _is_descendant(process.ppid, orchestrators, proc_root)):
             family = [other for other, _kind in candidates.values() if _is_descendant(other.pid, [pid], proc_root)]
-            jobs.append(Job(pid, process.start_ticks, kind, adopter == 1, any(map(_may_train, family))))
+            job = Job(pid, process.start_ticks, kind, adopter == 1, any(map(_may_train, family)))
+            jobs.append(job._replace(adopted_by_keeper=adopter not in (None, 1), started_at=process.started_at))
     return jobs
+
+
+def of_users(jobs: t.Collection[Job], proc_root: str = "/proc") -> list[Work]:
+    """Return the jobs that compute in a user's session or another service. `jobs` is the result of `running`."""
+    candidates, known = _named_processes(proc_root), [job.pid for job in jobs if not job.is_internal]
+    result: list[Work] = []
+    for pid, (process, kind) in candidates.items():
+        if process.ppid in candidates or _is_descendant(pid, known, proc_root):
+            continue
+        seconds = max(MIN_SECONDS, time.time() - process.started_at)
+        family = [other for other in candidates if _is_descendant(other, [pid], proc_root)]
+        has_gpu = any(
+            path.startswith("/dev/nvidia") for other in family for path in procfs.open_files(other, proc_root)
+        )
+        if has_gpu or sum(_cpu_seconds(other, proc_root) for other in family) >= MIN_CPU_SHARE * seconds:
+            result.append({"kind": kind, "holder": "user", "seconds": round(seconds, 1), "may_train": False})
+    return result
+
+
+def cpu_ticks(pid: int, proc_root: str = "/proc") -> int:
+    """Return the CPU time of a process and its finished children, or 0 if it has exited."""
+    with contextlib.suppress(OSError), open(f"{proc_root}/{pid}/stat", "rb") as stream:
+        # These are the 12th to 15th fields after the program's name.
+        return sum(map(int, stream.read().rpartition(b")")[2].split()[11:15]))
+    return 0
+
+
+def _cpu_seconds(pid: int, proc_root: str) -> float:
+    return cpu_ticks(pid, proc_root) / os.sysconf("SC_CLK_TCK")
 
 
 def _may_train(process: procfs.Process) -> bool:
@@ -206,6 +265,8 @@ def _adopter(process: procfs.Process | None, proc_root: str) -> int | None:
         process = procfs.process(process.ppid, proc_root)
         if process and command.is_keeper(process):
             return process.pid
+        if process and process.ppid == 1 and _KILLED_MULTIPLEXER.match(" ".join(process.argv or ())):
+            return 1
         if process and not command.is_shell(process.executable or ""):
             return None
     return 1 if process and process.ppid == 1 else None

@@ -10,6 +10,7 @@ import os
 import typing as t
 
 from .._cluster import http
+from .._cluster.view import Json
 from .._generation.entries import GenerationError
 from .._generation.reload import reload
 from .._generation.trial_store import TrialStore
@@ -60,6 +61,11 @@ class Processes(t.Protocol):
 
     def running_jobs(self, orchestrators: t.Collection[int]) -> list[Job]:
         """Return the jobs of these orchestrators."""
+
+    def internal_jobs(
+        self, orchestrator: int, jobs: t.Iterable[Job], read_loops: t.Callable[[], Json | None]
+    ) -> list[Job] | None:
+        """Return the jobs inside an orchestrator, or None if its log does not show them."""
 
     def count_running(self, jobs: t.Iterable[Job]) -> int:
         """Return how many of these jobs still run."""

@@ -10,6 +10,7 @@ import typing as t
 
 from .._node import command, firewall, maintenance, procfs
 from .._starts import processes
+from . import internal_jobs as logged_jobs
 from . import job_processes, job_scopes, keeper
 from .operation import StoppedStray
 
@@ -109,6 +110,7 @@ start_ticks = procfs.start_ticks
 stop_watchers = keeper.stop_watchers
 move_jobs_out_of_units = job_scopes.move_out_of_units
 running_jobs = job_processes.running
+internal_jobs = logged_jobs.running
 count_running = job_processes.count_running
 read_maintenance = maintenance.read
 end_maintenance = maintenance.end

@@ -12,13 +12,12 @@ from .._cluster.pause import Pause
 from .._generation.restored_state import HostsFileRequest
 from .._node.records import empty_record
 from .._starts.mechanisms import WatchdogKind
+from .busy import BusyPolicy as BusyPolicy
+from .busy import HarmedWork, JobKind
 from .manager import exit_reasons
 
 Manager = t.Literal["systemd", "on_start", "supervisord"]
 DesiredState = t.Literal["started", "stopped", "restarted"]
-BusyPolicy = t.Literal["wait", "keep_trainings", "leave", "restart"]
-# These wait for the jobs that they don't give up.
-WAITING_POLICIES: tuple[BusyPolicy, ...] = ("wait", "keep_trainings")
 WatchdogPolicy = t.Literal["leave", "pause", "disable"]
 FailurePolicy = t.Literal["fail", "revert", "reapply"]
 WatchdogAction = t.Literal["paused", "disabled", "replaced", "restored"]
@@ -65,6 +64,8 @@ class ServiceOptions(ServiceControl):
     window: float
     busy: BusyPolicy
     busy_wait: float
+    urgent: bool
+    assumed_jobs: list[JobKind]
     spares_jobs: bool
     service_files: dict[str, str]
     ends_maintenance: bool
@@ -188,6 +189,8 @@ class ServiceResult(t.TypedDict, total=False):
     handover: Handover
     jobs: dict[str, int]
     jobs_ended: int | None
+    awaited_jobs: list[HarmedWork]
+    lost_jobs: list[HarmedWork]
     waited: float | None
     left: bool
     left_reason: str | None
@@ -213,7 +216,7 @@ class ServiceResult(t.TypedDict, total=False):
 # This introduces the entry of `done` that lists killed jobs.
 KILLED_JOBS = "killed running jobs:"
 KILLED_ORCHESTRATOR = "killed because it did not stop"
-UNTRACKED_TRAINING = "the cluster may assign this training again"
+UNTRACKED_TRAINING = "the orchestrator will not deliver its model"
 # After a failure at one of these steps, the node is unchanged.
 STEPS_BEFORE_CHANGE: tuple[RestartStep, ...] = ("parameters", "lease", "guard", "jobs", "leader", "startup")
 # After a failure at one of these, the node runs no orchestrator, or one that has not joined the cluster.
@@ -273,7 +276,8 @@ def plan_stop_and_start(
 
 def describe_jobs(jobs: t.Mapping[str, int]) -> str:
     """Format job counts for a message, such as `1 training job and 3 selfplay jobs`."""
-    return " and ".join(f"{count} {kind} job{'' if count == 1 else 's'}" for kind, count in jobs.items())
+    nouns = {kind: "model hand-over" if kind == "handover" else f"{kind} job" for kind in jobs}
+    return " and ".join(f"{count} {nouns[kind]}{'' if count == 1 else 's'}" for kind, count in jobs.items())
 
 
 def last_log_lines(log: t.Sequence[str]) -> str:
@@ -301,6 +305,8 @@ def summary(result: ServiceResult, stop: bool, start: bool, waited_for_jobs: boo
         text += f", after waiting for {describe_jobs(result['jobs'])}"
     elif result["jobs"]:
         text += f", {describe_killed_jobs(result)}"
+    if any(work["kind"] == "training" and work["harm"] == "result_lost" for work in result["lost_jobs"]):
+        text += f"; a training loses its result: {UNTRACKED_TRAINING}"
     return text
 
 
@@ -310,7 +316,5 @@ def describe_killed_jobs(result: ServiceResult) -> str:
     if ended is None:
         return f"which may kill {jobs}"
     if not ended:
-        # RingRift's orchestrator loses track of a training that outlives it.
-        warning = f"; {UNTRACKED_TRAINING}" if result["jobs"].get("training") else ""
-        return f"without killing {jobs}{warning}"
+        return f"without killing {jobs}"
     return f"which killed {jobs if ended >= total else f'{ended} of {total} jobs'}"

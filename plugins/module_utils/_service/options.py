@@ -35,6 +35,8 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "busy": {"type": "str", "choices": ["wait", "keep_trainings", "leave", "restart"], "default": "wait"},
     "busy_wait": {"type": "float", "default": 600},
     "busy_waited": {"type": "float", "default": 0},
+    "urgent": {"type": "bool", "default": False},
+    "assumed_jobs": {"type": "list", "elements": "str", "choices": ["gauntlet", "other"], "default": []},
     "spares_jobs": {"type": "bool", "default": False},
     "service_files": {"type": "dict", "default": {}},
     "ends_maintenance": {"type": "bool", "default": False},

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 import typing as t
 
-from . import gate_lease, local_processes
+from . import busy, gate_lease, local_processes
 from .gate_context import Context
 from .gate_jobs import JobCheck
 from .gate_preparation import Preparation
@@ -151,7 +151,7 @@ class Restart:
         uses_current_files = plan.starts and self._keeps_files
         with preparation.prepared(records_startup=plan.stops and self._keeps_files, writes_staged=uses_current_files):
             if plan.stops:
-                Stop(node, preparation, jobs.way, uses_current_files).run(lambda: self._last_checks(plan))
+                Stop(node, preparation, jobs, uses_current_files).run(lambda: self._last_checks(plan))
             else:
                 self._last_checks(plan)
         self.result["touched"], node.progress.has_stopped = True, plan.stops or plan.starts
@@ -206,7 +206,8 @@ class Restart:
         self.preparation.predict()
         generation = parameters["expected_generation"] if plan.starts else None
         result["after"] = {"pid": None, "state": parameters["state"], "generation": generation}
-        at_risk, awaited = count_jobs(jobs.at_risk()), jobs.blocking()
+        at_risk, awaited = count_jobs(jobs.killed()), busy.count(jobs.blocking())
+        result["lost_jobs"] = jobs.given_up()
         result["jobs_ended"] = 0 if jobs.way.keeps_jobs and not at_risk else None
         described: ServiceResult = {**result, "jobs": awaited or at_risk or result["jobs"]}
         result["done"].append(summary(described, plan.stops, plan.starts, waited_for_jobs=bool(awaited)))

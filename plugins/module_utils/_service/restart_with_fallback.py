@@ -197,6 +197,7 @@ class RestartWithFallback:
         self.result["done"] += restart.result["done"]
         self.result["watchdogs"] += restart.result["watchdogs"]
         self.result["jobs_ended"] = (self.result["jobs_ended"] or 0) + (restart.result["jobs_ended"] or 0)
+        self.result["lost_jobs"] = self.result["lost_jobs"] or restart.result["lost_jobs"]
         reason = problem.get("msg") or restart.result["left_reason"]
         return {"files": restored_files(files) if files else None, "succeeded": reason is None, "reason": reason}
 
@@ -283,5 +284,7 @@ class RestartWithFallback:
             "watchdogs": "leave" if parameters["watchdogs"] == "leave" else "pause",
             "busy": parameters["busy"] if self._responds() else "restart",
             "busy_wait": 0.0,
+            "urgent": True,
+            "assumed_jobs": [],
             "join_timeout": 0.0 if situation.get("connected") is False else parameters["join_timeout"],
         }

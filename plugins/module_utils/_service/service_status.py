@@ -59,7 +59,7 @@ class Service(t.TypedDict):
     notify: bool
     # Its keeper runs all orchestrators, so a crash kills no training.
     under_keeper: bool
-    # A restart by a run kills no training.
+    # The keeper holds the jobs during a restart by a run.
     keeps_jobs: bool
     # With `keeps_jobs`, this counts the jobs that PID 1 has adopted. No keeper can protect them.
     orphaned_jobs: dict[str, int]

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decides whether a job survives a restart. The diagnosis, the plan, check mode and the gate all ask here. Pure.
+"""Decides whether the keeper can hold jobs during a restart. `busy` decides what that means for each job. Pure.
 
-A job survives if the keeper restarts the orchestrator, and the keeper itself can stay.
+It can if it restarts the orchestrator, and can stay itself.
 """
 
 from __future__ import annotations
@@ -12,9 +12,6 @@ import os
 import typing as t
 
 from .._generation.service_digests import NO_EFFECT
-
-# After a restart, RingRift's software forgets its jobs of this kind, and kills those older than 15 minutes.
-KILLED_AFTER_RESTART = "selfplay"
 
 
 class KeeperState(t.TypedDict):
@@ -44,16 +41,6 @@ def can_stay(keeper: KeeperState, planned: t.Mapping[str, str]) -> bool:
 def runs_all(keeper_pid: int | None, keepers: t.Iterable[int | None]) -> bool:
     """Return whether one keeper runs all orchestrators. `keepers` has the keeper of each, or None if it has none."""
     return keeper_pid is not None and all(pid == keeper_pid for pid in keepers)
-
-
-def survives(kind: str, adopted_by_init: bool, by_keeper: bool) -> bool:
-    """Return whether a job outlives a restart. `by_keeper` is set if a keeper that can stay runs all orchestrators."""
-    return by_keeper and kind != KILLED_AFTER_RESTART and not adopted_by_init
-
-
-def is_given_up(kind: str, policy: str) -> bool:
-    """Return whether a restart may kill a job under this value of `busy`."""
-    return policy == "restart" or (policy == "keep_trainings" and kind == "selfplay")
 
 
 def replaces_keeper(keeper: KeeperState, has_jobs: bool) -> bool:

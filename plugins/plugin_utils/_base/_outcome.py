@@ -9,6 +9,7 @@ import dataclasses
 import enum
 import typing as t
 
+from ...module_utils._service.busy import HarmedWork
 from ...module_utils._service.operation import GuardResult, ProcessIdentity
 from ._task_results import ConfigResult, RestartResult, TaskResult
 
@@ -72,6 +73,8 @@ class NodeOutcome:
     # The result of writing new files. If a node that is down could not get them, a rollback is previewed.
     files: ConfigResult = dataclasses.field(default_factory=ConfigResult)
     rollback_preview: ConfigResult = dataclasses.field(default_factory=ConfigResult)
+    # The jobs other than self-play that its restart and any revert have given up.
+    lost_jobs: list[HarmedWork] = dataclasses.field(default_factory=list)
     # `checked`: the run has tried to pause watchdogs, and none was reported.
     watchdogs: t.Literal["unchecked", "checked", "changed"] = "unchecked"
     # Steps are only ever appended, so a later step can't hide an earlier one.

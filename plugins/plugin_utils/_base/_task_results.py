@@ -15,6 +15,7 @@ from ...module_utils._cluster.pause import Pause
 from ...module_utils._cluster.view import NodeState
 from ...module_utils._generation.store import ChangedFile, OptionalResultKeys
 from ...module_utils._observation.schema import Observation
+from ...module_utils._service.busy import HarmedWork
 from ...module_utils._service.operation import RestartStep, ServiceResult
 
 # The controller adds two steps after a restart: its process has not stayed up, or could not be checked.
@@ -65,6 +66,13 @@ class RestartResult(TaskResult, ServiceResult, total=False):
 
     failed_at: FailedStep
     failed_cause: str
+
+
+class BusyResult(TaskResult, total=False):
+    """The result of `orchestrator_busy`."""
+
+    busy: bool
+    jobs: list[HarmedWork]
 
 
 class ConfigResult(TaskResult, OptionalResultKeys, total=False):

@@ -123,12 +123,22 @@ def _may_join(
     return not any(name in nodes and nodes <= {*batch, name} for nodes in seeds)
 
 
-def with_canary(planned: t.Sequence[list[str]], down: t.AbstractSet[str]) -> list[list[str]]:
-    """Give the first node that runs a wave of its own, so that a faulty change stops only that one."""
-    for number, wave in enumerate(planned):
-        if not set(wave) <= down:
-            return [*planned[:number], *filter(None, (wave[:1], wave[1:])), *planned[number + 1 :]]
-    return list(planned)
+def with_canary(
+    planned: t.Sequence[list[str]], down: t.AbstractSet[str], busy: t.Container[str] = ()
+) -> list[list[str]]:
+    """Give the first node that runs a wave of its own, so that a faulty change stops only that one.
+
+    A `busy` node may be skipped, so the node after it restarts alone, too.
+    """
+    result: list[list[str]] = []
+    has_canary = False
+    for wave in map(list, planned):
+        while wave and not (has_canary or set(wave) <= down):
+            result.append([wave.pop(0)])
+            has_canary = result[-1][0] not in busy
+        if wave:
+            result.append(wave)
+    return result
 
 
 def with_needed_voters_first(

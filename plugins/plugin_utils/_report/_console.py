@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import re
 import typing as t
 
 from ...module_utils._service.operation import STEPS_BEFORE_CHANGE
@@ -21,6 +20,8 @@ MAX_LINES = 8
 MAX_NAMES = 200
 # The interval between voters' heartbeats. The guard and a check usually take this long, unless `p2p_window` is shorter.
 GUARD_SECONDS = 15.0
+# A node that waits for jobs reports that every 30 s. Without a report for this long, its restart has begun.
+JOB_WAIT_REPORT_SECONDS = 40.0
 
 
 class Stage(t.NamedTuple):
@@ -95,6 +96,8 @@ class WaveProgress(t.NamedTuple):
 
     nodes: int
     wait_seconds: float = 0.0
+    # Nobody knows when a job ends, so there is no estimate until such a wave has finished.
+    waits_for_jobs: bool = False
 
 
 def planned_waves(run_plan: RunPlan) -> list[WaveProgress]:
@@ -102,7 +105,9 @@ def planned_waves(run_plan: RunPlan) -> list[WaveProgress]:
     guarded, soaking = set(run_plan["voters"]) - set(run_plan["before"]["work"]["down"]), set(canaries(run_plan))
     waves, soak = [], 0.0
     for names in run_plan["waves"][1 if run_plan.get("started_early") else 0 :]:
-        waves.append(WaveProgress(len(names), soak + (0.0 if guarded.isdisjoint(names) else GUARD_SECONDS)))
+        waits_for_jobs = bool(run_plan["job_wait"]) and not run_plan["later"].keys().isdisjoint(names)
+        guard = 0.0 if guarded.isdisjoint(names) else GUARD_SECONDS
+        waves.append(WaveProgress(len(names), soak + guard, waits_for_jobs))
         soak = 0.0 if soaking.isdisjoint(names) else run_plan["soak_seconds"]
     return waves
 
@@ -126,20 +131,25 @@ class Progress:
         self._turns: dict[str, int] = {}
         # How many waves have finished, and when the last one did.
         self._waves_done, self._last_wave_end = 0, now
+        # What each node of this task waits for and when it has last reported that, and how long each wave has waited.
+        self._job_waits: dict[str, tuple[str, float]] = {}
+        self._waited_for_jobs: dict[int, float] = {}
 
     def begin(self, task: str, now: float, *, restarting: bool = False) -> None:
         """Record that a task has begun."""
         self.task, self.task_since, self._restarting, self.status = task, now, restarting, ""
-        self.running, self._started = {}, 0
+        self.running, self._started, self._job_waits = {}, 0, {}
 
     def start(self, node: str, now: float) -> None:
         """Record that the task has begun on a node."""
         self.running[node] = now
         self._started += 1
 
-    def set_status(self, text: str) -> None:
-        """Set the progress that the task itself reports, as `[node] text`."""
-        self.status = re.sub(r"^\[[^]]*\] ", "", _text.one_line(text))
+    def set_status(self, text: str, now: float = 0.0) -> None:
+        """Set the progress that the task itself reports, as `[node] text`. A restart only reports its waits."""
+        node, _bracket, self.status = _text.one_line(text).lstrip("[").partition("] ")
+        if self._restarting:
+            self._job_waits[node] = (self.status, now)
 
     def finish(self, node: str, *, changed: bool = False, failed: bool = False, ours: bool = True) -> None:
         """Record that the task has finished on a node.
@@ -161,6 +171,9 @@ class Progress:
         `result` comes from `orchestrator_service`. Return None if there is nothing to report, or an error reports it.
         """
         number = self._turns.setdefault(node, len(self._turns) + 1)
+        if result.get("awaited_jobs"):
+            longest = self._waited_for_jobs.get(self._waves_done, 0.0)
+            self._waited_for_jobs[self._waves_done] = max(longest, result.get("waited") or 0.0)
         while (
             self._waves_done < len(self.waves)
             and sum(wave.nodes for wave in self.waves[: self._waves_done + 1]) <= number
@@ -192,6 +205,10 @@ class Progress:
         if self._restarting and nodes:
             waited = _text.format_duration(now - min(self.running.values()))
             number = len({*self._turns, *nodes})
+            waits = [self._job_waits[node] for node in nodes if node in self._job_waits]
+            texts = [text for text, reported_at in waits if now - reported_at <= JOB_WAIT_REPORT_SECONDS]
+            if texts:
+                return f"{self.stage.doing} {number}{self._total_suffix}: {'; '.join(texts)}"
             node_names = _text.join_names(nodes, 3)
             return f"{self.stage.doing} {number}{self._total_suffix}: {node_names}, {waited}{self._remaining(now)}"
         label = self.stage.doing
@@ -207,9 +224,11 @@ class Progress:
     def _remaining(self, now: float) -> str:
         """Describe the remaining time. The guard and the soak are known, and finished waves predict the rest."""
         pending = self.waves[self._waves_done :]
-        if not self._waves_done or not pending:
+        is_waiting = not self._job_waits.keys().isdisjoint(self.running)
+        if not self._waves_done or not pending or is_waiting or any(wave.waits_for_jobs for wave in pending):
             return ""
         waited = sum(wave.wait_seconds for wave in self.waves[: self._waves_done])
+        waited += sum(seconds for wave, seconds in self._waited_for_jobs.items() if wave < self._waves_done)
         seconds_per_wave = max(0.0, self._last_wave_end - self.since - waited) / self._waves_done
         end = self._last_wave_end
         for wave in pending:

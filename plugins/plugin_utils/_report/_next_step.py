@@ -56,7 +56,7 @@ def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:
     if not nodes:
         return step
     command = step.command if KEEP_TRAININGS in step.command else f"{_without_busy(step.command)} {KEEP_TRAININGS}"
-    cost = f"A restart gives up the self-play games in progress on {_text.join_names(nodes, 3)}, but no training"
+    cost = f"A restart gives up the self-play games in progress on {_text.join_names(nodes, 3)}"
     return step._replace(why=f"{step.why.rstrip('.:')}. {cost}", command=command)
 
 

@@ -12,7 +12,7 @@ import typing as t
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._node.files import FileState
 from ...module_utils._observation.schema import HostsFile, Observation
-from ...module_utils._service.operation import WAITING_POLICIES, plan_stop_and_start
+from ...module_utils._service.operation import plan_stop_and_start
 from .._base import _text
 from .._base._settings import Settings
 from .._base._task_results import ObserveResult, observation_of
@@ -21,7 +21,7 @@ from .._hosts_file import _hosts_edit, _values
 from .._node_files import _rendering
 from .._plan import _wave_order
 from . import _console, _preconditions
-from ._run_types import NodeWork, RunPlan, RunSetup, canaries, keeps_planned_order
+from ._run_types import NodeWork, RunPlan, RunSetup, canaries, keeps_planned_order, skipped_at_once
 from ._types import PLAN_SCHEMA, PlannedReason, PlannedTime, PlannedWave, SavedPlan
 
 NEW_PLAN_ADVICE = "make a new one: `ansible-playbook ringrift.p2p.plan`"
@@ -119,6 +119,9 @@ def build(
         },
         "time": _estimate_time(waves, run_plan, settings, measured or {}),
         "busy": settings["p2p_busy"],
+        "later": run_plan["later"],
+        "at_risk": run_plan["at_risk"],
+        "training_risk": run_plan["training_risk"],
         "premises": _preconditions.collect(run_plan, observed, setup, collection),
     }
     plan: SavedPlan = _text.sanitize(content)
@@ -221,8 +224,9 @@ def _waves(run_plan: RunPlan, settings: Settings, measured: RestartTimes) -> lis
     waves: list[PlannedWave] = []
     leader = None if keeps_planned_order(run_plan) else run_plan["before"]["state"]["leader"]
     for nodes in _wave_order.leader_last(run_plan["waves"], leader):
-        wave_voters, alive_during_wave = voters & set(nodes), alive - set(nodes)
-        seconds = max(_restart_time(name, settings, measured) for name in nodes)
+        restarted = set(nodes).difference(skipped_at_once(run_plan))
+        wave_voters, alive_during_wave = voters & restarted, alive - restarted
+        seconds = max((_restart_time(name, settings, measured) for name in restarted), default=0.0)
         if wave_voters - down:
             seconds += _guard_seconds(settings)
         waves.append(
@@ -256,9 +260,7 @@ def _estimate_time(
 ) -> PlannedTime:
     verification = 2 * _guard_seconds(settings) + float(settings["p2p_stable_for"]) if run_plan["act"] else 0.0
     # A run waits only once, for all nodes together.
-    job_wait = (
-        float(settings["p2p_busy_wait"]) if run_plan["jobs"] and settings["p2p_busy"] in WAITING_POLICIES else 0.0
-    )
+    job_wait = run_plan["job_wait"] if run_plan["later"] else 0.0
     soak = len(canaries(run_plan)) * settings["p2p_soak"]
     return {
         "seconds": round(sum(wave["seconds"] for wave in waves) + soak + verification, 1),

@@ -8,12 +8,12 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ...module_utils._service.operation import BusyPolicy
+from ...module_utils._service.busy import BusyPolicy
 from .._base import _text
 from .._base._task_results import ObserveResult
 from .._diagnosis.node import _config_drift
 from .._observation._facts import is_upstream
-from . import _console, _plan_file
+from . import _console, _job_text, _plan_file
 from ._run_types import RunPlan, RunSetup, canaries
 from ._types import PlannedWave, SavedPlan
 
@@ -36,8 +36,10 @@ def describe_tolerance(plan: SavedPlan) -> str:
 def wave_actions(plan: SavedPlan, wave: PlannedWave) -> dict[str, list[str]]:
     """Return the nodes of a wave by what happens to them, in words that their names can follow."""
     cleared = [name for name in wave["nodes"] if _plan_file.only_clears_flag(plan, name)]
+    skipped = [] if plan["time"]["jobs"] else [name for name in wave["nodes"] if name in plan["later"]]
     actions = {
-        wave["act"]: [name for name in wave["nodes"] if name not in cleared],
+        wave["act"]: [name for name in wave["nodes"] if name not in cleared and name not in skipped],
+        "skip": skipped,
         f"{_plan_file.CLEAR_FLAG} on": cleared,
     }
     return {action: names for action, names in actions.items() if names}
@@ -62,18 +64,12 @@ def describe_time(plan: SavedPlan) -> str:
 
 
 def describe_jobs(plan: SavedPlan) -> list[str]:
-    """Describe the jobs that would be affected, one line for each node."""
-    consequence = {
-        "wait": "the run waits for them, and skips the node if they are still running",
-        "keep_trainings": "the run waits for them, and skips the node if they are still running",
-        "leave": "the run skips the node",
-        "restart": "the node is restarted, which may kill them",
-    }[plan["busy"]]
-    return [
-        f"{name} runs {node['jobs']}: {consequence}"
-        for name, node in plan["nodes"].items()
-        if node["jobs"] and not _plan_file.only_clears_flag(plan, name)
-    ]
+    """Describe the jobs that delay the run, and the results that it puts at risk."""
+    return [*_job_text.delays(plan["later"], plan["time"]["jobs"]), *_job_text.risks(plan["at_risk"])]
+
+
+def _job_lines(plan: SavedPlan) -> list[str]:
+    return _job_text.lines(plan["later"], plan["time"]["jobs"], plan["at_risk"])
 
 
 def gossip_warning(run_plan: RunPlan, observed: t.Mapping[str, ObserveResult], setup: RunSetup) -> list[str]:
@@ -120,7 +116,7 @@ def unprotectable_nodes(run_plan: RunPlan) -> list[str]:
 def costs(run_plan: RunPlan, policy: BusyPolicy) -> list[str]:
     """Describe the self-play that the run gives up, and the nodes that try a change first."""
     restarted = [name for wave in run_plan["waves"] for name in wave]
-    selfplay = [name for name in run_plan["selfplay"] if name in restarted and policy == "keep_trainings"]
+    selfplay = [name for name in run_plan["selfplay"] if name in restarted and policy in ("keep_trainings", "restart")]
     first, soak = canaries(run_plan), run_plan["soak_seconds"]
     texts = [f"jobs     self-play restarts on {_text.compact_names(selfplay)}"] if selfplay else []
     if first and soak:
@@ -136,14 +132,14 @@ def _brief_lines(plan: SavedPlan) -> list[str]:
     steps = [f"{action} {_text.pluralize(count, 'node')}" for action, count in restarted.items() if count]
     work = ", ".join(steps) or f"change {_text.pluralize(len(plan['nodes']), 'node')} without a restart"
     summary = [f"plan     {work}, in about {_text.format_duration(plan['time']['seconds'])}"]
-    jobs = describe_jobs(plan)
+    assurance = _job_text.assurance(plan["training_risk"])
     voters, lowest = plan["voters"], min((wave["tolerance"] for wave in plan["waves"]), default=None)
     if lowest is not None and lowest < voters["tolerance"]:
         margin = f"can lose {voters['tolerance']} of {voters['count']} voters"
         summary.append(f"quorum   {margin}; {lowest} while a voter restarts")
-    if steps and not jobs:
-        summary[0] += "; no training is at risk"
-    return summary + _console.shortened([f"jobs     {text}" for text in jobs], "nodes with jobs")
+    if steps and assurance:
+        summary[0] += f"; {assurance}"
+    return summary + _job_lines(plan)
 
 
 def lines(plan: SavedPlan, is_brief: bool = False) -> list[str]:
@@ -167,7 +163,8 @@ def lines(plan: SavedPlan, is_brief: bool = False) -> list[str]:
         waves.append(f"{f'wave {number}':<8} {'; '.join(actions)}")
     summary += _console.shortened(waves, "waves")
     summary.append(f"quorum   {describe_tolerance(plan)}")
-    jobs = describe_jobs(plan) or ["no training is at risk"]
-    summary += _console.shortened([f"jobs     {text}" for text in jobs], "nodes with jobs")
+    if assurance := _job_text.assurance(plan["training_risk"]):
+        summary.append(f"jobs     {assurance}")
+    summary += _job_lines(plan)
     summary += _console.shortened(skipped, "skipped nodes")
     return summary

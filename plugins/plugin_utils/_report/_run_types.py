@@ -12,6 +12,7 @@ from ...module_utils._generation.history import Situation
 from ...module_utils._generation.restored_state import HostsFileRequest
 from ...module_utils._generation.store import WritableBy
 from ...module_utils._generation.untested import UntestedOptions
+from ...module_utils._service.busy import HarmedWork, JobKind
 from ...module_utils._service.operation import ServiceControl
 from .._base._host import HostSummary
 from .._base._node_plan import NodePlan
@@ -23,6 +24,7 @@ from .._hosts_file._hosts_edit import Edits
 from .._hosts_file._spelling import Correction
 from .._node_files._operator_settings import Change
 from .._node_files._types import CheckoutArguments, LockArguments, ReleaseArguments
+from ._job_types import JobAtRisk, TrainingRisk
 
 
 class ProbePlan(t.TypedDict):
@@ -120,6 +122,9 @@ class _NodeWork(t.TypedDict):
     # New files may stay on the node if it is not restarted.
     keeps_files: bool
     spares_jobs: bool
+    # The restart does not wait for results, and the work that only the leader's queue shows.
+    urgent: bool
+    assumed_jobs: list[JobKind]
     # What the operator changes. It is empty in a plain repair and in a rollback.
     changes: list[Change]
     state: t.Literal["started", "restarted"]
@@ -209,16 +214,27 @@ class WorkPart(t.TypedDict):
     configure: list[str]
     # The nodes that restart together, in order.
     waves: list[list[str]]
-    # For each node, the jobs that a restart would kill, apart from the self-play that `keep_trainings` gives up.
-    jobs: dict[str, str]
-    # The nodes on which a restart would kill only self-play.
-    selfplay: list[str]
     # The run needs leases.
     lease: bool
     # The nodes on which an earlier run left watchdogs paused.
     left_paused: list[str]
     # The nodes whose evidence is saved first, because their repair destroys it.
     evidence: list[str]
+
+
+class JobsPart(t.TypedDict):
+    """What the restarts mean for the nodes' jobs (`_job_risks`)."""
+
+    # For each node, the jobs that its restart would harm, apart from the self-play that `keep_trainings` gives up.
+    jobs: dict[str, str]
+    # The nodes on which a restart would harm only self-play.
+    selfplay: list[str]
+    # The jobs for which the run waits up to `job_wait` seconds, and then skips their node.
+    later: dict[str, list[HarmedWork]]
+    job_wait: float
+    # The results that the run does not wait for, and may lose.
+    at_risk: dict[str, list[JobAtRisk]]
+    training_risk: TrainingRisk
 
 
 class HostsFilePart(t.TypedDict):
@@ -331,7 +347,7 @@ class RequiredPart(VotersPart, WorkPart, LeaderPart):
 
 
 # pylint takes the bases of all TypedDicts for the same class.
-class RunPlan(RequiredPart, HostsFilePart, OptionalPart):  # pylint: disable=duplicate-bases
+class RunPlan(RequiredPart, JobsPart, HostsFilePart, OptionalPart):  # pylint: disable=duplicate-bases
     """The result of evaluating the whole cluster: the findings, and the work that a run does about them."""
 
     before: DiagnosisSummary
@@ -352,8 +368,14 @@ def keeps_planned_order(run_plan: RunPlan) -> bool:
     return "handover" in run_plan or "leader_is_missing" in run_plan
 
 
+def skipped_at_once(run_plan: RunPlan) -> t.Collection[str]:
+    """Return the nodes that the run expects to skip without waiting for their jobs."""
+    return () if run_plan["job_wait"] else run_plan["later"].keys()
+
+
 def canaries(run_plan: RunPlan) -> list[str]:
     """Return the nodes that must run new code or settings for `p2p_soak`: the first one, and the first voter."""
     nodes = run_plan["nodes"]
     changed = [name for wave in run_plan["waves"] for name in wave if name in nodes and nodes[name]["changes"]]
+    changed = [name for name in changed if name not in skipped_at_once(run_plan)]
     return list(dict.fromkeys([*changed[:1], *[name for name in changed if name in run_plan["voters"]][:1]]))

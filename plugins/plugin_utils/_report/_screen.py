@@ -19,6 +19,7 @@ from . import (
     _console,
     _gpus,
     _headline,
+    _job_text,
     _last_day,
     _layout,
     _next_step,
@@ -148,10 +149,7 @@ def _forecast(report: Report) -> list[str]:
     if broken.issuperset(planned):
         return []
     nodes = "node" if len(restarted or started) == 1 else "nodes"
-    # The next step says what it costs to give up self-play.
-    jobs = _text.compact_names([name for name in work.get("jobs", ()) if name not in report["run"].get("selfplay", ())])
-    risk = f"A restart would kill jobs on {jobs}." if jobs else "No training is at risk."
-    return [f"The repair {' and '.join(steps)} {nodes}. {risk}"]
+    return [f"The repair {' and '.join(steps)} {nodes}. {_job_text.forecast(work)}".rstrip()]
 
 
 def _skipped(snapshot: ClusterSnapshot) -> dict[str | None, list[str]]:

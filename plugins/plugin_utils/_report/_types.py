@@ -14,6 +14,7 @@ from .._diagnosis._types import GpuCount, NodeVitals
 from .._findings._catalogue import Code, Severity
 from .._findings._findings import BasicFinding
 from .._observation._status import HealthStatus
+from ._job_types import HarmedJob, JobAtRisk, ReportedJobs, TrainingRisk
 
 REPORT_SCHEMA = 2
 PLAN_SCHEMA = 1
@@ -57,7 +58,7 @@ class NodeSummary(t.TypedDict):
     failed_probes: t.NotRequired[t.Annotated[Probes, "probes without a result; missing: the node was not checked"]]
     protected: t.NotRequired[t.Annotated[bool, "it recovers from a crash and a hang by itself; missing: unknown"]]
     under_keeper: t.NotRequired[t.Annotated[bool, "the keeper runs its orchestrator, so trainings survive a crash"]]
-    keeps_jobs: t.NotRequired[t.Annotated[bool, "training jobs survive a restart by a run"]]
+    keeps_jobs: t.NotRequired[t.Annotated[bool, "the keeper holds the jobs during a restart"]]
     embedded: t.NotRequired[t.Annotated[bool, "it has the embedded orchestrator, which starts no jobs"]]
     gpus: t.NotRequired[t.Annotated[GpuCount, "missing: it has none, or nothing is known"]]
 
@@ -191,11 +192,11 @@ class FindingHistory(t.TypedDict):
     repeats: t.NotRequired[t.Annotated[list[str], "the checks without news, whose reports are deleted after a day"]]
 
 
-class ReportedWork(t.TypedDict):
+class ReportedWork(ReportedJobs):
     configure: list[str]
     restart: list[str]
     down: list[str]
-    jobs: t.NotRequired[t.Annotated[dict[str, str], "node: the jobs that its restart would kill"]]
+    jobs: t.NotRequired[t.Annotated[dict[str, str], "node: the jobs that its restart would harm"]]
 
 
 Verdict = t.Literal["healthy", "degraded", "partial", "unknown"]
@@ -317,6 +318,9 @@ class SavedPlan(t.TypedDict):
     voters: PlannedQuorum
     time: PlannedTime
     busy: t.Annotated[t.Literal["wait", "keep_trainings", "leave", "restart"], "what to do with a node that runs jobs"]
+    later: t.NotRequired[t.Annotated[dict[str, list[HarmedJob]], "node: the jobs that delay its restart"]]
+    at_risk: t.NotRequired[t.Annotated[dict[str, list[JobAtRisk]], "node: the results that the run may lose"]]
+    training_risk: t.NotRequired[t.Annotated[TrainingRisk, "if_started: only for a training that starts later"]]
     premises: t.Annotated[Preconditions, "the preconditions; if any has changed, a run with this plan does nothing"]
 
 

@@ -35,6 +35,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import manua
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import discovery
 from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import machine as linux
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import Job, WorkLoop
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import (
     NEVER,
     PYTHON,
@@ -60,22 +61,6 @@ for _name in ("encodings.ascii", "encodings.idna", "_strptime"):
     importlib.import_module(_name)
 
 
-class Job(Process):
-    def __init__(self, orchestrator, script, seconds):
-        super().__init__(orchestrator.machine, [PYTHON, f"scripts/{script}"], orchestrator.pid, orchestrator.unit)
-        self.due = self.started + seconds
-
-    def wake(self):
-        self.exit(0)
-
-    def is_kept(self):
-        """Return whether the job or its orchestrator is the child of an adopter."""
-        parent = self.machine.processes.get(self.parent)
-        return isinstance(
-            self.machine.processes.get(parent.parent) if isinstance(parent, Orchestrator) else parent, Adopter
-        )
-
-
 class Orchestrator(Process):
     """RingRift's orchestrator, as far as leadership, jobs and crashes are concerned."""
 
@@ -85,7 +70,7 @@ class Orchestrator(Process):
         self.crashes_at = self.started + BAD_COMMIT_SECONDS if self.commit.startswith(BAD_COMMIT) else NEVER
         if not self.environment.get(SETTING, "1").isdigit():
             self.crashes_at = self.started
-        self.signalled_at = -NEVER
+        self.signalled_at, self.work = -NEVER, WorkLoop(self)
         self.world.starts.append(self)
 
     def receive(self, number):
@@ -107,7 +92,13 @@ class Orchestrator(Process):
                 self._start()
             # It takes the lead again after a reset.
             machine.is_forced = machine.is_forced or self.insists
-            self.due = min(self.crashes_at, self.world.now + 30)
+            self.work.wake()
+            self.due = self.world.now + 30
+            self.reschedule()
+
+    def reschedule(self):
+        if not self.frozen:
+            self.due = min(self.due, self.crashes_at, self.work.next_due())
 
     def _start(self):
         for job in [
@@ -187,6 +178,8 @@ class Cluster:
         # The machine whose code runs now, and the program on it if it is not a module.
         self.current = self.program = None
         self.starts, self.heartbeats, self.machines = [], {}, {}
+        # All trainings and gauntlets that orchestrators have claimed.
+        self.items = []
         self.mac_is_up, self.last_leader, self.mac_leads = True, leader, leader == MAC
         # Whether the operator's file is the one that the Mac's orchestrator uses.
         self.mac_gossips = False
@@ -348,6 +341,8 @@ class Cluster:
         name = self._target(address)
         if not self.responds(name):
             return None, None, self._connect(address, 0)[0].error or f"{address}: timed out", None
+        if path == "/loops/status":
+            return 200, self.listener(name).work.status(), None, self.now
         if path == "/election/reset":
             self.machines[name].is_forced = False
         elif method == "POST":

@@ -153,6 +153,8 @@ class Run:
     def __init__(self, cluster, command, cancel_in=None):
         self.cluster, self.command, self.cancel_in = cluster, command, cancel_in
         self.cancelled_at, self.calls, self.output, self.failed = None, [], [], False
+        # The plans that the run has printed before its work.
+        self.plan_lines = []
         self.hosts = [name for name in NODES if name in (command.limit or NODES)]
         self.reports = cluster.folder / "reports"
         common = {**SETTINGS, "p2p_hosts_file": str(cluster.hosts_file), "p2p_path": FOLDER, "p2p_port": 8770}
@@ -249,6 +251,7 @@ class Run:
             if "loop" in task:
                 result = {key: any(result.get(key) for result in results) for key in ("changed", "failed")}
                 result["results"] = [{**result, "item": item["item"]} for result, item in zip(results, items)]
+            self.plan_lines += result.get("plan_lines", ())
             for target in targets if "register" in task else ():
                 self.hostvars[target][task["register"]] = result
             failure = result if result.get("failed") and not task.get("ignore_errors") else failure

@@ -9,6 +9,7 @@ import contextlib
 import re
 
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import BAD_COMMIT, HOSTS_FILE, NODES, VOTERS
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.jobs import UsersJob
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NEVER
 
 # So much time passes after each step. The keeper gets longer for a hang, because each one doubles its limit.
@@ -68,7 +69,7 @@ class Invariants:
             self.check_notes()
             leaders = self.leaders()
             require(len(leaders) <= max(1, len(before.leaders)), "leaders", f"{sorted(leaders)} lead")
-            for job in before.jobs:
+            for job in (*before.jobs, *before.users_jobs):
                 is_lost = job.status not in (None, 0) and job not in before.doomed_jobs
                 require(not is_lost, "jobs", f"{job.argv[1]} on {job.machine.name} has died unannounced")
             for other in sorted(expected):
@@ -98,7 +99,7 @@ class Invariants:
         require(started <= announced, "preview", f"it has not announced the start of {sorted(started - announced)}")
         changed = {name for name, files in self.files().items() if files != before.files[name]}
         require(changed <= predicted.keys(), "preview", f"it has not announced changes of {sorted(changed)}")
-        if not (run.failed or before.crashing or before.jobs):
+        if not (run.failed or before.crashing or before.jobs or before.items):
             require(announced <= started, "preview", f"the run has not started {sorted(announced - started)}")
 
         for job in before.jobs:
@@ -109,6 +110,7 @@ class Invariants:
             if is_allowed and _mentions(preview, name, "may kill") and is_reported:
                 before.doomed_jobs.append(job)
 
+        self.check_results(before, run, stable)
         for name in stable:
             process = before.orchestrators[name]
             if process and process.status is not None:
@@ -130,6 +132,21 @@ class Invariants:
         if run.report:
             self.protected |= {name for name, node in run.report["after"]["nodes"].items() if node.get("protected")}
 
+    def check_results(self, before, run, stable):
+        """Check that the run has lost no result that its plan has not named, and that its report has each loss."""
+        printed = "\n".join(run.plan_lines)
+        at_risk = printed.partition("\nat risk ")[2]
+        for item in before.items:
+            if item.is_lost and item.node in stable:
+                name, detail = item.node, f"the {item.kind} on {item.node} is lost, but the plan was:\n{printed}"
+                require(name in at_risk and "no training is at risk" not in printed, "results", detail)
+                is_reported = run.report is None or name in run.report["work"]["lost"]
+                require(is_reported, "results", f"the report omits the lost {item.kind} on {name}")
+                is_planned = run.command.playbook == "stabilize" and len(before.leaders) == 1
+                is_planned = is_planned and self.leaders() == before.leaders and name in before.up
+                may_lose = run.command.variables["p2p_busy"] == "restart" or not is_planned
+                require(may_lose, "results", f"a planned restart has lost the {item.kind} on {name}")
+
 
 class State:
     """The cluster before a step."""
@@ -142,6 +159,9 @@ class State:
         recent = [process for process in cluster.starts if process.started > cluster.now - SETTLE_SECONDS]
         self.crashing = {process.machine.name for process in recent if process.crashes_at != NEVER}
         self.jobs = [job for machine in cluster.machines.values() for job in cluster.jobs(machine)]
+        processes = (process for machine in cluster.machines.values() for process in machine.processes.values())
+        self.users_jobs = [process for process in processes if isinstance(process, UsersJob)]
+        self.items = [item for item in cluster.items if item.is_open]
         # An event may cost the jobs on its node, unless they are below the keeper.
         self.doomed_jobs = [job for job in self.jobs if job.machine.name == name and not job.is_kept()]
 

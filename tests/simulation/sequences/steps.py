@@ -19,6 +19,7 @@ import hypothesis
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import hosts_digest, maintenance
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step
 from ansible_collections.ringrift.p2p.tests.simulation.sequences import cluster as simulated
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import jobs
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import BAD_COMMIT, MAC, NODES, SETTING, VOTERS
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.controller import Command, Run
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.invariants import Invariants, require
@@ -28,6 +29,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
 
 MAX_NEXT_STEPS = 8
+NEVER_WAIT = {"p2p_busy": "keep_trainings", "p2p_busy_wait": 0}
 # How much this process has played.
 played = collections.Counter()
 
@@ -45,7 +47,7 @@ def sometimes(strategy, otherwise=None):
 # How any run is made: with -l, with p2p_busy, whether the jobs finish meanwhile, and where it is cancelled.
 ANY_RUN = {
     "limit": sometimes(st.lists(nodes, min_size=1, max_size=3, unique=True).map(tuple), ()),
-    "busy": st.sampled_from(["wait", "keep_trainings", "leave", "restart", "wait until they finish"]),
+    "busy": st.sampled_from(["wait", "keep_trainings", "leave", "restart", "wait until they finish", "never wait"]),
     "cancel_in": sometimes(cancellations),
 }
 tag_options = sometimes(
@@ -138,16 +140,26 @@ class Sequences(RuleBasedStateMachine):
 
     def run(self, playbook, variables, tags=(), limit=(), busy="wait", cancel_in=None):
         """Preview a run, and then make it."""
-        command = Command(playbook, {"p2p_busy": busy.split()[0], **variables}, limit, **dict(tags))
+        choice = NEVER_WAIT if busy == "never wait" else {"p2p_busy": busy.split()[0]}
+        command = Command(playbook, {**choice, **variables}, limit, **dict(tags))
         cluster = self.cluster
         played["runs"] += 1
         with self.step() as before:
             preview = Run(cluster, command._replace(check=True)).execute()
             require(self.checks.files() == before.files, "preview", "check mode has changed files")
-            for job in before.jobs if busy == "wait until they finish" else ():
-                job.due = cluster.now + 45
+            if busy == "wait until they finish":
+                self.end_jobs_in(35)
             run = self.last_run = Run(cluster, command, cancel_in).execute()
             self.checks.check_run(before, preview, run)
+
+    def end_jobs_in(self, seconds):
+        """Let all jobs of orchestrators end after this time."""
+        for machine in self.cluster.machines.values():
+            for job in self.cluster.jobs(machine):
+                job.due = self.cluster.now + seconds
+        for item in self.cluster.items:
+            if isinstance(item, jobs.Gauntlet) and item.is_open and not item.has_ended:
+                item.end_in(seconds)
 
     # --- events ---
 
@@ -166,7 +178,7 @@ class Sequences(RuleBasedStateMachine):
     @rule(name=nodes)
     def reboot(self, name):
         with self.step(name) as before:
-            before.doomed_jobs = [job for job in before.jobs if job.machine.name == name]
+            before.doomed_jobs = [job for job in (*before.jobs, *before.users_jobs) if job.machine.name == name]
             self.checks.stopped.discard(name)
             self.cluster.machines[name].power_off()
             self.cluster.machines[name].boot()
@@ -182,6 +194,25 @@ class Sequences(RuleBasedStateMachine):
         with self.step():
             if self.cluster.responds(name):
                 simulated.Job(self.cluster.listener(name), script, NEVER)
+
+    @rule(name=nodes)
+    def new_gauntlet(self, name):
+        with self.step():
+            if self.cluster.responds(name):
+                jobs.Gauntlet(self.cluster.listener(name), NEVER)
+
+    @rule(name=nodes)
+    def new_job_in_tmux(self, name):
+        with self.step():
+            jobs.UsersJob(self.cluster.machines[name])
+
+    @precondition(lambda self: any(item.is_open for item in self.cluster.items))
+    @rule()
+    def jobs_end(self):
+        """The next step begins while the models are being handed over."""
+        with self.cluster.simulating():
+            self.end_jobs_in(1)
+            self.cluster.sleep(2)
 
     @rule(name=nodes, verb=st.sampled_from(["stop", "restart"]))
     def systemctl(self, name, verb):

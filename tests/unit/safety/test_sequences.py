@@ -161,14 +161,16 @@ def test_the_trial_of_an_update_on_one_node_soaks_and_is_reverted(play):
 
 
 @pytest.mark.slow
-def test_an_update_with_keep_trainings_passes_self_play_and_spares_a_training(play):
+def test_an_update_with_keep_trainings_passes_self_play_and_skips_a_training(play):
     play.begin(leader=MAC, by_hand=(), protected=True)
     play.update(is_bad=False, limit=(WORKER,))
     play.new_job(WORKER, "run_gpu_selfplay.py")
-    play.new_job(WORKER, "train.py")
     play.update(is_bad=False, busy="keep_trainings")
     assert [restart["node"] for restart in play.last_run.report["restarts"]] == [WORKER, *sorted(VOTERS)]
     assert play.cluster.listener(WORKER).commit == play.cluster.newest_commit
+    play.new_job(WORKER, "train.py")
+    play.update(is_bad=False, busy="keep_trainings")
+    assert play.cluster.listener(WORKER).commit != play.cluster.newest_commit
 
 
 @pytest.mark.slow

@@ -143,7 +143,7 @@ def test_a_later_generation_is_reverted_before_a_reload_so_that_jobs_survive():
     node = RecordedNode(generations=["first"])
     node.set_situation(answered=True)
     node.add_job()
-    result = node.turn(NEVER_JOINS, on_failure="revert", join_timeout=1.0, watchdogs="pause")
+    result = node.turn(NEVER_JOINS, on_failure="revert", join_timeout=1.0, watchdogs="pause", urgent=True)
     part(
         result,
         fallback={"files": files("first", NEVER_JOINS), "succeeded": True, "reason": None, "responds": True},

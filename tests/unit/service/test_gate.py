@@ -295,7 +295,9 @@ def test_check_mode_predicts_a_cleared_flag_and_a_stopped_duplicate(monkeypatch)
     [
         ([], "training", "wait", None, ", after waiting for 1 training job"),
         ([], "training", "restart", None, "which may kill 1 training job"),
-        (["first"], "training", "wait", 0, "without killing 1 training job"),
+        (["first"], "training", "wait", 0, ", after waiting for 1 training job"),
+        (["first"], "training", "restart", 0, "without killing 1 training job; a training loses its result"),
+        (["first"], "other", "wait", 0, "without killing 1 other job"),
         (["first"], "selfplay", "restart", None, "which may kill 1 selfplay job"),
     ],
 )
@@ -315,10 +317,11 @@ SELFPLAY, TRAINING = Job(70, 70, "selfplay"), Job(71, 71, "training")
     ("generations", "jobs", "awaited"),
     [
         ([], [SELFPLAY], None),
-        (["first"], [SELFPLAY, TRAINING], None),
+        (["first"], [SELFPLAY, TRAINING], "1 training job"),
+        (["first"], [SELFPLAY, TRAINING._replace(adopted_by_keeper=True)], None),
         ([], [SELFPLAY, TRAINING], "1 training job"),
         (["first"], [TRAINING._replace(adopted_by_init=True)], "1 training job"),
-        (["first"], [SELFPLAY._replace(may_train=True)], "1 selfplay job"),
+        (["first"], [SELFPLAY._replace(may_train=True)], "1 other job"),
         ([], [Job(72, 72, "other")], "1 other job"),
     ],
 )
@@ -332,7 +335,7 @@ def test_keep_trainings_gives_up_self_play_and_waits_for_any_other_job_at_risk(g
 
 def test_the_preview_does_not_list_a_training_that_survives_among_the_jobs_at_risk():
     node = RecordedNode(generations=["first"])
-    node.responses["Processes.running_jobs"] = [SELFPLAY, TRAINING]
+    node.responses["Processes.running_jobs"] = [SELFPLAY, TRAINING._replace(adopted_by_keeper=True)]
     assert node.turn(busy="keep_trainings", check_mode=True)["done"][-1].endswith("which may kill 1 selfplay job")
 
 
@@ -413,7 +416,7 @@ def test_an_orchestrator_that_spares_jobs_needs_no_job_check():
 def test_a_reload_replaces_the_stop_of_a_keeper():
     node = RecordedNode(generations=["first"])
     node.add_job()
-    part(node.turn("second"), jobs_ended=0, stopped_after=0.1, failed_at=None)
+    part(node.turn("second", urgent=True), jobs_ended=0, stopped_after=0.1, failed_at=None)
     stopping = ("Manager.reload", "Manager.stop", "Processes.signal", "Processes.stop_watchers", "Web.try_connect")
     assert node.order(*stopping) == ["Manager.reload"]
 

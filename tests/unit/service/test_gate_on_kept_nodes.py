@@ -110,6 +110,6 @@ def test_a_restart_replaces_an_outdated_keeper_if_the_jobs_outlive_it(node, revi
     node.set_state(keeper={"files_at_start": {}, "files_now": {}, "revision": revision, "installed_revision": 2})
     if has_job:
         node.add_job()
-    part(node.turn(busy="leave"), left=False)
+    part(node.turn(busy="leave", urgent=True), left=False)
     assert node.order("Manager.reload", "Manager.stop", "Processes.signal") == calls
     assert all(arguments[2] == SIGKILL for arguments in node.arguments("Processes.signal"))

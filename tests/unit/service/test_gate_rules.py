@@ -63,7 +63,7 @@ def test_a_message_has_the_last_five_log_lines_without_the_traceback():
         ({"training": 1, "selfplay": 2}, 3, "which killed 1 training job and 2 selfplay jobs"),
         ({"selfplay": 2}, 1, "which killed 1 of 2 jobs"),
         ({"selfplay": 1}, 0, "without killing 1 selfplay job"),
-        ({"training": 1}, 0, "without killing 1 training job; the cluster may assign this training again"),
+        ({"training": 1}, 0, "without killing 1 training job"),
     ],
 )
 def test_the_summary_reports_durations_a_kill_and_jobs(jobs, killed, text):

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 from types import SimpleNamespace
@@ -107,24 +108,64 @@ print(json.dumps([sorted((names.get(job.pid), job.kind) for job in found), befor
 """
 
 
-def test_jobs_of_the_orchestrator_and_orphaned_jobs_are_found(tmp_path):
-    """Workers of a job don't count, nor does what somebody runs in a session."""
-    for name in ("p2p_orchestrator.py", "selfplay.py", "train.py"):
-        (tmp_path / name).write_text(PROGRAM)
-    (tmp_path / "session.py").write_text(PROGRAM.replace("sys.argv[1:]", "['train.py']"))
+def run_as_init(program, tmp_path):
     collections = os.pathsep.join(str(pathlib.Path(path).parent) for path in ansible_collections.__path__)
     done = subprocess.run(
-        [*isolated(), sys.executable, "-c", NODE],
+        [*isolated(), sys.executable, "-c", program],
         cwd=tmp_path,
         env={**os.environ, "PYTHONPATH": collections},
         capture_output=True,
         text=True,
         check=True,
     )
-    found, before, after = json.loads(done.stdout)
+    return json.loads(done.stdout)
+
+
+def test_jobs_of_the_orchestrator_and_orphaned_jobs_are_found(tmp_path):
+    """Workers of a job don't count, nor does what somebody runs in a session."""
+    for name in ("p2p_orchestrator.py", "selfplay.py", "train.py"):
+        (tmp_path / name).write_text(PROGRAM)
+    (tmp_path / "session.py").write_text(PROGRAM.replace("sys.argv[1:]", "['train.py']"))
+    found, before, after = run_as_init(NODE, tmp_path)
     assert found == [
         ["in an orphaned shell", "training"],
         ["orphan", "training"],
         ["started by the orchestrator", "selfplay"],
     ]
     assert (before, after) == (3, 2)
+
+
+# PID 1 of a node on which a user has started jobs, and whose orchestrator uploads a model.
+SESSIONS = """
+import json, subprocess, sys, time
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import job_processes
+def session(title, script):
+    # The multiplexer's server is a child of PID 1. Its command line is that of the first session.
+    subprocess.Popen(["tmux", "session.sh", *title.split()], executable="./server",
+                     env={"JOB": f"{sys.executable} {script}"})
+session("new-session -d", "train.py")
+session("new-session -d", "watch_training.py")
+session("new-session -d python3 run_gauntlet.py", "run_gauntlet.py")
+orchestrator = subprocess.Popen(
+    [sys.executable, "p2p_orchestrator.py", "aws", "s3", "cp", "models/candidate_hex8_2p.pth", "s3://bucket/models/"]
+)
+deadline = time.time() + 60
+while time.time() < deadline:
+    jobs = job_processes.running([orchestrator.pid])
+    of_users = job_processes.of_users(jobs)
+    if len(jobs) >= 2 and of_users:
+        break
+    time.sleep(0.2)
+print(json.dumps(sorted([work["kind"], work["holder"]] for work in [*(job.as_work() for job in jobs), *of_users])))
+"""
+
+
+def test_a_job_in_a_session_is_the_users_unless_a_start_would_kill_the_session(tmp_path):
+    """A script that only watches is no work. The upload of a model is a job from its first second."""
+    for name in ("p2p_orchestrator.py", "aws", "watch_training.py", "run_gauntlet.py"):
+        (tmp_path / name).write_text(PROGRAM if name.startswith("p2p") else "import time; time.sleep(600)")
+    (tmp_path / "train.py").write_text("while True: pass")
+    (tmp_path / "session.sh").write_text("$JOB; true")
+    # Under this name, the shell is not recognized as one.
+    shutil.copy("/bin/sh", tmp_path / "server")
+    assert run_as_init(SESSIONS, tmp_path) == [["gauntlet", "init"], ["handover", "orchestrator"], ["training", "user"]]

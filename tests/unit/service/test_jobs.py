@@ -147,8 +147,6 @@ def test_an_orchestrator_that_ends_no_jobs_is_started_at_once(training):
     assert training.serving
 
 
-@pytest.mark.parametrize(
-    ("ended", "words"), [(None, "may kill"), (0, "without killing"), (0, "again"), (1, "killed 1 of 2")]
-)
+@pytest.mark.parametrize(("ended", "words"), [(None, "may kill"), (0, "without killing"), (1, "killed 1 of 2")])
 def test_the_result_says_what_happened_to_the_jobs(ended, words):
     assert words in operation.describe_killed_jobs({"jobs": {"training": 2}, "jobs_ended": ended})

@@ -249,9 +249,9 @@ def test_a_node_that_responds_after_a_failed_join_keeps_its_new_jobs(monkeypatch
 def test_a_reload_spares_the_keepers_training_but_not_one_that_init_has_adopted():
     node = node_with("own unit", repaired=True)
     node.add_job()
-    assert "without killing 1 training job" in turn(node, "second")["done"][-1]
+    assert "without killing 1 training job" in turn(node, "second", urgent=True)["done"][-1]
     node.jobs.append(simulated.Process(99, INIT))
-    assert turn(node, "third")["left"] and len(node.jobs) == 2
+    assert turn(node, "third", urgent=True)["left"] and len(node.jobs) == 2
 
 
 def test_a_reload_does_not_spare_the_training_of_an_orchestrator_beside_the_keeper():

@@ -66,7 +66,7 @@ def test_only_a_stuck_shutdown_is_ended_before_the_timeout(uptime, loops, timeou
     node = node_that_does_not_stop(uptime, loops)
     node.add_job()
     pid = node.orchestrators[0].pid
-    part(node.turn("second", stop_timeout=timeout), killed=True, jobs_ended=0, failed_at=None)
+    part(node.turn("second", stop_timeout=timeout, urgent=True), killed=True, jobs_ended=0, failed_at=None)
     assert node.arguments("Processes.signal") == [(pid, pid, SIGKILL)]
     assert node.times("Processes.signal") == [killed_at]
 

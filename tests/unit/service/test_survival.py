@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import service_digests
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_store import TrialStore
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
-from ansible_collections.ringrift.p2p.plugins.module_utils._service import keeper_state, survival
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import busy, keeper_state, survival
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _restart_effects
 from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
@@ -145,27 +145,29 @@ def test_the_collection_knows_the_revision_of_its_keeper():
 
 
 @pytest.mark.parametrize(
-    ("kind", "is_orphan", "changes_unit", "survives"),
+    ("kind", "holder", "changes_unit", "is_unharmed"),
     [
-        ("training", False, False, True),
-        ("other", False, False, True),
-        ("selfplay", False, False, False),
-        ("training", True, False, False),
-        ("training", False, True, False),
-        ("other", False, True, False),
+        ("training", "orchestrator", False, False),
+        ("training", "keeper", False, True),
+        ("other", "orchestrator", False, True),
+        ("selfplay", "orchestrator", False, False),
+        ("training", "init", False, False),
+        ("training", "keeper", True, False),
+        ("other", "orchestrator", True, False),
     ],
 )
-def test_the_plan_check_mode_and_the_gate_agree(service, kind, is_orphan, changes_unit, survives):
+def test_the_plan_check_mode_and_the_gate_agree(service, kind, holder, changes_unit, is_unharmed):
     state = service.state()
     planned = service.write(SANDBOXED if changes_unit else f"# New.\n{DROP_IN}", check=True)["service_files"]
-    observed = {"keeper": state, "keeps_jobs": True, "orphaned_jobs": {kind: int(is_orphan)}}
-    verdicts = {"plan": not _restart_effects.jobs_at_risk({"service": observed, "jobs": {kind: 1}}, planned)}
+    job = Job(7, 7, kind, adopted_by_init=holder == "init", adopted_by_keeper=holder == "keeper")
+    by_keeper = _restart_effects.keeper_holds_jobs({"service": {"keeper": state, "keeps_jobs": True}}, planned)
+    verdicts = {"plan": not busy.harmed([job.as_work()], by_keeper)}
     for name, check_mode in (("check mode", True), ("gate", False)):
         node = RecordedNode(generations=["first"])
         manager = simulated_node.Manager(node)
         node.responses["Manager.state"] = lambda manager=manager: manager.state().with_keeper(
             state if manager.node.has_keeper else None, planned
         )
-        node.responses["Processes.running_jobs"] = [Job(7, 7, kind, is_orphan)]
+        node.responses["Processes.running_jobs"] = [job]
         verdicts[name] = not node.turn(check_mode=check_mode, busy="leave")["left"]
-    assert verdicts == dict.fromkeys(verdicts, survives)
+    assert verdicts == dict.fromkeys(verdicts, is_unharmed)

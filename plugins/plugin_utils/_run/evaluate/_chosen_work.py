@@ -14,7 +14,16 @@ from ..._diagnosis._types import Diagnosis
 from ..._node_files import _cluster_secrets
 from ..._observation import _facts
 from ..._report._run_types import LeaderPart
-from . import _leader_change, _leader_forecast, _leader_rollback, _node_work, _protect, _token_rollout, _work_limits
+from . import (
+    _job_risks,
+    _leader_change,
+    _leader_forecast,
+    _leader_rollback,
+    _node_work,
+    _protect,
+    _token_rollout,
+    _work_limits,
+)
 from ._desired_cluster import DesiredCluster
 from ._node_work import Nodes, SkippedNodes, WorkPlan
 from ._survey import Survey
@@ -177,7 +186,8 @@ def _safe_repairs(
     skipped = {**skipped, **_work_limits.needed_voters(work.restart, survey.changeable, survey, diagnosis)}
     work = _node_work.plan_repairs(nodes, diagnosis, skipped)
     changed = {name: nodes[name] for name in {*work.configure, *work.restart} if name in nodes}
-    certain = work.restart - _work_limits.blocking_jobs(work.restart, survey, nodes).keys()
+    broken = [name for name in work.restart if _job_risks.is_broken(name, diagnosis)]
+    certain = work.restart - _work_limits.blocking_jobs(work.restart, broken, survey, nodes).keys()
     skipped = {**skipped, **_token_rollout.blocked_nodes(changed, certain, survey.observations, diagnosis["state"])}
     work, refusals = _node_work.plan_repairs(nodes, diagnosis, skipped), []
     if not (survey.settings["p2p_leader"] or survey.is_leader_edited):

@@ -98,5 +98,7 @@ def _with_work_on(run_plan: RunPlan, is_included: t.Callable[[str], bool]) -> Ru
         "configure": included(run_plan["configure"]),
         "left_paused": included(run_plan["left_paused"]),
         "evidence": included(run_plan["evidence"]),
+        "later": {name: jobs for name, jobs in run_plan["later"].items() if is_included(name)},
+        "at_risk": {name: jobs for name, jobs in run_plan["at_risk"].items() if is_included(name)},
         "waves": list(filter(None, map(included, run_plan["waves"]))),
     }

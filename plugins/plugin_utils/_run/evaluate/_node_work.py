@@ -119,10 +119,10 @@ def destroys_evidence(node: _desired_state.DesiredNode, restarts: bool, configur
     return is_destructive and bool(had_orchestrator)
 
 
-def jobs_at_risk(
+def keeper_holds_jobs(
     observation: Observation, node: _desired_state.DesiredNode | None, preview: ConfigResult | None
-) -> dict[str, int]:
-    """Count the jobs that the run's restart of a node would kill. In a rollback, `preview` has its changes."""
+) -> bool:
+    """Return whether the keeper holds the jobs during the run's restart. In a rollback, `preview` has its changes."""
     files: t.Mapping[str, str] | None = {}
     # Rendering the files takes time, and only matters if the keeper has jobs to spare.
     if node and observation["service"]["keeps_jobs"] and any(observation["jobs"].values()):
@@ -132,7 +132,7 @@ def jobs_at_risk(
             was_running = _previous_state(preview).get("answered") is not False
             replaces_service = _rollback_target(node.service(), was_running, preview, None)["as_before"]
             files = None if replaces_service else preview.get("service_files", {})
-    return _restart_effects.jobs_at_risk(observation, files)
+    return _restart_effects.keeper_holds_jobs(observation, files)
 
 
 def untested_changes(node: _desired_state.DesiredNode) -> list[_operator_settings.Change]:
@@ -183,6 +183,8 @@ def work_by_node(
             and not (name == successor or name in stepping_down or _would_hide_cause(observation)),
             # A rollback may restore an orchestrator that kills jobs.
             "spares_jobs": node.embedded and preview is None and not runs_upstream,
+            "urgent": False,
+            "assumed_jobs": [],
             "changes": untested_changes(node) if preview is None else [],
             "state": "restarted" if name in forced or _must_step_down(node) else "started",
             "reset_leader": name in stepping_down
@@ -316,7 +318,7 @@ def _previous_state(preview: ConfigResult) -> Situation:
 
 def as_rollback(work: NodeWork, preview: ConfigResult) -> NodeWork:
     """Turn the work on a node into a rollback, because a killed run left it down and it can't get new files."""
-    return {**work, "ran": True, "back": _rollback_target(work["service"], True, preview, None)}
+    return {**work, "ran": True, "urgent": True, "back": _rollback_target(work["service"], True, preview, None)}
 
 
 def are_files_unused(preview: ConfigResult, running: RunningOrchestrator | None) -> bool:

@@ -11,7 +11,7 @@ from ....module_utils._generation import entries, service_digests
 from ....module_utils._generation.untested import UntestedOptions
 from ....module_utils._node import firewall
 from ....module_utils._observation.schema import Observation
-from ....module_utils._service import job_processes, survival
+from ....module_utils._service import survival
 from ....module_utils._starts.environment_files import is_true
 from ..._node_files import _desired_state, _paths, _pending, _rendering
 from ..._observation._facts import has_file
@@ -20,22 +20,15 @@ from ..._observation._facts import has_file
 _NO_NEW_SETTINGS = {"corrections", "restart"}
 
 
-def jobs_at_risk(observation: Observation, service_files: t.Mapping[str, str] | None) -> dict[str, int]:
-    """Count the jobs of each kind that a restart would kill.
+def keeper_holds_jobs(observation: Observation, service_files: t.Mapping[str, str] | None) -> bool:
+    """Return whether the keeper would hold the jobs during a restart.
 
     `service_files` has the digests of the service's files after the run, or is None if the service is replaced.
     """
     service, keeper = observation["service"], observation["service"]["keeper"]
-    by_keeper = service["keeps_jobs"] and service_files is not None
-    by_keeper = by_keeper and (keeper is None or survival.can_stay(keeper, service_files or {}))
-    at_risk: dict[str, int] = {}
-    for kind in dict.fromkeys(["training", *(kind for _word, kind in job_processes.KINDS), job_processes.OTHER]):
-        orphans = service["orphaned_jobs"].get(kind, 0)
-        counts = {True: orphans, False: max(0, (observation["jobs"].get(kind) or 0) - orphans)}
-        at_risk[kind] = sum(
-            count for is_orphan, count in counts.items() if not survival.survives(kind, is_orphan, by_keeper)
-        )
-    return {kind: count for kind, count in at_risk.items() if count}
+    if not service["keeps_jobs"] or service_files is None:
+        return False
+    return keeper is None or survival.can_stay(keeper, service_files)
 
 
 def planned_service_files(node: _desired_state.DesiredNode) -> dict[str, str] | None:

@@ -11,7 +11,7 @@ import typing as t
 
 from ..._base import _text
 from ..._base._task_results import ConfigResult
-from ..._report import _console
+from ..._report import _console, _job_text
 from ..._report._report_files import ChangingRun
 from ..._report._run_types import RunPlan
 from ._rollback import ALL_RUNS, RollbackPlan, Watchdogs
@@ -37,7 +37,7 @@ def lines(
     text += _by_node("files", ((name, _describe_files(preview)) for name, preview in previews.items()))
     text += _by_node("enable", restored_watchdogs)
     text += [f"skipped  {name}: {line}" for name, reasons in run_plan["refused"].items() for line in reasons]
-    return text + [f"runs jobs: {name}: {jobs}" for name, jobs in run_plan["jobs"].items()]
+    return text + _job_text.lines(run_plan["later"], run_plan["job_wait"], run_plan["at_risk"])
 
 
 def _by_node(label: str, texts: t.Iterable[tuple[str, str]]) -> list[str]:

@@ -18,10 +18,10 @@ from ..._findings._catalogue import Trait
 from ..._node_files import _cluster_secrets, _firewall
 from ..._observation import _facts, _failure_detector, _status
 from ..._plan import _raft, _wave_order
-from ..._report._run_types import HostsFilePart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
+from ..._report._run_types import HostsFilePart, JobsPart, OptionalPart, RequiredPart, RunPlan, VotersPart, WorkPart
 from ..._report._types import SavedPlan
 from ..inputs import _inputs
-from . import _housekeeping, _leader_change, _leader_rollback, _node_work, _work_limits
+from . import _housekeeping, _job_risks, _leader_change, _leader_rollback, _node_work
 from ._chosen_work import ChosenWork
 from ._desired_cluster import DesiredCluster
 from ._survey import Survey
@@ -47,6 +47,7 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         for name, work in node_work.items():
             if "files" in work and not nodes[name].settings["hosts_content"]:
                 work["hosts_file_modified"] = survey.inputs.saved[1]
+    jobs, node_work = _job_risks.plan(survey, nodes, chosen.diagnosis, chosen.effects, node_work)
     restores_leader = all(work["back"] is None or work["back"]["leader_agreed"] for work in node_work.values())
     generations = {name: node.generation for name, node in nodes.items()}
     firewalls = {name: node.generation["generation"] for name, node in nodes.items() if node.has_firewall}
@@ -58,7 +59,8 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         **_optional_part(survey, chosen),
         **leadership,
         **_voters_part(survey, desired, chosen.diagnosis),
-        **_work_part(survey, desired, chosen),
+        **_work_part(survey, desired, chosen, jobs["later"]),
+        **jobs,
         **file_changes,
         "before": summarize(chosen.diagnosis),
         "digest": cluster["digest"],
@@ -116,9 +118,8 @@ def _voters_part(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     }
 
 
-def _work_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> WorkPart:
+def _work_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy: t.Collection[str]) -> WorkPart:
     work, nodes, diagnosis = chosen.work, chosen.nodes, chosen.diagnosis
-    jobs = _work_limits.jobs_at_risk(work.restart, survey, nodes)
     restart, configure = set(work.restart), set(work.configure)
     changeable = [name for name in survey.scope if name in survey.changeable]
     saves_evidence = survey.settings["p2p_evidence"] and not survey.inputs.check_mode
@@ -139,9 +140,7 @@ def _work_part(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> W
         "at_work": work.touched or changeable[:1] or survey.scope[:1],
         "reachable": list(filter(is_expected, changeable)),
         "configure": work.configure,
-        "waves": _waves(survey, desired, chosen, jobs),
-        "jobs": jobs,
-        "selfplay": _work_limits.selfplay_nodes(survey, {name: nodes[name] for name in work.restart}),
+        "waves": _waves(survey, desired, chosen, busy),
         "lease": bool(configure or restart or work.left_paused or (chosen.copies_hosts_files and chosen.hosts_files)),
         "left_paused": work.left_paused,
         "evidence": [
@@ -171,7 +170,7 @@ def _waves(survey: Survey, desired: DesiredCluster, chosen: ChosenWork, busy: t.
     )
     waves = _wave_order.waves(restart, survey.cluster, desired.plan, chosen.diagnosis["state"], order)
     if order.workers_first:
-        waves = _wave_order.with_canary(waves, down)
+        waves = _wave_order.with_canary(waves, down, busy)
     if successor and not (successor in down and successor in waves[0]):
         others = list(filter(None, ([name for name in wave if name != successor] for wave in waves)))
         first = 1 if others and down.intersection(others[0]).intersection(survey.voters) else 0
@@ -215,11 +214,15 @@ def _no_file_changes() -> HostsFilePart:
     return {"edits": {}, "misspelt": [], "listed": None, "preferred_leader": None}
 
 
+def _no_jobs() -> JobsPart:
+    return {"jobs": {}, "selfplay": [], "later": {}, "job_wait": 0.0, "at_risk": {}, "training_risk": "none"}
+
+
 def without_work(run_plan: RunPlan) -> RunPlan:
     """Return the run plan with the same findings, but without any work."""
     no_nodes: WorkPart = {**empty_record(WorkPart), "reachable": run_plan["reachable"]}
     run_plan = {**run_plan, **no_nodes, **_no_file_changes(), "before": {**run_plan["before"], "work": no_work()}}
-    return {**run_plan, "nodes": {}, "refused": {}, "housekeeping": {}, "act": False}
+    return {**run_plan, **_no_jobs(), "nodes": {}, "refused": {}, "housekeeping": {}, "act": False}
 
 
 def with_outdated_plan(run_plan: RunPlan, plan: SavedPlan, reasons: t.Sequence[str]) -> RunPlan:
@@ -251,4 +254,10 @@ def failed_run_plan(
             name: {"connected": statuses[name] == "ok", "status": statuses[name], "findings": []} for name in expected
         },
     }
-    return {**OptionalPart(), **empty_record(RequiredPart), **_no_file_changes(), "before": summarize(diagnosis)}
+    return {
+        **OptionalPart(),
+        **empty_record(RequiredPart),
+        **_no_jobs(),
+        **_no_file_changes(),
+        "before": summarize(diagnosis),
+    }

@@ -13,37 +13,16 @@ from ..._diagnosis.leader import _unmanaged
 from ..._findings import _catalogue
 from ..._observation import _facts
 from ..._plan import _needed_voters, _voter_change
-from . import _leader_change, _node_work, _protect
+from . import _job_risks, _leader_change, _protect
 from ._node_work import Nodes, SkippedNodes
 from ._survey import Survey
 
 
-def _jobs_at_risk(name: str, survey: Survey, nodes: Nodes) -> dict[str, int]:
-    previews = survey.inputs.previews
-    preview = None if previews is None else previews.get(name, {})
-    return _node_work.jobs_at_risk(survey.observations[name], nodes.get(name), preview)
-
-
-def jobs_at_risk(names: t.Iterable[str], survey: Survey, nodes: Nodes) -> dict[str, str]:
-    """Describe the jobs that restarts would kill, as in `2 training, 1 selfplay`. `keep_trainings` omits self-play."""
-    texts = {}
-    for name in names:
-        counts = _jobs_at_risk(name, survey, nodes)
-        if survey.settings["p2p_busy"] == "keep_trainings":
-            counts.pop("selfplay", None)
-        if counts:
-            texts[name] = ", ".join(f"{count} {kind}" for kind, count in counts.items())
-    return texts
-
-
-def blocking_jobs(names: t.Iterable[str], survey: Survey, nodes: Nodes) -> dict[str, str]:
-    """Describe the jobs for which the run may skip the restarts of these nodes."""
-    return {} if survey.settings["p2p_busy"] == "restart" else jobs_at_risk(names, survey, nodes)
-
-
-def selfplay_nodes(survey: Survey, restarted: Nodes) -> list[str]:
-    """Return the nodes on which a restart would kill self-play and nothing else, whether or not the run plans one."""
-    return [name for name in survey.changeable if _jobs_at_risk(name, survey, restarted).keys() == {"selfplay"}]
+def blocking_jobs(names: t.Iterable[str], urgent: t.Container[str], survey: Survey, nodes: Nodes) -> dict[str, str]:
+    """Describe the jobs for which the run may skip the restarts of these nodes, of which some are `urgent`."""
+    forecast = _job_risks.JobForecast(survey, nodes)
+    delaying = {name: forecast.delaying(name, name in urgent) for name in names}
+    return {name: _job_risks.describe(jobs) for name, jobs in delaying.items() if jobs}
 
 
 def skipped_voters(names: t.Container[str], survey: Survey) -> SkippedNodes:
@@ -121,7 +100,7 @@ def leader_refusals(
     local_logs, switched_off = survey.inputs.local_logs, [survey.settings["p2p_switched_off"]]
     obstacles = _leader_change.Obstacles(
         unchanged,
-        jobs=blocking_jobs(survey.leaders & nodes.keys(), survey, nodes),
+        jobs=blocking_jobs(survey.leaders & nodes.keys(), survey.leaders, survey, nodes),
         outdated_file=bool(survey.older_file and is_edit and not survey.is_rollback),
         cut_off=_leader_change.cut_off_leader(survey.observations, survey.cluster, local_logs, switched_off),
         running_here=[name for name, log in local_logs.items() if log.is_running],

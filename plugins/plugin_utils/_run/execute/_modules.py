@@ -14,7 +14,16 @@ from ....module_utils._generation.restored_state import HostsFileRequest
 from ....module_utils._generation.store import WritableBy
 from ....module_utils._generation.untested import UntestedOptions
 from ....module_utils._service import operation
-from ..._base._task_results import AliveResult, ArchiveResult, ConfigResult, RestartResult, TaskResult, WatchdogsResult
+from ....module_utils._service.busy import BusyPolicy
+from ..._base._task_results import (
+    AliveResult,
+    ArchiveResult,
+    BusyResult,
+    ConfigResult,
+    RestartResult,
+    TaskResult,
+    WatchdogsResult,
+)
 from ..._node_files._types import CheckoutArguments, LockArguments, ReleaseArguments
 from ..._report._run_types import BundleArguments
 
@@ -60,6 +69,14 @@ class AliveArguments(operation.ServiceLocation, operation.ProcessIdentity):
     check_response: bool
 
 
+class BusyArguments(operation.ServiceLocation):
+    """The service, and how a run would restart it."""
+
+    busy: BusyPolicy
+    spares_jobs: bool
+    service_files: dict[str, str]
+
+
 class MaintenanceArguments(t.TypedDict, total=False):
     maintenance: t.Literal["present", "absent"]
     reason: str
@@ -93,6 +110,7 @@ command = Module[CommandArguments, TaskResult]("ansible.builtin.command")
 maintenance = Module[MaintenanceArguments, TaskResult]("orchestrator_watch")
 node_config = Module[ConfigArguments, ConfigResult]("node_config")
 orchestrator_alive = Module[AliveArguments, AliveResult]("orchestrator_alive")
+orchestrator_busy = Module[BusyArguments, BusyResult]("orchestrator_busy")
 orchestrator_bundle = Module[BundleArguments, ArchiveResult]("orchestrator_bundle")
 orchestrator_checkout = Module[CheckoutArguments, TaskResult]("orchestrator_checkout")
 orchestrator_release = Module[ReleaseArguments, TaskResult]("orchestrator_release")

@@ -18,6 +18,7 @@ from ..._base import _changes, _text
 from ..._base._module_action import ActionResult, Arguments, Variables
 from ..._base._outcome import OUTCOME_VARIABLE, NodeOutcome, OutcomeStatus, StepName
 from ..._base._task_results import RestartResult, TaskResult
+from ..._report import _job_text
 from .._state import RunState
 from . import _compat
 from ._node_steps import ModuleCaller, NodeSteps
@@ -39,6 +40,7 @@ class NodeAction(ActionBase):
         steps, earlier = self.node_steps(state, name, variables), state.node(name).outcome
         outcome = dataclasses.replace(earlier, status=OutcomeStatus.DONE)
         steps.node, steps.outcome = name, outcome
+        steps.show_wait = lambda jobs: display.display(f"  [{name}] {_job_text.waiting_for(name, jobs)}")
         try:
             steps.run()
         except Exception as exc:  # the end of the run needs the results of the steps so far

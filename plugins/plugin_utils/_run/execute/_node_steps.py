@@ -8,6 +8,7 @@ from __future__ import annotations
 import abc
 import typing as t
 
+from ....module_utils._service.busy import HarmedWork
 from ....module_utils._service.operation import ServiceLocation
 from ..._base import _changes
 from ..._base._outcome import NodeOutcome, OutcomeStatus, StepName
@@ -42,6 +43,8 @@ class NodeSteps(abc.ABC):
         self.work, self.check_mode, self._call = work, check_mode, call
         # An action replaces these with the node's name and the outcome of earlier tasks.
         self.node, self.outcome = "", NodeOutcome()
+        # An action replaces this with a function that shows the jobs for which the node waits.
+        self.show_wait: t.Callable[[list[HarmedWork]], None] = lambda _jobs: None
         # The steps of this task with their full results, in order.
         self.log: list[tuple[StepName, TaskResult]] = []
 

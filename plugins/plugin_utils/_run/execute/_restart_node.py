@@ -8,13 +8,8 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ....module_utils._service.operation import (
-    STEPS_BEFORE_CHANGE,
-    WAITING_POLICIES,
-    FailurePolicy,
-    RestoreOptions,
-    ServiceOptions,
-)
+from ....module_utils._service import busy
+from ....module_utils._service.operation import STEPS_BEFORE_CHANGE, FailurePolicy, RestoreOptions, ServiceOptions
 from ..._base._outcome import OutcomeStatus
 from ..._base._task_results import ConfigResult, RestartResult, TaskResult
 from ..._report._run_types import NodeWork, RollbackTarget
@@ -52,6 +47,8 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
         "window": settings["p2p_window"],
         "busy": settings["p2p_busy"],
         "busy_wait": wave["busy_wait"],
+        "urgent": work["urgent"],
+        "assumed_jobs": work["assumed_jobs"],
         "stop_timeout": max(MIN_STOP_TIMEOUT, work["stop_seconds"] or 0),
         "spares_jobs": work["spares_jobs"],
         "join_timeout": wave["join_timeout"][name],
@@ -127,19 +124,28 @@ class NodeRestart(NodeSteps):
     def service(self, operation: ServiceOperation) -> None:
         """Call `orchestrator_service`. Guard, stop, start and fallback are one call, so nothing can separate them."""
         limit, waited = self.options["busy_wait"], 0.0
+        awaited: list[busy.HarmedWork] | None = None
         while True:
-            wait = min(JOB_WAIT_PER_CALL, limit - waited)
+            # The first call does not wait, so that the operator sees at once which jobs are in the way.
+            wait = 0.0 if awaited is None and not self.check_mode else min(JOB_WAIT_PER_CALL, limit - waited)
             call = orchestrator_service({**self.options, **operation, "busy_wait": wait, "busy_waited": waited})
             result = self.call(call)
             waited += wait
             is_busy = result.get("left") and not result.get("recovered")
-            if not (is_busy and self.options["busy"] in WAITING_POLICIES and waited < limit):
+            awaited = result.get("awaited_jobs") or awaited or []
+            if not (is_busy and busy.waits(self.options["busy"], limit - waited)):
                 break
+            self.show_wait(awaited)
+        if awaited:
+            result["awaited_jobs"] = awaited
+        if is_busy and busy.waits(self.options["busy"], limit):
+            result["waited"] = waited
         self.outcome.restart = self.record("restarted", result)
         unless_failed(result)
 
     def record_side_effects(self, result: RestartResult) -> None:
         """Record what the restart has done to watchdogs and files. The restart's own step already describes it."""
+        self.outcome.lost_jobs = [*self.outcome.lost_jobs, *result.get("lost_jobs", ())]
         actions = [watchdog["action"] for watchdog in result.get("watchdogs") or ()]
         if actions:
             self.outcome.watchdogs = "changed"

@@ -14,6 +14,7 @@ from ..._base._outcome import NodeOutcome, OutcomeStatus
 from ..._base._task_results import FailedStep, RestartResult
 from ..._findings._catalogue import SEVERE
 from ..._plan import _wave_order
+from ..._report._job_types import DelayedNode, ReportedJobs
 from ..._report._run_types import RestartRecord, RunPlan, keeps_planned_order
 from .._state import RunState
 from .._types import Wave, WaveHistory
@@ -45,7 +46,7 @@ def next_wave(state: RunState, now: float, check_mode: bool = False) -> Wave:
         stopped = _expected_refusal(run_plan, chosen, alive)
     nodes = [] if stopped else [name for name in chosen if not state.outcome(name).loses_turn]
     busy_since = history["busy_since"]
-    if busy_since is None and not run_plan["jobs"].keys().isdisjoint(nodes):
+    if busy_since is None and not run_plan["later"].keys().isdisjoint(nodes):
         busy_since = now
     waited = 0.0 if busy_since is None else now - busy_since
     lease_age = now - state.leases.get("since", now)
@@ -221,6 +222,33 @@ def skipped_for_jobs(state: RunState) -> dict[str, str]:
         name: str(outcome.restart.get("left_cause"))
         for name, outcome in state.outcomes.items()
         if _is_kept_for_jobs(outcome) and not state.plan["nodes"][name]["back"]
+    }
+
+
+def reported_jobs(state: RunState) -> ReportedJobs:
+    """Return what the restarts mean for jobs. What a node's gate has found replaces the plan's forecast."""
+    run_plan = state.plan
+    delayed: dict[str, DelayedNode] = {
+        name: {"jobs": list(jobs), "outcome": "planned", "waited": 0.0} for name, jobs in run_plan["later"].items()
+    }
+    lost = {}
+    for name in () if state.is_check_mode else _had_turn(state):
+        outcome = state.outcome(name)
+        result: RestartResult = {**outcome.restart, **outcome.failure}
+        delayed.pop(name, None)
+        if result.get("awaited_jobs"):
+            delayed[name] = {
+                "jobs": list(result["awaited_jobs"]),
+                "outcome": "skipped" if _is_kept_for_jobs(outcome) else "waited",
+                "waited": result.get("waited") or 0.0,
+            }
+        if outcome.lost_jobs:
+            lost[name] = list(outcome.lost_jobs)
+    return {
+        "delayed": delayed,
+        "at_risk": run_plan["at_risk"],
+        "lost": lost,
+        "training_risk": run_plan["training_risk"],
     }
 
 

@@ -82,10 +82,11 @@ def test_the_remaining_time_includes_the_guard():
     assert rolled(progress, "c", 30.0, 240.0) == ["restarting 3 of 4: c back after 14 s, about 4 min left"]
 
 
-def update_of(changes):
+def update_of(changes, later=()):
     """Return the progress of a run that restarts the worker a, and then the voters b and c."""
     nodes = {name: {"changes": changes} for name in "abc"}
     run_plan = {"waves": [["a"], ["b"], ["c"]], "voters": ["b", "c"], "nodes": nodes, "soak_seconds": 40.0}
+    run_plan.update(job_wait=600.0, later=dict.fromkeys(later))
     return _console.Progress(RESTART, 0.0, waves=_console.planned_waves({**run_plan, "before": {"work": {"down": []}}}))
 
 
@@ -94,6 +95,28 @@ def test_the_remaining_time_includes_the_soaks_of_the_first_node_and_the_first_v
     assert rolled(progress, "a", 0.0, 10.0)[0].endswith("about 2 min left")
     assert "about 85 s left" in progress.line(55.0)
     assert rolled(progress, "b", 50.0, 75.0)[0].endswith("about 65 s left")
+
+
+def test_a_wait_names_its_jobs_and_has_no_estimate():
+    progress = update_of([])
+    rolled(progress, "a", 0.0, 20.0)
+    progress.begin("Restart", 20.0, restarting=True)
+    progress.start("b", 20.0)
+    assert progress.line(21.0).endswith(" left")
+    progress.set_status("  [b] waiting for a training on b, running for 3 h", 540.0)
+    assert progress.line(560.0) == "restarting 2 of 3: waiting for a training on b, running for 3 h"
+    # The node has stopped reporting its wait, so its restart has begun.
+    assert progress.line(600.0) == "restarting 2 of 3: b, 10 min"
+
+
+def test_there_is_no_estimate_while_a_later_wave_has_to_wait_for_jobs():
+    assert rolled(update_of([], later="c"), "a", 0.0, 20.0) == ["restarting 1 of 3: a back after 14 s"]
+
+
+def test_a_wait_for_jobs_does_not_lengthen_the_estimate_for_other_nodes():
+    waited = {"started_after": 14.0, "awaited_jobs": [{"kind": "training"}], "waited": 500.0}
+    line = update_of([]).restart_line("a", waited, 520.0)
+    assert line.endswith(update_of([]).restart_line("a", {"started_after": 14.0}, 20.0).rpartition(",")[2])
 
 
 def test_a_slow_wave_leaves_time_for_the_later_ones():
@@ -293,7 +316,7 @@ def test_a_killed_orchestrator_is_not_hidden_among_other_restarts():
 
 
 def test_the_warning_about_surviving_trainings_is_shown_once():
-    warning = "the cluster may assign this training again"
+    warning = "the orchestrator will not deliver its model"
     plain = "restarted the orchestrator (stopped after 1 s)"
     busy = f"{plain}, without killing 1 training job; {warning}"
     lines = _change_text.lines(_report.build(cases.sick(), None, {"a": [busy], "b": [plain], "c": [busy]}, cases.RUN))

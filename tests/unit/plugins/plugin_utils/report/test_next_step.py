@@ -126,7 +126,7 @@ def step_with(causes, out=(), changes=None, reached=None, **run):
 def test_a_repair_does_not_wait_for_self_play_and_says_what_that_costs():
     step = step_with({"STALE_LOCK": WORKER}, [WORKER], diagnose_only=True, selfplay=[WORKER, OTHER])
     assert step.command == f"{PLAYBOOK}stabilize {KEEP}"
-    assert step.why.endswith(f"gives up the self-play games in progress on {WORKER}, but no training")
+    assert step.why.endswith(f"gives up the self-play games in progress on {WORKER}")
 
 
 def test_replacing_a_supervisor_does_not_wait_for_self_play():

@@ -455,12 +455,9 @@ def test_a_plan_has_the_work_the_reasons_the_order_and_the_risk(look):
     lines = _plan_text.lines(plan)
     assert lines[0].startswith("plan     3 nodes to change, 3 restarts in 3 waves: about ")
     assert "quorum   can lose 2 of 5 voters; 1 during wave 1; 1 during wave 3" in lines
-    assert (
-        f"jobs     {WORKER} runs 2 training: the run waits for them, and skips the node if they are still running"
-        in lines
-    )
+    assert f"later    {WORKER}: 2 trainings" in lines
     assert "wave 1   restart vultr-1" in lines
-    assert [line.split()[0] for line in _plan_text.lines(plan, is_brief=True)] == ["plan", "quorum", "jobs"]
+    assert [line[:8].strip() for line in _plan_text.lines(plan, is_brief=True)] == ["plan", "quorum", "later", ""]
     assert "quorum   can lose 2 of 5 voters; 1 while a voter restarts" in _plan_text.lines(plan, is_brief=True)
     many = _plan_text.lines({**plan, "hosts_file": [f"node-{number}.role: a" for number in range(21)]})
     assert "hosts    node-7.role: a" in many and "hosts    node-8.role: a" not in many

@@ -62,14 +62,29 @@ def test_a_cause_has_one_block_with_its_nodes_and_without_its_symptoms():
         "A stale lock keeps the orchestrator from starting. stabilize fixes it.",
     ]
     assert "CONFIG_DRIFT" not in "".join(lines)
-    assert lines[-2].strip() == "ansible-playbook ringrift.p2p.stabilize" and "No training is at risk" in lines[-4]
+    assert lines[-2].strip() == "ansible-playbook ringrift.p2p.stabilize"
 
 
-@pytest.mark.parametrize(("selfplay", "risk"), [([A], "No training is at risk."), ([], f"would kill jobs on {A}.")])
-def test_the_forecast_leaves_self_play_to_the_next_step(selfplay, risk):
-    made = report([any_finding("STALE_LOCK", A)], [A], selfplay=selfplay)
-    made["work"]["jobs"] = [A]
-    assert risk in " ".join(screen(made))
+def delayed_by(kind):
+    return {A: {"jobs": [{"kind": kind, "seconds": 60.0, "harm": "killed"}], "outcome": "planned", "waited": 0.0}}
+
+
+@pytest.mark.parametrize(
+    ("work", "forecast"),
+    [
+        ({"training_risk": "none", "delayed": delayed_by("selfplay")}, "No training is at risk."),
+        (
+            {"training_risk": "none", "delayed": delayed_by("gauntlet")},
+            f"Jobs delay it on {A}. No training is at risk.",
+        ),
+        ({"training_risk": "possible", "at_risk": {A: [{}]}}, f"It may lose the results of jobs on {A}."),
+        ({"training_risk": "possible"}, ""),
+    ],
+)
+def test_the_forecast_names_busy_nodes_and_risks_but_leaves_self_play_to_the_next_step(work, forecast):
+    made = report([any_finding("STALE_LOCK", A)], [A])
+    made["work"].update(work)
+    assert f"1 node. {forecast}".strip() + " next " in " ".join(" ".join(screen(made)).split())
 
 
 def test_different_causes_with_one_code_are_not_merged():

@@ -717,8 +717,8 @@ def test_a_node_that_could_not_be_repaired_has_no_turn_unless_it_is_rolled_back(
 
 
 def test_a_run_waits_for_jobs_only_once():
-    jobs = {"w": "1 training", "a": "1 training"}
-    judgement = judgement_for(waves=[["b"], ["w"], ["c"], ["a"]], touched=[*"abcw"], jobs=jobs)
+    jobs = [{"kind": "training", "seconds": None, "harm": "killed"}]
+    judgement = judgement_for(waves=[["b"], ["w"], ["c"], ["a"]], touched=[*"abcw"], later={"w": jobs, "a": jobs})
     back = {name: acts.restarted() for name in "abcw"}
     first = wave(judgement, now=0.0)
     second = wave(judgement, first, back, now=100.0)

@@ -1,0 +1,154 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The work inside RingRift's orchestrator is found in its log, and delays a restart like a job's process."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import time
+
+import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._service import internal_jobs
+from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
+from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import RecordedNode, in_turn, part
+
+TRAINING = "[WorkerPull] Claimed work w1: training (source: leader)"
+TRAINS = "Executing training work w1: hex8_2p with v2 (epochs=50, batch=256, data=found, init_weights=found)"
+TRAINED = "Training completed successfully: hex8_2p/v2 (work_id=w1, loss=0.1000, samples=0)"
+GAUNTLET = "[WorkerPull] Processing batch item w2: gauntlet"
+PLAYS = "Executing gauntlet work w2: models/candidate_hex8_2p.pth (hex8/2p, 100 games)"
+SUMMARY = "GAUNTLET SUMMARY: candidate_hex8_2p"
+PLAYED = "Gauntlet completed: models/candidate_hex8_2p.pth (work_id=w2) win_rate=60.0%, elo=1500, games=100"
+TIMEOUT = "[worker_pull] _run_once() timed out after 300.0s (consecutive: 1)"
+SELFPLAY = "[WorkerPull] Claimed work w3: selfplay (source: leader)"
+# The state of the loop `worker_pull`: in the round of the last claim, past it, or without a response.
+IN_ROUND, PAST, SILENT = 1.0, 2e10, None
+
+
+class Orchestrator:
+    """A process that keeps its log open, and whose time zone is 9 hours ahead."""
+
+    def __init__(self, folder):
+        self.log = folder / "p2p_orchestrator.log"
+        with self.log.open("a") as stream:
+            argv = [sys.executable, "-c", "import time; time.sleep(600)"]
+            self.process = subprocess.Popen(argv, pass_fds=[stream.fileno()], env={**os.environ, "TZ": "JST-9"})
+
+    def logs(self, *messages, ago=0.0, suffix=""):
+        moment = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(time.time() + 9 * 3600 - ago))
+        with open(f"{self.log}{suffix}", "a") as stream:
+            for number, message in enumerate(messages):
+                stream.write(f"{moment},{number:03} - p2p_orchestrator - INFO - {message}\n")
+
+    def jobs(self, round_end=PAST, processes=()):
+        loops = round_end and {"loops": {"worker_pull": {"stats": {"last_success_time": round_end}}}}
+        return internal_jobs.running(self.process.pid, processes, lambda: loops)
+
+    def kinds(self, *arguments):
+        return [job.kind for job in self.jobs(*arguments)]
+
+
+@pytest.fixture
+def orchestrator(tmp_path):
+    running = Orchestrator(tmp_path)
+    yield running
+    running.process.kill()
+    running.process.wait()
+
+
+@pytest.mark.parametrize(
+    ("messages", "round_end", "kinds"),
+    [
+        ([SELFPLAY], IN_ROUND, []),
+        ([TRAINING], IN_ROUND, ["training"]),
+        ([TRAINING], PAST, []),
+        ([TRAINING, TRAINS], IN_ROUND, ["handover"]),
+        ([TRAINING, TRAINS, TRAINED], IN_ROUND, ["handover"]),
+        ([TRAINING, TRAINS, TRAINED], SILENT, ["handover"]),
+        ([TRAINING, TRAINS, TRAINED], PAST, []),
+        ([TRAINING, TRAINS, TRAINED, SELFPLAY], IN_ROUND, []),
+        ([GAUNTLET], IN_ROUND, ["gauntlet"]),
+        ([GAUNTLET, PLAYS], IN_ROUND, ["gauntlet"]),
+        ([GAUNTLET, PLAYS, SUMMARY, PLAYED], IN_ROUND, ["gauntlet"]),
+        ([GAUNTLET, PLAYS, SUMMARY, PLAYED], PAST, []),
+        ([GAUNTLET, PLAYS, PLAYED], PAST, []),
+        ([GAUNTLET, PLAYS, "Gauntlet execution error for models/candidate_hex8_2p.pth: boom"], PAST, []),
+        ([GAUNTLET, PLAYS, "Gauntlet modules not available: No module named 'torch'"], PAST, []),
+        ([GAUNTLET, PLAYS, TIMEOUT, SELFPLAY], PAST, ["gauntlet"]),
+        ([GAUNTLET, PLAYS, TIMEOUT, SELFPLAY, SUMMARY], PAST, []),
+        ([GAUNTLET, PLAYS, TIMEOUT, GAUNTLET, PLAYS, SUMMARY, PLAYED], PAST, ["gauntlet"]),
+        ([GAUNTLET, PLAYS, "Worker pull loop starting...", SELFPLAY], PAST, []),
+        (["[WorkerPull] Claimed work w4: tournament (source: leader)"], IN_ROUND, ["other"]),
+    ],
+)
+def test_the_log_and_the_loop_show_the_work(orchestrator, messages, round_end, kinds):
+    orchestrator.logs(*messages)
+    assert orchestrator.kinds(round_end) == kinds
+
+
+def test_a_running_training_is_counted_once(orchestrator):
+    orchestrator.logs(TRAINING, TRAINS)
+    assert orchestrator.kinds(IN_ROUND, [Job(7, 7, "training", started_at=time.time())]) == []
+    assert orchestrator.kinds(IN_ROUND, [Job(7, 7, "training", started_at=time.time() - 600)]) == ["handover"]
+
+
+def test_the_lines_of_an_earlier_process_prove_nothing(orchestrator):
+    orchestrator.logs(GAUNTLET, PLAYS, ago=60)
+    assert orchestrator.jobs(IN_ROUND) is None
+
+
+def test_a_gauntlet_is_found_in_a_rotated_or_deleted_log_with_its_start(orchestrator):
+    orchestrator.logs(GAUNTLET, PLAYS, suffix=".1")
+    orchestrator.logs(TIMEOUT, SELFPLAY)
+    (job,) = orchestrator.jobs()
+    assert job.as_work()["seconds"] < 60 and job.as_work()["holder"] == "internal"
+    orchestrator.logs(PLAYS.replace("hex8", "square8"))
+    orchestrator.log.unlink()
+    assert orchestrator.kinds() == ["gauntlet", "gauntlet"]
+
+
+@pytest.mark.parametrize(("stage", "is_unreported"), [("preparing", False), ("running", True), ("ended", False)])
+def test_a_silent_orchestrator_has_long_reported_what_has_ended(stage, is_unreported):
+    assert internal_jobs.is_unreported(internal_jobs.Claim("training", 0.0, 0.0, stage), None, 3600.0) is is_unreported
+
+
+# --- in the gate ---
+
+
+def internal(node, kind):
+    pid = node.orchestrators[0].pid
+    return [Job(pid, pid, kind, is_internal=True)]
+
+
+@pytest.mark.parametrize("generations", [[], ["first"]], ids=["without the keeper", "under the keeper"])
+def test_the_gate_waits_for_a_training_and_then_for_its_hand_over(generations):
+    node = RecordedNode(generations=generations)
+    node.responses["Processes.running_jobs"] = in_turn([Job(70, 70, "training")], [])
+    node.responses["Processes.internal_jobs"] = in_turn([], internal(node, "handover"), [])
+    part(node.turn(busy="keep_trainings", busy_wait=60.0), left=False, waited=10, lost_jobs=[])
+
+
+@pytest.mark.parametrize("generations", [[], ["first"]], ids=["without the keeper", "under the keeper"])
+def test_only_an_urgent_restart_ends_a_gauntlet_and_reports_that(generations):
+    node, gauntlet = RecordedNode(generations=generations), {"kind": "gauntlet", "seconds": None, "harm": "result_lost"}
+    node.responses["Processes.internal_jobs"] = internal(node, "gauntlet")
+    part(node.turn(busy="leave"), left=True, awaited_jobs=[gauntlet], lost_jobs=[])
+    result = node.turn(busy="leave", urgent=True)
+    part(result, left=False, lost_jobs=[gauntlet])
+    assert "killed running jobs: 1 gauntlet job" in result["done"]
+
+
+def test_an_urgent_restart_without_the_keeper_still_kills_no_training():
+    node = RecordedNode()
+    node.add_job()
+    part(node.turn(busy="leave", urgent=True), left=True)
+
+
+@pytest.mark.parametrize(("logged", "is_skipped"), [(None, True), ([], False)])
+def test_the_work_in_the_leaders_queue_counts_unless_the_log_knows_better(logged, is_skipped):
+    node = RecordedNode()
+    node.responses["Processes.internal_jobs"] = logged
+    part(node.turn(busy="leave", assumed_jobs=["gauntlet"]), left=is_skipped)
