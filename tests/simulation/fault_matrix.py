@@ -59,8 +59,8 @@ OPERATIONS = {
     "rollback without quorum": (None, True),
     "undo": (None, True),
 }
-# None: no job runs. Otherwise one does, and this is the value of `p2p_busy`.
-JOBS = (None, "leave", "restart")
+# None: no job runs. Otherwise one does, and this is the value of `p2p_busy`, or `leave` in an urgent restart.
+JOBS = (None, "leave", "urgent", "restart")
 FAILS, TIMES_OUT, KEEPS_FAILING, LOST_BEFORE, LOST_AFTER = (
     "fails",
     "times out after taking effect",
@@ -142,6 +142,8 @@ class Run:
             return fault.kind if self.calls[call] >= fault.repetition else None
         return fault.kind if self.calls[call] == fault.repetition else None
 
+    is_urgent = False
+
     def local_node(self):
         node = self.node
         parts = (simulated.Manager, simulated.Watchdogs, simulated.Original, simulated.Store, simulated.Processes)
@@ -221,6 +223,7 @@ class Run:
         outcome = steps.outcome
         if not outcome.failure:
             given = {"watchdogs": rivals or "leave", "enabled": True, "busy": self.busy, "busy_wait": 0.0}
+            given["urgent"] = self.is_urgent
             steps = NodeRestart(work, self.call, False, given)
             steps.outcome = outcome
             steps.run()
@@ -248,7 +251,8 @@ def play(cell):
     if "without quorum" in cell.operation:
         node.peers_down = {"c"}
     before = Before(node.serving, len(node.jobs), node.stops, node.has_keeper)
-    run = Run(node, cell.fault, cell.job or "leave")
+    run = Run(node, cell.fault, "restart" if cell.job == "restart" else "leave")
+    run.is_urgent = cell.job == "urgent"
     run.stages = cell.operation.startswith("staged")
     if cell.operation == "undo":
         run.undo()
@@ -312,7 +316,7 @@ def _operation_completes(cell, run, before):
     keeper_spares_job = before.had_keeper and cell.operation not in ("rollback", "rollback without quorum")
     if cell.operation == "undo":
         expected = 0
-    elif cell.job == "leave" and not keeper_spares_job:
+    elif cell.job == "leave" or (cell.job == "urgent" and not keeper_spares_job):
         expected = OutcomeStatus.SKIPPED
     elif "without quorum" in cell.operation:
         expected = OutcomeStatus.FAILED

@@ -10,9 +10,9 @@ from signal import SIGKILL, SIGTERM
 
 from . import local_processes, stuck_shutdown
 from .gate_context import POLL, Context
-from .gate_jobs import JobCheck
 from .gate_preparation import Preparation
-from .job_processes import count_jobs
+from .gate_ways import Way
+from .job_processes import Job, count_jobs
 from .local_node import NODE_ERRORS
 from .manager import ServiceState
 from .operation import StepFailure, describe_jobs
@@ -24,10 +24,12 @@ GRACE = 10.0
 class Stop:
     """One stop, in the way that the job check has chosen. Raises StepFailure."""
 
-    def __init__(self, node: Context, preparation: Preparation, jobs: JobCheck, start_clears_locks: bool) -> None:
+    def __init__(
+        self, node: Context, preparation: Preparation, way: Way, jobs: t.Iterable[Job], start_clears_locks: bool
+    ) -> None:
         """Prepare the stop. If the start that follows clears the locks, a stuck process may be killed early."""
-        self.node, self._preparation, self._way = node, preparation, jobs.way
-        self._job_processes = count_jobs(job for job in jobs.jobs if not job.is_internal)
+        self.node, self._preparation, self._way = node, preparation, way
+        self._job_processes = count_jobs(job for job in jobs if not job.is_internal)
         self._may_kill_early = start_clears_locks and node.parameters["stop_timeout"] <= stuck_shutdown.STUCK_SECONDS
 
     def run(self, last_checks: t.Callable[[], None]) -> None:

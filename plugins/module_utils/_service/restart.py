@@ -151,7 +151,7 @@ class Restart:
         uses_current_files = plan.starts and self._keeps_files
         with preparation.prepared(records_startup=plan.stops and self._keeps_files, writes_staged=uses_current_files):
             if plan.stops:
-                Stop(node, preparation, jobs, uses_current_files).run(lambda: self._last_checks(plan))
+                Stop(node, preparation, jobs.way, jobs.jobs, uses_current_files).run(lambda: self._last_checks(plan))
             else:
                 self._last_checks(plan)
         self.result["touched"], node.progress.has_stopped = True, plan.stops or plan.starts

@@ -40,7 +40,8 @@ MAY_STOP = {
 # The code that leads to such calls, and who may import it.
 IMPORTERS = {
     SERVICE + "gate_ways": {SERVICE + "gate_jobs", SERVICE + "gate_stop"},
-    SERVICE + "gate_jobs": {SERVICE + "restart"},
+    # `busy_request` only reads the jobs.
+    SERVICE + "gate_jobs": {SERVICE + "restart", SERVICE + "busy_request"},
     SERVICE + "gate_stop": {SERVICE + "restart"},
     SERVICE + "gate_start": {SERVICE + "restart", SERVICE + "restore"},
     SERVICE + "restart": {SERVICE + "restart_with_fallback"},
