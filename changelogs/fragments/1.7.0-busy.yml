@@ -14,3 +14,4 @@ bugfixes:
   - The plan only says that no training is at risk if that is true. With ``p2p_busy_wait=0``, a preview shows the nodes that would be skipped.
   - A job in tmux or screen counts as at risk if a start of the orchestrator would kill its session. Other jobs of users delay nothing.
   - If the first node of an update may be skipped for its jobs, the next one also restarts alone.
+  - A test or another program with ``p2p_orchestrator`` in its command line no longer counts as the Mac's orchestrator, or blocks a failover.

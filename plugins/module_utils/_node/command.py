@@ -125,6 +125,36 @@ def kind_of(
     return None
 
 
+def is_listed_orchestrator(line: str) -> bool:
+    """Return whether `kind_of` finds an orchestrator in a line of `ps -o args=`.
+
+    `ps` does not quote, so a path with spaces becomes several words. Python's framework on macOS is named `Python`.
+    """
+    words = line.split()
+    for index in range(1, len(words)):
+        # Only an absolute path reaches an interpreter through a folder with spaces.
+        is_path = index == 1 or (line.lstrip().startswith("/") and "/" in words[index - 1][1:])
+        if is_path and is_python(words[index - 1].lower()):
+            return any(kind_of(["python", *arguments]) == ORCHESTRATOR for arguments in _readings(words[index:]))
+        if words[index].startswith(("-", "/")):
+            break
+    return False
+
+
+def _readings(words: t.Sequence[str]) -> t.Iterator[list[str]]:
+    """Yield the interpreter's arguments, and then the same with more and more words joined to the script's path."""
+    yield list(words)
+    script = _python_script(["python", *words])
+    start = words.index(script) if script in words else len(words)
+    if "-m" in words[:start]:
+        return
+    for end in range(start + 1, len(words)):
+        path = " ".join(words[start:end])
+        if path.endswith(".py") or words[end].startswith(("-", "/")) or os.path.isfile(path):
+            return
+        yield [f"{path} {words[end]}"]
+
+
 def is_keeper(process: Process) -> bool:
     """Return whether a process is the keeper, which restarts its orchestrator and adopts the orchestrator's jobs."""
     interpreter, script = script_of(process.argv, process.executable)

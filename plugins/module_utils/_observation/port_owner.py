@@ -11,6 +11,7 @@ import os
 import struct
 
 from .._node import procfs, secrets
+from .._node.command import ORCHESTRATOR, kind_of_process
 from . import process as orchestrator
 from .observed_node import ObservedNode
 from .schema import PortOwner
@@ -31,7 +32,7 @@ def find(node: ObservedNode) -> PortOwner | None:
     orchestrators = {scanned["pid"] for scanned in node.processes if scanned["kind"] == "orchestrator"}
     process = procfs.process(min(holders), node.procfs) if holders and orchestrators.isdisjoint(holders) else None
     # An orchestrator may have started since the processes were listed.
-    if process is None or any(argument.endswith("p2p_orchestrator.py") for argument in process.argv or ()):
+    if process is None or kind_of_process(process) == ORCHESTRATOR:
         return None
     argv = secrets.mask_arguments(process.argv or [procfs.command_name(process.pid, node.procfs)])
     command = " ".join([os.path.basename(argv[0]), *argv[1:SHOWN_ARGUMENTS]])[:200]

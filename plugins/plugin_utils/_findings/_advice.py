@@ -69,7 +69,7 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
     "unmanaged_stalls": Obstacle(
         "On NODE, check the load, and search the orchestrator's log for `Event loop blocked`. To see the code that "
         "blocks, install py-spy there, and run the command during a stall.",
-        'sudo py-spy dump --pid "$(pgrep -of p2p_orchestrator.py)"',
+        """sudo py-spy dump --pid "$(pgrep -of '[Pp]ython.*[ /]p2p_orchestrator[.]py')\"""",
         fails_run=False,
     ),
     "awaits_leader": Obstacle(

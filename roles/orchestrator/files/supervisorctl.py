@@ -13,6 +13,7 @@ from __future__ import annotations
 import argparse
 import contextlib
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -21,6 +22,7 @@ import typing as t
 
 FOLDER = os.path.dirname(os.path.abspath(__file__))
 NAME = "ringrift-p2p"
+ORCHESTRATOR = re.compile(r"(.*[/.])?p2p_orchestrator(\.py)?")
 START_TIMEOUT, STOP_TIMEOUT = 30.0, 100.0
 # Exit statuses.
 FAILED, NOT_RUNNING, NO_SUCH_PROGRAM = 1, 3, 4
@@ -63,7 +65,7 @@ def find_service() -> Service:
         item
         for item in running
         if any(item.parent == parent.pid for parent in parents)
-        and any("p2p_orchestrator" in word for word in item.arguments[:4])
+        and any(ORCHESTRATOR.fullmatch(word) for word in item.arguments[:4])
     ]
     # The keeper's forks named keeper-copy adopt jobs, and outlive it.
     supervisors = [*loops, *(item for item in parents if item.name != "keeper-copy")]

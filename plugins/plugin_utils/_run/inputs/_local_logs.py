@@ -54,10 +54,7 @@ def _is_running(node: str) -> bool | None:
     except OSError:
         return None
     for line in listing.output.splitlines():
-        # `ps` does not quote, so a path with a space becomes several words.
-        words = line.split()
-        has_python = any(command.is_python(word.lower()) for word in words)
-        if has_python and "p2p_orchestrator" in line and invocation.parse_options(words)["node_id"] in (None, node):
+        if command.is_listed_orchestrator(line) and invocation.parse_options(line.split())["node_id"] in (None, node):
             return True
     # Only a Mac runs launchd agents. Elsewhere, they may have been copied with a home directory.
     return False if listing.output and sys.platform == "darwin" else None

@@ -160,6 +160,8 @@ def test_the_process_of_an_agent_is_found(tmp_path, monkeypatch, platform, witho
         return result._replace(output="\n".join(lines))
 
     monkeypatch.setattr(_local_logs.command, "run", own_processes)
+    # With the real name, other tests would take this process for an orchestrator.
+    monkeypatch.setattr(_local_logs.command, "ORCHESTRATOR_SCRIPTS", script.name)
     monkeypatch.setattr(_local_logs, "sys", types.SimpleNamespace(platform=platform))
     with subprocess.Popen(arguments, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         process.stdout.readline()
