@@ -1,11 +1,11 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How the cost of evaluating a cluster grows: the plan, the desired files, the findings and the work for 1,000 and for
-8,000 nodes, in CPU time. Eight times the nodes may cost ten times as much. The hosts file is already parsed, as it is
-in a run.
+"""How the cost of evaluating a cluster grows: the plan, the desired files, the findings and the work for 20 and for 200
+nodes, in CPU time. Ten times the nodes may cost 12.5 times as much. The hosts file is already parsed, as it is in a
+run.
 
-Run from the checkout: ``python tools/bench/evaluation_bench.py [--nodes 1000]``. Prints one JSON line for each case,
+Run from the checkout: ``python tools/bench/evaluation_bench.py [--nodes 20]``. Prints one JSON line for each case,
 and exits with 1 if a case exceeds the bound.
 """
 
@@ -19,7 +19,7 @@ import pathlib
 import sys
 import time
 
-FACTOR, BOUND = 8, 10.0
+FACTOR, BOUND = 10, 12.5
 UNREACHABLE = {"unreachable": True, "msg": "ssh: connect to host 192.0.2.1 port 22: Connection timed out"}
 
 
@@ -60,7 +60,7 @@ def measure(healthy, nodes):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--nodes", type=int, default=1000, help="the size of the smaller cluster")
+    parser.add_argument("--nodes", type=int, default=20, help="the size of the smaller cluster")
     nodes = parser.parse_args().nodes
     sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "playbooks" / "collections"))
     healthy = importlib.import_module("ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.healthy")

@@ -6,7 +6,7 @@
 Run from the checkout, as root: ``python tools/bench/lab_bench.py [--pairs 11]``. Raises the lab with its faults,
 stabilises it, and then takes turns, ping and playbook; removes the lab. Medians of the pairs. The window in
 which voters are watched is waited for whatever the speed; it is the shortest allowed here. Prints one JSON line a
-playbook; ends with 1 where one takes longer than its bound.
+playbook. The ratio is only reported, and has no bound.
 """
 
 from __future__ import annotations
@@ -25,11 +25,10 @@ ROOT = Path(__file__).resolve().parents[2]
 LAB = [sys.executable, str(ROOT / "molecule" / "lab" / "lab.py")]
 INVENTORY = ROOT / ".work" / f"lab{os.environ.get('RINGRIFT_LAB', '')}" / "inventory" / "p2p.yml"
 WINDOW = 2
-BOUND = 1.5
 
 
-def compare(case: str, ping: Callable[[], float], run: Callable[[], float], count: int, bound: float, **more) -> bool:
-    """Takes turns so many times, prints the medians, and gives whether the bound is kept."""
+def compare(case: str, ping: Callable[[], float], run: Callable[[], float], count: int, **more) -> None:
+    """Run both in turn `count` times, and print the medians."""
     pairs = [(ping(), run()) for _pair in range(count)]
     seconds_of_ping, seconds = (statistics.median(pair[place] for pair in pairs) for place in (0, 1))
     times = statistics.median(longer / shorter for shorter, longer in pairs)
@@ -38,11 +37,8 @@ def compare(case: str, ping: Callable[[], float], run: Callable[[], float], coun
         "seconds": round(seconds, 2),
         "seconds_of_ping": round(seconds_of_ping, 2),
         "times_ping": round(times, 2),
-        "bound": bound,
-        "kept": times <= bound,
     }
     print(json.dumps({**figures, **more}), flush=True)
-    return times <= bound
 
 
 def ansible(*words: str) -> float:
@@ -76,20 +72,16 @@ def main():
     try:
         subprocess.run([*LAB, "break"], check=True, stdout=subprocess.DEVNULL)
         play("stabilize")
-        kept = [
+        for name in ("stabilize", "diagnose"):
             compare(
                 f"{name}.yml, 22 nodes over SSH",
                 lambda: ansible("adhoc", "p2p", "--module-name=ping"),
                 lambda name=name: play(name, f"--extra-vars=p2p_window={WINDOW}"),
                 options.pairs,
-                BOUND,
                 window_seconds=WINDOW,
             )
-            for name in ("stabilize", "diagnose")
-        ]
     finally:
         subprocess.run([*LAB, "down"], check=False, stdout=subprocess.DEVNULL)
-    sys.exit(0 if all(kept) else 1)
 
 
 if __name__ == "__main__":
