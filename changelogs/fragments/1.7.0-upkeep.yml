@@ -5,7 +5,10 @@
 minor_changes:
   - A check reports a checkout whose files are a mix of two commits, or have been edited (``CHECKOUT_DIFFERS``). An update repairs the former.
   - With ``orchestrator_update``, ``orchestrator_revision`` accepts the short commit ID that the table of nodes shows.
+  - A hosts file of more than 2 MiB is refused at once.
 bugfixes:
+  - Runs ignore ``RemoteCommand``, ``RequestTTY`` and port forwards in ``~/.ssh/config``. To keep a forward, add ``-o ClearAllForwardings=no`` to
+    ``ansible_ssh_common_args``.
   - An update, a rollback and ``undo.pyz`` work in a checkout in which root has fetched or pulled, and verify the files before the restart. A node
     could restart on a mix of two commits.
   - Undoing an update no longer restores the newer commit's version of a file whose seed list the collection has edited.

@@ -64,8 +64,8 @@ notes:
     C(p2p_excluded_reason) and C(p2p_host), which is the entry as it is written.
   - >-
     SSH offers the C(ssh_key) of an entry, and no unlisted keys of an agent. It accepts the host key of a new node,
-    and refuses one that has changed. C(ssh_args) in the Ansible configuration and C(ansible_ssh_common_args) override
-    this.
+    and refuses one that has changed. It ignores C(RemoteCommand), C(RequestTTY) and port forwards in the SSH
+    configuration. C(ssh_args) in the Ansible configuration and C(ansible_ssh_common_args) override all of this.
   - The group C(all) has the variables C(p2p_hosts_file), the absolute path of the file, and C(p2p_reports_directory).
   - >-
     A host is a member of the cluster unless C(p2p_enabled) or C(enabled) is V(false); its C(status) is V(offline),
@@ -91,6 +91,7 @@ keyed_groups:
     prefix: gpu
 """
 
+import errno
 import os
 import shlex
 import typing as t
@@ -108,6 +109,7 @@ from ..module_utils._node import address as addresses
 from ..plugin_utils._base import _macos, _providers, _regular_file, _settings
 from ..plugin_utils._base._host import Host
 from ..plugin_utils._base._name_matching import NameMatcher
+from ..plugin_utils._base._ssh import NOT_INTERACTIVE
 from ..plugin_utils._base._template_safety import STRINGS_ARE_TEMPLATES, as_data
 from ..plugin_utils._hosts_file import _file_findings, _host_entry, _parser, _yaml_tree
 from ..plugin_utils._hosts_file._types import Cluster
@@ -184,14 +186,14 @@ def connection_variables(hosts: Hosts, name: str, address: str = "ssh") -> Conne
 
 
 def ssh_options(connection: Connection) -> dict[str, str]:
-    """Ansible's variables with the SSH options for keys.
+    """Ansible's variables with the collection's SSH options.
 
     Ansible puts these extra arguments after all others, and SSH uses the first value of an option. So options that the
     operator sets override them.
     """
     if "ansible_host" not in connection or connection.get("ansible_connection") == "local":
         return {}
-    options = ACCEPT_NEW_HOSTS
+    options = [*ACCEPT_NEW_HOSTS, *NOT_INTERACTIVE]
     if "ansible_ssh_private_key_file" in connection:
         options = [*ONLY_GIVEN_KEY, *options]
     return {f"ansible_{program}_extra_args": shlex.join(options) for program in ("ssh", "sftp", "scp")}
@@ -213,7 +215,7 @@ def proxy_arguments(hosts: Hosts, chain: t.Sequence[str]) -> str:
         if command:
             # SSH replaces %% by % at each level.
             words += ["-o", "ProxyCommand=" + command.replace("%", "%%")]
-        words += [*(ONLY_GIVEN_KEY if hop["ssh_key"] else ()), *ACCEPT_NEW_HOSTS]
+        words += [*(ONLY_GIVEN_KEY if hop["ssh_key"] else ()), *ACCEPT_NEW_HOSTS, *NOT_INTERACTIVE]
         # The brackets are for IPv6.
         command = shlex.join([*words, "-W", "[%h]:%p", hop["ssh_host"] or ""])
     return "-o " + shlex.quote("ProxyCommand=" + command)
@@ -364,8 +366,10 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
         _check_variables(os.path.dirname(os.path.abspath(path)), ["all"])
         source = self._source(path, config)
         try:
-            content = _regular_file.read(source)
+            content = _regular_file.read(source, _yaml_tree.MAX_BYTES)
         except OSError as exc:
+            if exc.errno == errno.EFBIG:
+                raise HostsFileError(f"{source} has {exc.strerror}. Check that it is the hosts file.") from None
             link = "ln -sf" if os.path.islink(source) else "ln -s"
             raise HostsFileError(
                 f"The cluster's hosts file can't be read: {source}: {exc.strerror}. Link your cluster's "

@@ -10,11 +10,11 @@ import hashlib
 import os
 import stat
 
-# This is far larger than any hosts file.
+# This is far larger than any plan or report.
 MAX_BYTES = 64 * 1024 * 1024
 
 
-def read(path: str) -> bytes:
+def read(path: str, limit: int = MAX_BYTES) -> bytes:
     """Return the content of the regular file at `path`. Raises OSError.
 
     Pipes and devices are rejected, because a run reads the file several times, and a pipe may never end.
@@ -28,8 +28,8 @@ def read(path: str) -> bytes:
     mode = status.st_mode
     if not stat.S_ISREG(mode) and not stat.S_ISDIR(mode):
         raise OSError(errno.EINVAL, "a pipe or a device, not a file", path)
-    if status.st_size > MAX_BYTES:
-        raise OSError(errno.EFBIG, f"{status.st_size} bytes, more than the limit of {MAX_BYTES // 2**20} MiB", path)
+    if status.st_size > limit:
+        raise OSError(errno.EFBIG, f"{status.st_size} bytes, more than the limit of {limit // 2**20} MiB", path)
     with open(path, "rb") as stream:
         return stream.read()
 

@@ -70,6 +70,7 @@ def edit(
     if problems:
         raise HostsEditError(source, problems)
     try:
+        _yaml_tree.check_size(content)
         text, has_bom = _yaml_tree.decode(content)
         tree = _yaml_tree.load(text)
     except _yaml_tree.YamlError as exc:

@@ -75,6 +75,7 @@ def _parse_cached(
     """Parse the file. `roles` is the setting `p2p_gpu_role` in a hashable form."""
     gpu_role = roles if isinstance(roles, str) else dict(roles)
     try:
+        _yaml_tree.check_size(content)
         corrected_text, corrections, errors = _spelling.correct_text(_yaml_tree.decode(content)[0])
         tree = _yaml_tree.load(corrected_text)
     except _yaml_tree.YamlError as exc:

@@ -37,6 +37,8 @@ _FORBIDDEN = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000
 _IN_BRACKETS = ("while parsing a flow mapping", "while parsing a flow sequence")
 LINE_BREAK = re.compile("\r\n|[\r\n\x85\u2028\u2029]")
 _BLANKS = " \t\r\n\x85\u2028\u2029"
+# A hosts file of 200 nodes has about 100 kB. Parsing takes a hundred times the file's size in memory.
+MAX_BYTES = 2 * 1024 * 1024
 
 
 class ValidationError(t.NamedTuple):
@@ -102,6 +104,13 @@ class YamlTree(t.NamedTuple):
     # Scalars that make RingRift's orchestrator reject the whole file, each with its path. For example, it takes
     # 2026-02-30 for a date.
     misread: list[tuple[str, YamlNode]]
+
+
+def check_size(content: bytes) -> None:
+    """Raise YamlError if the content is too large for a hosts file."""
+    if len(content) > MAX_BYTES:
+        message = f"the file has {len(content)} bytes, more than the limit of {MAX_BYTES // 2**20} MiB"
+        raise YamlError([ValidationError("", 1, 1, f"{message}; check that it is the hosts file")])
 
 
 def decode(content: bytes) -> tuple[str, bool]:

@@ -22,6 +22,7 @@ from pathlib import Path
 from ...module_utils._node import procfs
 from ...module_utils._release.layout import validate_shared_path
 from ...module_utils._release.requirements import without_password
+from .._base._ssh import NOT_INTERACTIVE
 from . import _bundle, _source_tree
 from ._source_tree import PackedRelease, SourceError, SourceTree
 from ._types import Source
@@ -172,7 +173,9 @@ def _resolve_commit(mirror: Path, name: str) -> str | None:
 def _git(mirror: Path | None, arguments: t.Sequence[str], key_file: str = "", output: _Output = subprocess.PIPE) -> str:
     environment = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
     key = os.path.expanduser(key_file).replace("'", "'\\''")
-    ssh = "ssh -o BatchMode=yes" + (f" -o IdentitiesOnly=yes -i '{key}'" if key_file else "")
+    ssh = " ".join(["ssh -o BatchMode=yes", *NOT_INTERACTIVE])
+    if key_file:
+        ssh += f" -o IdentitiesOnly=yes -i '{key}'"
     environment.update(GIT_TERMINAL_PROMPT="0", LC_ALL="C", GIT_SSH_COMMAND=ssh)
     git_dir = [f"--git-dir={mirror}"] if mirror else []
     try:

@@ -17,6 +17,7 @@ from ansible import constants
 from ansible_collections.ringrift.p2p.plugins.inventory import distributed_hosts
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _parser
 
+SSH_OPTIONS = "-o StrictHostKeyChecking=accept-new -o RemoteCommand=none -o RequestTTY=no -o ClearAllForwardings=yes"
 ROOT = pathlib.Path(__file__).parents[4]
 
 HOSTS = """\
@@ -178,7 +179,7 @@ class TestConnection:
             "203.0.113.2",
         ]
         inner = shlex.split(outer[8].partition("ProxyCommand=")[2])
-        new_keys = ["-o", "StrictHostKeyChecking=accept-new"]
+        new_keys = shlex.split(SSH_OPTIONS)
         assert inner == ["ssh", "-p", "22", *new_keys, "-W", "[%%h]:%%p", "203.0.113.3"]
         assert outer[9:-3] == ["-o", "IdentitiesOnly=yes", *new_keys]
 
@@ -262,9 +263,9 @@ def test_the_inventory_has_all_groups_and_variables(folder):
     assert variables["vast-1"] == {
         "ansible_host": "ssh5.vast.ai",
         "ansible_port": 14000,
-        "ansible_scp_extra_args": "-o StrictHostKeyChecking=accept-new",
-        "ansible_sftp_extra_args": "-o StrictHostKeyChecking=accept-new",
-        "ansible_ssh_extra_args": "-o StrictHostKeyChecking=accept-new",
+        "ansible_scp_extra_args": SSH_OPTIONS,
+        "ansible_sftp_extra_args": SSH_OPTIONS,
+        "ansible_ssh_extra_args": SSH_OPTIONS,
         "ansible_user": "root",
         "p2p_excluded_reason": None,
         "p2p_host": {"ssh_host": "ssh5.vast.ai", "ssh_port": "14000", "gpu": "RTX 4090", "vast_instance_id": "1"},
@@ -289,7 +290,7 @@ def test_the_inventory_has_all_groups_and_variables(folder):
 def test_ssh_options_are_plain_text_in_the_inventorys_json(folder):
     done = ansible(folder, "inventory", "-i", "p2p.yml", "--list")
     variables = json.loads(done.stdout)["_meta"]["hostvars"]["vast-1"]
-    assert variables["ansible_ssh_extra_args"] == "-o StrictHostKeyChecking=accept-new"
+    assert variables["ansible_ssh_extra_args"] == SSH_OPTIONS
 
 
 @pytest.mark.slow
