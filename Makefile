@@ -139,6 +139,9 @@ unit-slow: setup ## the unit tests that make test-all adds
 unit-controller: setup ## the quick unit tests of what runs on the controller; needs neither Linux nor root
 	$(UNIT) --numprocesses 2 -m "controller and not slow"
 
+unit-without-proc: setup ## the tests of unit-controller without /proc, as on a Mac (root)
+	tools/gate/without_proc.sh $(MAKE) --no-print-directory unit-controller
+
 unit-user: setup ## the unit tests without root's rights; what needs them is skipped with the reason
 	unshare --user --map-user=1000 --map-group=1000 $(UNIT) --numprocesses 4 $(if $(SHORT),-m "attack and not slow")
 

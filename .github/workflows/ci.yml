@@ -43,6 +43,32 @@ jobs:
           path: .work/gate/
           include-hidden-files: true
 
+  core:
+    name: ansible-core ${{ matrix.core }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        # The oldest and the newest version in tools/matrix/run.py. The weekly workflow tests all of them.
+        include:
+          - core: "2.16"
+            python: "3.11"
+          - core: "2.22"
+            python: "3.13"
+    env:
+      CORE: ${{ matrix.core }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: ${{ matrix.python }}
+      - name: Run the tests as root, which gives them a network of their own
+        run: sudo env "PATH=$PATH" make matrix "OPTIONS=--quick $CORE"
+
   macos:
     name: macOS as controller
     runs-on: macos-15
@@ -50,6 +76,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
+          fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:

@@ -38,7 +38,8 @@ MARKED = {
 MARKED_PATHS = {marker: {HERE / name for name in names.split()} for marker, names in MARKED.items()}
 MORE = 10
 # Only root can have a network of its own. The gate runs as root.
-OFFLINE = os.geteuid() == 0 and isolation.own_network()
+# The attempts to leave it are counted in /proc, which `make unit-without-proc` hides.
+OFFLINE = os.geteuid() == 0 and isolation.own_network() and os.path.exists("/proc/thread-self")
 _dialled = 0
 # Importing readline, as pytest does, exports COLUMNS to child processes. Playbooks would then wrap their output, but
 # only in parallel runs, whose workers are such children.

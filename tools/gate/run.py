@@ -87,13 +87,14 @@ class Run(t.NamedTuple):
 
 
 IN_EVERY_RUN = (scenario("quick", 4), make("unit-quick", PASSED, 2500)._replace(isolated=True))
+WITHOUT_PROC = make("unit-without-proc", PASSED, 2500)._replace(isolated=True)
 LINT = (
     make("lint-ansible", r"Passed: 0 failure")._replace(in_background=True),
     make("lint-python", r"no issues found in (\d+) source files", 200)._replace(in_background=True),
 )
 TEST = Run(
     (*IN_EVERY_RUN, *LINT, make("sanity-quick", r"Running sanity test", 20)._replace(in_background=True)),
-    (),
+    (WITHOUT_PROC,),
     10 * 60,
     # The linters use the processor while the tests wait.
     at_a_time=5,
@@ -102,7 +103,7 @@ TEST = Run(
 # delay it. It is first, so that a machine that is too slow shows within minutes. The slow unit tests use both cores.
 TEST_ALL = Run(
     (scenario("leader", 21), scenario("one_run", 7), scenario("sources", 4), scenario("upgrade", 5), *IN_EVERY_RUN),
-    (make("unit-slow", PASSED, 300)._replace(isolated=True),),
+    (make("unit-slow", PASSED, 300)._replace(isolated=True), WITHOUT_PROC),
     90 * 60,
     fillers=(*LINT, make("sanity", r"Running sanity test", 20)._replace(in_background=True)),
     first=(scenario("lost_voters", 3),),

@@ -43,6 +43,7 @@ CORES = {
 }
 NODE_PYTHONS = ("3.8", "3.9", "3.10", "3.11", "3.12", "3.13")
 REQUIREMENTS = ("pytest", "hypothesis")
+CORE_REQUIREMENTS = (*REQUIREMENTS, "jsonschema")
 PLAYBOOKS = sorted(path.stem for path in (ROOT / "playbooks").glob("*.yml"))
 # Nobody listens on the port of the second node. Neither has an address that others could be asked for.
 LOOPBACK_CLUSTER = """\
@@ -92,7 +93,7 @@ def cores(available, quick):
         version = next((one for one in (own, *runs_on) if one in runs_on and one in available), None)
         needs = " or ".join(f"python{one}" for one in runs_on)
         made.append(
-            Cell(f"ansible-core {core}", available.get(version), needs, (f"ansible-core=={core}.*", *REQUIREMENTS))
+            Cell(f"ansible-core {core}", available.get(version), needs, (f"ansible-core=={core}.*", *CORE_REQUIREMENTS))
         )
     mine = [cell for cell in made if cell.python == sys.executable]
     return [mine[0], mine[-1]] if quick and len(mine) > 1 else mine if quick else made

@@ -13,6 +13,7 @@ import pytest
 import yaml
 from ansible_collections.ringrift.p2p.tests.unit import conftest
 from ansible_collections.ringrift.p2p.tools.gate import run as gate
+from ansible_collections.ringrift.p2p.tools.matrix import run as matrix
 
 ROOT = Path(__file__).resolve().parents[3]
 MAKEFILE = (ROOT / "Makefile").read_text(encoding="utf-8")
@@ -48,6 +49,22 @@ def commands():
 
 def test_the_workflow_has_the_weekly_jobs_of_the_makefile():
     assert WEEKLY["target"] == ["test-all", *re.search(r"^WEEKLY := (.*)", MAKEFILE, re.MULTILINE)[1].split()]
+
+
+def jobs_of(workflow):
+    return yaml.safe_load((WORKFLOWS / f"{workflow}.yml").read_text(encoding="utf-8"))["jobs"]
+
+
+def test_a_pull_request_tests_the_oldest_and_the_newest_ansible_core():
+    cells, versions = jobs_of("ci")["core"]["strategy"]["matrix"]["include"], list(matrix.CORES)
+    assert [cell["core"] for cell in cells] == [versions[0], versions[-1]]
+    assert all(cell["python"] in matrix.CORES[cell["core"]] for cell in cells)
+
+
+@pytest.mark.parametrize("workflow", ["ci", "weekly"])
+def test_every_job_with_tests_has_the_history_of_earlier_releases(workflow):
+    for name, job in jobs_of(workflow).items():
+        assert name == "docsite" or job["steps"][0]["with"]["fetch-depth"] == 0, name
 
 
 def test_every_target_with_commands_is_run(commands):
