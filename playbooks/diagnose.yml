@@ -3,12 +3,12 @@
 # The role's stages have no argument specification, because the first stage validates all settings. `rolespec_validate: false` keeps Ansible from
 # copying the specification of `main` for every import.
 - name: Check the inventory
-  hosts: localhost
+  hosts: localhost:all
   strategy: linear
   connection: local
   gather_facts: false
   tasks:
-    - name: Fail if the inventory has no cluster
+    - name: Check that there are nodes to work on
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: preflight

@@ -4,12 +4,12 @@
 ---
 # Replaces your hosts file with that of the node in --limit. Shows the differences, and keeps a backup.
 - name: Check the inventory
-  hosts: localhost
+  hosts: localhost:all
   strategy: linear
   connection: local
   gather_facts: false
   tasks:
-    - name: Fail if the inventory has no cluster
+    - name: Check that there are nodes to work on
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: preflight

@@ -1,12 +1,12 @@
 ---
 # Pauses all runs until resume.yml: they change nothing. Needs a reason: -e "p2p_pause_reason='changing disks'".
 - name: Check the inventory
-  hosts: localhost
+  hosts: localhost:all
   strategy: linear
   connection: local
   gather_facts: false
   tasks:
-    - name: Fail if the inventory has no cluster
+    - name: Check that there are nodes to work on
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: preflight

@@ -4,12 +4,12 @@
 ---
 # Installs the scheduled check on this machine, with launchd or cron. `-e p2p_check_interval=0` removes it.
 - name: Check the inventory
-  hosts: localhost
+  hosts: localhost:all
   strategy: linear
   connection: local
   gather_facts: false
   tasks:
-    - name: Fail if the inventory has no cluster
+    - name: Check that there are nodes to work on
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: preflight

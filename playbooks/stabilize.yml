@@ -4,12 +4,12 @@
 # The role's stages have no argument specification, because the first stage validates all settings. `rolespec_validate: false` keeps Ansible from
 # copying the specification of `main` for every import.
 - name: Check the inventory
-  hosts: localhost
+  hosts: localhost:all
   strategy: linear
   connection: local
   gather_facts: false
   tasks:
-    - name: Fail if the inventory has no cluster
+    - name: Check that there are nodes to work on
       # Each repair needs all tasks, so --skip-tags must not skip them. Instead, the diagnosis reads the tags and plans only the chosen repairs.
       tags: &repairs
         - "{{ query('ringrift.p2p.repair_tags') }}"
@@ -192,4 +192,20 @@
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: report
+        rolespec_validate: false
+
+- name: Wait for jobs
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: End here unless a task has been asked to wait
+      tags: *repairs
+      ansible.builtin.meta: end_play
+      when: p2p_report_written.awaited | length == 0
+    - name: Wait for jobs
+      tags: *repairs
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: long_wait
         rolespec_validate: false

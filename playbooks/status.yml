@@ -4,12 +4,12 @@
 ---
 # Prints one line for each node, without waiting for heartbeats. Changes nothing.
 - name: Check the inventory
-  hosts: localhost
+  hosts: localhost:all
   strategy: linear
   connection: local
   gather_facts: false
   tasks:
-    - name: Fail if the inventory has no cluster
+    - name: Check that there are nodes to work on
       ansible.builtin.import_role:
         name: ringrift.p2p.p2p
         tasks_from: preflight

@@ -8,7 +8,7 @@ from __future__ import annotations
 from ..plugin_utils._base._module_action import Variables
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.execute._confirm_node import NodeConfirmation
-from ..plugin_utils._run.execute._node_action import NodeAction
+from ..plugin_utils._run.execute._node_action import NodeAction, module_caller
 from . import orchestrator_alive
 
 orchestrator_alive.ActionModule.preload()
@@ -19,4 +19,4 @@ class ActionModule(NodeAction):
 
     def node_steps(self, state: RunState, name: str, variables: Variables) -> NodeConfirmation:
         work, timeout = state.plan["nodes"][name], state.setup["settings"]["p2p_join_timeout"]
-        return NodeConfirmation(work, self.module_caller(variables), state.confirmation["wait"], timeout)
+        return NodeConfirmation(work, module_caller(self, variables), state.confirmation["wait"], timeout)

@@ -80,13 +80,17 @@ class ActionModule(_task_context.RunAction):
         covered = _cluster_state.responses_by_node(views).keys() | unresponsive
         voters = [name for name in setup["voters_outside"] if name in expected and name not in covered]
         hosts_files = _voter_hosts_files.voters_to_query(setup, observed, views, _regular_file.digest(source))
+        is_update = not final and any(item["offered"] for item in _inputs.observations(state.checks()).values())
+        managed = task_vars["groups"].get("p2p", ()) if is_update else ()
+        others = [name for name in setup["expected"] if name in managed and name not in setup["scope"]]
         leader_in_doubt = not settled and _probe_plan.leader_in_doubt(setup, views)
         is_special_run = self._task.check_mode or state.rolls_back or state.recovers
         repair_follows = bool(task_vars.get("__p2p_repair_follows")) and not is_special_run
         return {
-            "open": bool(voters or hosts_files or heartbeat_wait or leader_in_doubt),
+            "open": bool(voters or hosts_files or others or heartbeat_wait or leader_in_doubt),
             "voters": voters,
             "hosts_files": hosts_files,
+            "others": others,
             "watch": heartbeat_wait or t.cast(HeartbeatWait, {}),
             "start_early": repair_follows and _early_start.is_worthwhile(setup, observed, heartbeat_wait),
         }

@@ -15,6 +15,7 @@ from ansible.errors import AnsibleActionFail
 from ..plugin_utils._base import _regular_file, _text
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._settings import Settings
+from ..plugin_utils._base._task_results import ObserveResult
 from ..plugin_utils._base._template_safety import as_data
 from ..plugin_utils._diagnosis import _activity
 from ..plugin_utils._node_files import _checkout_update, _source_release
@@ -34,7 +35,7 @@ from ..plugin_utils._run.evaluate import (
     _unfinished_rollback,
 )
 from ..plugin_utils._run.evaluate._survey import EvaluationInputs
-from ..plugin_utils._run.execute import _finalize, _soak, _waves
+from ..plugin_utils._run.execute import _finalize, _long_wait, _soak, _waves
 from ..plugin_utils._run.inputs import (
     _inputs,
     _local_logs,
@@ -74,6 +75,13 @@ def release_finder() -> t.Callable[[NodeSettings], PackedRelease]:
     return find
 
 
+def _merged_checks(state: RunState, is_first: bool) -> t.Mapping[str, ObserveResult]:
+    """Return the result of checking each node, with what the follow-up checks have added."""
+    observed = _probe_plan.with_outside_voters(state.checks(final=not is_first), state.outside_voters())
+    observed = _rare_heartbeats.with_recent_heartbeats(observed, state.setup["voters"], state.connected_before())
+    return _probe_plan.with_heartbeat_wait(observed, state.heartbeat_wait())
+
+
 class ActionModule(_task_context.RunAction):
     """Evaluates the observations of all nodes together, once for the whole play."""
 
@@ -82,7 +90,12 @@ class ActionModule(_task_context.RunAction):
         try:
             return self._evaluate_check(state, task_vars)
         except Exception as exc:  # the report shows it, and the run changes nothing
-            run_plan = _run_plan.failed_run_plan(*self._members_and_voters(state.setup, task_vars), state.checks())
+            members, voters = self._members_and_voters(state.setup, task_vars)
+            run_plan = _run_plan.failed_run_plan(members, voters, _merged_checks(state, is_first=True))
+            if isinstance(exc, (_inputs.RunError, AnsibleActionFail)):
+                run_plan["is_invalid"] = True
+            if isinstance(exc, _inputs.RunError) and exc.advice:
+                run_plan["required_step"] = [exc.advice]
             early = state.early_plan
             if early:
                 # The run holds leases, and has to finish the work that it has begun.
@@ -126,21 +139,31 @@ class _Check:
         """Collect the results of the check."""
         self.action, self.task_vars, self.all_files = action, task_vars, all_files
         self.is_first, self.state, self.setup = is_first, state, state.setup
-        observed = _probe_plan.with_outside_voters(state.checks(final=not is_first), state.outside_voters())
-        observed = _rare_heartbeats.with_recent_heartbeats(observed, self.setup["voters"], state.connected_before())
-        self.observed = _probe_plan.with_heartbeat_wait(observed, state.heartbeat_wait())
+        self.observed = _merged_checks(state, is_first)
         self.source = _task_context.hosts_file_path(action, task_vars)
         self.text = _regular_file.read(self.source)
         self.digest = hashlib.sha256(self.text).hexdigest()
 
     def repair(self) -> tuple[RunPlan, list[str]]:
         """Return the run plan of a repair."""
+        self._refuse_after_other_change()
         run_plan, early = self._evaluate(self._common_inputs()), self.state.early_plan
         if not early:
             return self._with_plan(run_plan)
         remaining = _early_start.remaining_work(run_plan, early)
         lines = self._with_plan(remaining)[1] if remaining["touched"] or remaining["edits"] else []
         return _early_start.merge_plans(early, remaining), lines
+
+    def _refuse_after_other_change(self) -> None:
+        """Raise RunError if this run continues an update, and a node has lost its commit since."""
+        state, settings = self.state, self.setup["settings"]
+        if not state.continues:
+            return
+        later = _report_files.reports_after(_report_files.directory_of(settings), state.continues)
+        seen = _inputs.observations({**state.others(), **self.observed})
+        revisions = {name: observation["orchestrator"]["revision"] for name, observation in seen.items()}
+        for reason in _long_wait.lost_commit(_task_context.report_of(settings, state.continues), later, revisions):
+            raise _inputs.RunError(reason)
 
     def early_start(self) -> tuple[RunPlan, list[str]]:
         """Return the run plan for the workers that start during the heartbeat wait."""
@@ -224,6 +247,7 @@ class _Check:
             maintenance=_task_context.rendered_variable(action, state, [*state.nodes, *outside], "p2p_maintenance"),
             # Decided once per run, so that all nodes get the same revision.
             updates=_checkout_update.agreed_revisions(state.checks()),
+            others=_inputs.observations(state.others()),
             leaders=state.leader_check(),
             saved=(self.digest, os.stat(self.source).st_mtime),
             check_mode=action._task.check_mode,
@@ -273,6 +297,7 @@ class _Check:
                 f"remains  {problem}. This run cannot fix that and will not wait for it."
                 for problem in run_plan["unsolvable_problems"]
             ),
+            *_plan_text.held_nodes(run_plan),
             *_plan_text.unprotectable_nodes(run_plan),
             *_plan_text.dropped_settings(run_plan),
             *_plan_text.gossip_warning(run_plan, self.observed, self.setup),

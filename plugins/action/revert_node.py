@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from ..plugin_utils._base._module_action import Variables
 from ..plugin_utils._run._state import RunState
-from ..plugin_utils._run.execute._node_action import NodeAction
+from ..plugin_utils._run.execute._node_action import NodeAction, module_caller
 from ..plugin_utils._run.execute._revert_node import NodeRevert, revert_options
 
 
@@ -16,7 +16,7 @@ class ActionModule(NodeAction):
 
     def node_steps(self, state: RunState, name: str, variables: Variables) -> NodeRevert:
         run_plan, options = state.plan, revert_options(state, name, state.wave)
-        steps = NodeRevert(run_plan["nodes"][name], self.module_caller(variables), self._task.check_mode, options)
+        steps = NodeRevert(run_plan["nodes"][name], module_caller(self, variables), self._task.check_mode, options)
         if "handover" in run_plan:
             steps.hosts_file = run_plan["handover"]["hosts_file"]
         return steps

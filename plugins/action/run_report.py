@@ -15,13 +15,23 @@ from ansible.errors import AnsibleActionFail
 from ..plugin_utils._base import _changes
 from ..plugin_utils._base._module_action import ActionResult, Variables, warn_about_deprecated_options
 from ..plugin_utils._base._settings import ReportSettings
-from ..plugin_utils._report import _evidence, _notify, _report, _report_files, _reports_directory, _unfinished_runs
+from ..plugin_utils._report import (
+    _evidence,
+    _notify,
+    _report,
+    _report_files,
+    _reports_directory,
+    _result,
+    _screen,
+    _unfinished_runs,
+)
 from ..plugin_utils._report._notify import NotificationOutcome
+from ..plugin_utils._report._run_types import RunPlan
 from ..plugin_utils._report._types import Report, ReportedRun, SavedPlan
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run.evaluate import _protect, _rollback
-from ..plugin_utils._run.execute import _finalize, _schedule_trial, _soak, _waves
-from ..plugin_utils._run.inputs import _inputs, _task_context
+from ..plugin_utils._run.execute import _finalize, _fulfilment, _later_runs, _long_wait, _schedule_trial, _soak, _waves
+from ..plugin_utils._run.inputs import _command_line, _inputs, _task_context
 
 OPTIONS: dict[str, object] = {
     **{name: {"type": "bool", "default": False} for name in ("diagnose_only", "rollback", "plan")},
@@ -47,6 +57,8 @@ class ActionModule(_task_context.ControllerAction):
             return _written(arguments["report"], arguments["audit"], given)
         state = RunState.load(task_vars)
         judgement, setup = state.plan, state.setup
+        if state.awaited:
+            return _finished(*_after_wait(state), judgement)
         report, audit = self._made(state, task_vars, arguments["diagnose_only"], arguments["rollback"])
         other = arguments["diagnose_only"] or arguments["rollback"] or report["run"]["recovers"]
         preview = self._task.check_mode and not other
@@ -68,11 +80,11 @@ class ActionModule(_task_context.ControllerAction):
         outcomes = [outcome for outcome in (message, self._send_heartbeat(report, message, task_vars)) if outcome]
         _add_notification(result, outcomes)
         _schedule_trial.record(result["ansible_stats"]["data"]["p2p_report"], outcomes)
-        if judgement.get("failed") or not (arguments["diagnose_only"] or self._task.check_mode):
-            result["failing"] = [*report["problems"], *result["failing"]]
-        result["printed_by_callback"] = _printed_by_callback()
-        result["_ansible_verbose_override"] = True
-        return result
+        result = _finished(report, result, judgement)
+        awaited = _long_wait.awaited_nodes(report) if "long_wait" in setup["settings"] else []
+        if awaited:
+            _task_context.display.display("\n".join(_screen.waiting_lines(report, setup["settings"]["long_wait"])))
+        return {**result, "awaited": awaited, "failing": []} if awaited else result
 
     def _send_message(
         self, report: Report, settings: ReportSettings, task_vars: Variables
@@ -140,22 +152,44 @@ class ActionModule(_task_context.ControllerAction):
             "required_step": judgement.get("required_step", []),
         }
 
+    def _add_request(self, run: ReportedRun, state: RunState, task_vars: Variables) -> None:
+        """Add the parts of the request that only some runs have."""
+        settings, folder = state.setup["settings"], _command_line.playbook_folder()
+        if "task" in settings:
+            run["task"] = settings["task"]
+        if setup_step := state.controller_setup.get("setup_step"):
+            run["setup_step"] = setup_step
+        run["notes"] = [*_fulfilment.notes(state), *state.controller_setup.get("notes", ())]
+        if state.continues:
+            run["continues"] = state.continues
+        if folder is not None:
+            run["playbook_folder"] = folder
+        if "p2p_busy" in _task_context.chosen_settings(self, task_vars).difference(_command_line.typed_variables()):
+            run["stored_busy"] = settings["p2p_busy"]
+
     def _made(
         self, state: RunState, task_vars: Variables, diagnose_only: bool, rollback: bool
     ) -> tuple[Report, t.Sequence[object]]:
         """The report and the events for the audit log, from what the tasks of the run registered."""
         judgement, final_plan = state.plan, state.final_plan
         again = None if not final_plan or final_plan.get("failed") else final_plan.get("before")
-        acts = [] if diagnose_only else state.steps()
+        acts = [] if diagnose_only else _finalize.shown_steps(state)
         problems = _finalize.evaluation_error(judgement) + list(judgement.get("moved") or ())
         if not diagnose_only:
             problems = _finalize.run_problems(state) + (_finalize.evaluation_error(final_plan) if final_plan else [])
         run = self._run(state, task_vars, diagnose_only, rollback)
+        self._add_request(run, state, task_vars)
+        run["failed"] = any(plan.get("failed") for plan in (judgement, final_plan) if plan)
+        if not diagnose_only:
+            run["failed"] = run["failed"] or bool(_finalize.failures(state))
+            run["refusal"], run["progress"] = _finalize.refusal(state), _fulfilment.progress(state)
         if diagnose_only and run["refused"]:
             problems += _finalize.describe_skipped_nodes(judgement)
         if not rollback:
             run["written"] = sorted({step["node"] for step in acts if step["act"] == "configured" and step["changed"]})
             run["lasting"] = _changes.nodes_with_lasting_changes(acts)
+            if run["lasting"] and "first_run" in judgement.get("trial", {}):
+                run["first_run"] = judgement["trial"]["first_run"]
             run["required_step"] = run["required_step"] or _soak.required_step(state, run["lasting"])
             if state.recovers and final_plan:
                 run["required_step"] = final_plan.get("required_step") or run["required_step"]
@@ -183,7 +217,36 @@ class ActionModule(_task_context.ControllerAction):
             "connected_after": (again or judgement["before"])["state"]["connected"],
             "problems": report["problems"],
         }
-        return report, [] if diagnose_only else _changes.audit_events(acts, run, summary)
+        return report, [] if diagnose_only else _changes.audit_events(state.steps(), run, summary)
+
+
+def _after_wait(state: RunState) -> tuple[Report, ActionResult]:
+    """Check the cluster, and replace that check's report with one about the whole request."""
+    settings, run_id = state.setup["settings"], state.setup["run"]["id"]
+    directory, output = _report_files.directory_of(settings), _later_runs.diagnose()
+    later = _report_files.reports_after(directory, run_id)
+    if not (later and later[-1]["run"]["diagnose_only"]):
+        raise AnsibleActionFail(f"The check after the wait has ended without a report: {output}")
+    waits = {name: state.node(name).wait for name in state.awaited}
+    report = _long_wait.final_report(_task_context.report_of(settings, run_id), later[:-1], later[-1], waits)
+    return report, _written(report, [], settings)
+
+
+def _finished(report: Report, result: ActionResult, run_plan: RunPlan) -> ActionResult:
+    """Add what the tasks after the report need to the result."""
+    failing = [*_reasons_to_fail(report, run_plan), *result["failing"]]
+    output = {"printed_by_callback": _printed_by_callback(), "_ansible_verbose_override": True}
+    return {**result, **output, "failing": failing, "awaited": []}
+
+
+def _reasons_to_fail(report: Report, run_plan: RunPlan) -> list[str]:
+    """Return why the playbook exits with an error. A diagnosis and a preview succeed whatever they find."""
+    run = report["run"]
+    if run["diagnose_only"] or run["check_mode"]:
+        return report["problems"] if run_plan.get("failed") else []
+    if "task" not in run:
+        return report["problems"]
+    return [] if _result.status(report) == "done" else [_result.sentence(report), *report["problems"]]
 
 
 def _add_notification(result: ActionResult, outcomes: t.Sequence[NotificationOutcome]) -> None:

@@ -207,6 +207,8 @@ class ReportedWatchdog(t.TypedDict):
     held: bool
     # This is true for a unit that the managed unit replaces.
     replaced: bool
+    # This is true if it runs the orchestrator, or starts the process that does.
+    supervises: bool
 
 
 class DisabledWatchdog(t.TypedDict):

@@ -154,7 +154,9 @@ def detected_watchdogs(node: ObservedNode) -> list[ReportedWatchdog]:
     """Report all other programs that restart or kill orchestrators. The training pipeline is never `active`."""
     from .._starts import watchdog_detection
 
-    watchdogs = [(watchdog, False) for watchdog in watchdog_detection.detect(node.files, node.service, node.procfs)]
+    detected = watchdog_detection.detect(node.files, node.service, node.procfs)
+    supervisors = watchdog_detection.supervisors(detected, node.main["pid"], node.procfs) if node.main else []
+    watchdogs = [(watchdog, False) for watchdog in detected]
     watchdogs += [
         (watchdog, True)
         for watchdog in watchdog_detection.paused_watchdogs(node.files.real(watchdog_detection.RECORDS_FOLDER))
@@ -167,6 +169,7 @@ def detected_watchdogs(node: ObservedNode) -> list[ReportedWatchdog]:
             "line": watchdog["line"],
             "active": watchdog["active"],
             "held": is_paused,
+            "supervises": watchdog in supervisors,
             "replaced": watchdog["replaced"],
         }
         for watchdog, is_paused in watchdogs

@@ -138,6 +138,22 @@ def detect(files: Files, service: str = command.SERVICE_NAME, proc_root: str = "
     return _jobs(files, service) + _scripts(files, service) + units + others
 
 
+def supervisors(watchdogs: t.Sequence[Watchdog], orchestrator: int, proc_root: str = "/proc") -> list[Watchdog]:
+    """Return the watchdogs that run an orchestrator below them or in their unit, and the lines that start them."""
+    process = procfs.process(orchestrator, proc_root)
+    unit, ancestors = procfs.unit_of(process.cgroup) if process else None, set()
+    while process and process.ppid not in ancestors:
+        ancestors.add(process.ppid)
+        process = procfs.process(process.ppid or 0, proc_root)
+    running = [
+        watchdog
+        for watchdog in watchdogs
+        if watchdog.get("pid", -1) in ancestors or (watchdog["kind"], watchdog["name"]) == ("unit", unit)
+    ]
+    names = {watchdog["name"] for watchdog in running}
+    return running + [line for line in watchdogs if line["kind"] in ("cron", "file") and line["name"] in names]
+
+
 def _new_watchdog(
     kind: WatchdogKind, name: str, location: str, line: int | None = None, active: bool = True
 ) -> Watchdog:

@@ -19,7 +19,7 @@ OUTCOME_VARIABLE = "__p2p_outcome"
 StepName = t.Literal[
     "hosts_edited", "maintenance", "discarded", "rivals_paused", "rivals_disabled", "overlay_started", "bundle",
     "installed", "fetched", "configured", "unlocked", "watched", "restarted", "rolled_back", "gone_forward",
-    "hosts_file_restored", "followed", "withdrawn", "rivals_put_back", "firewall_kept",
+    "hosts_file_restored", "followed", "withdrawn", "rivals_put_back", "firewall_kept", "settings_created",
 ]  # fmt: skip
 
 

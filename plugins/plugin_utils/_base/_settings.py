@@ -22,6 +22,9 @@ from ._name_matching import NameMatcher
 
 OptionType = t.Literal["str", "path", "int", "float", "bool", "list", "dict", "raw"]
 Rotation = t.Literal["both", "new"]
+# The playbooks that each do one task, and end with its result.
+Task = t.Literal["setup", "update", "restart", "uninstall"]
+TASKS: tuple[Task, ...] = t.get_args(Task)
 # One role, or {minimum video memory in GB: role}.
 GpuRole = t.Union[str, t.Dict[t.Union[str, float], str]]
 
@@ -52,12 +55,15 @@ class ReportSettings(t.TypedDict):
     p2p_fail_on: t.Literal["none", "critical", "high", "medium", "low"]
 
 
-class _FromTags(t.TypedDict, total=False):
+class _FromRequest(t.TypedDict, total=False):
     # The repairs that `--tags` and `--skip-tags` select. Missing or None if all are selected.
     p2p_tags: list[str] | None
+    task: Task
+    # For how many seconds a task waits for jobs after its run.
+    long_wait: float
 
 
-class Settings(ReportSettings, _FromTags):
+class Settings(ReportSettings, _FromRequest):
     """The validated options of the role `p2p`, except for secrets. An option without a default may be None."""
 
     p2p_providers: dict[str, list[str]]
@@ -486,7 +492,7 @@ def validate_host_variables(
     for name, intended in sorted(misspelt.items()):
         places = hosts_by_variable.get(name, ["the play"])
         scopes = [variables.get(place, play_variables) for place in places]
-        if any(_is_referenced(name, scope) for scope in scopes):
+        if any(is_referenced(name, scope) for scope in scopes):
             continue
         missing = any(intended not in {**set_in_play, **variables.get(place, {})} for place in places)
         has_effect = missing and any(_has_effect(scope[name], intended, options[intended]) for scope in scopes)
@@ -546,11 +552,11 @@ def ineffective_variables(variables: RawVariables, extra_vars: t.Iterable[str]) 
         if pattern.match(name)
         and (name in command_line or not command_line_only)
         and str(variables[name]).lower() not in ("", "none", "false", "no", "0")
-        and not _is_referenced(name, variables)
+        and not is_referenced(name, variables)
     ]
 
 
-def _is_referenced(name: str, variables: RawVariables) -> bool:
+def is_referenced(name: str, variables: RawVariables) -> bool:
     """Return whether another variable refers to this one, which shows that it is the operator's own."""
     texts = (str(value) for other, value in variables.items() if other not in (name, "hostvars", "vars"))
     return any(re.search(rf"\{{[{{%].*\b{re.escape(name)}\b", text, re.DOTALL) for text in texts if name in text)

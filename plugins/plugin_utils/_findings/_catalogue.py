@@ -24,11 +24,13 @@ from ._entry import (
     RECOVER,
     RESTART_NODE,
     ROLLBACK,
+    SETUP,
     SEVERE,
     SEVERITIES,
     SHOW_LOG,
     STABILIZE,
     STABILIZE_NODE,
+    UNINSTALL,
     UPDATE,
     UPDATE_ALL,
     Entry,
@@ -39,9 +41,9 @@ from ._entry import (
 
 __all__ = [
     "CATALOGUE", "DEPLOY", "DIAGNOSE", "FETCH_HOSTS_FILE", "OUTAGE_SYMPTOMS", "PING", "PREVIEW", "PROBLEM_PROBES",
-    "PROTECT", "PROTECT_BY_RESTART", "RECOVER", "RESTART_NODE", "ROLLBACK", "SEVERE", "SEVERITIES", "SHOW_LOG",
-    "STABILIZE", "STABILIZE_NODE", "UPDATE", "UPDATE_ALL", "Code", "Entry", "Problem", "RepairKind", "Severity",
-    "Stage", "Trait", "node_command",
+    "PROTECT", "PROTECT_BY_RESTART", "RECOVER", "RESTART_NODE", "ROLLBACK", "SETUP", "SEVERE", "SEVERITIES",
+    "SHOW_LOG", "STABILIZE", "STABILIZE_NODE", "UNINSTALL", "UPDATE", "UPDATE_ALL", "Code", "Entry", "Problem",
+    "RepairKind", "Severity", "Stage", "Trait", "node_command",
 ]  # fmt: skip
 
 Cause = t.Literal[

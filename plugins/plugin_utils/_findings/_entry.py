@@ -16,7 +16,9 @@ Stage = t.Literal["hosts file", "configure", "restart", "overlay", "leader"]
 
 STABILIZE = "ansible-playbook ringrift.p2p.stabilize"
 STABILIZE_NODE = f"{STABILIZE} -l NODE"
-RESTART_NODE = f"{STABILIZE_NODE} -e p2p_force_restart=true"
+RESTART_NODE = "ansible-playbook ringrift.p2p.restart -l NODE"
+SETUP = "ansible-playbook ringrift.p2p.setup"
+UNINSTALL = "ansible-playbook ringrift.p2p.uninstall"
 DIAGNOSE = "ansible-playbook ringrift.p2p.diagnose"
 PROTECT = "ansible-playbook ringrift.p2p.protect"
 FETCH_HOSTS_FILE = "ansible-playbook ringrift.p2p.fetch_hosts_file"
@@ -26,8 +28,8 @@ DEPLOY = f"{STABILIZE_NODE} -e orchestrator_source=git -e orchestrator_repositor
 PING = "ansible NODE -m ping -vvv"
 PREVIEW = f"{STABILIZE} --check --diff"
 PROTECT_BY_RESTART = f"{STABILIZE_NODE} -e p2p_protect_by_restart=true"
-UPDATE = f"{STABILIZE_NODE} -e orchestrator_update=true -e p2p_busy=keep_trainings"
-UPDATE_ALL = f"{STABILIZE} -e orchestrator_update=true -e p2p_busy=keep_trainings"
+UPDATE_ALL = "ansible-playbook ringrift.p2p.update"
+UPDATE = f"{UPDATE_ALL} -l NODE"
 
 
 class Entry(t.NamedTuple):

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ._entry import DIAGNOSE, PROTECT, PROTECT_BY_RESTART, STABILIZE_NODE, Entry, node_command
+from ._entry import DIAGNOSE, PROTECT, PROTECT_BY_RESTART, RESTART_NODE, STABILIZE_NODE, Entry, node_command
 
 Cause = t.Literal[
     "DUPLICATE_PROCESS", "START_CONFLICT.several", "START_CONFLICT.ignored_edit", "NOT_ENABLED",
-    "RIVAL_MANAGER.watchdog", "RIVAL_MANAGER.user_unit", "PIPELINE_MANAGER", "REMOTE_HEALER.switched_on",
-    "REMOTE_HEALER.no_switch", "UNPROTECTED.no_keeper", "UNPROTECTED.needs_restart", "UNPROTECTED.still_in_maintenance",
-    "KEEPER_OUTDATED",
+    "RIVAL_MANAGER.watchdog", "RIVAL_MANAGER.user_unit", "RIVAL_MANAGER.supervisor", "PIPELINE_MANAGER",
+    "REMOTE_HEALER.switched_on", "REMOTE_HEALER.no_switch", "UNPROTECTED.no_keeper", "UNPROTECTED.needs_restart",
+    "UNPROTECTED.still_in_maintenance", "KEEPER_OUTDATED",
 ]  # fmt: skip
 
 
@@ -37,8 +37,7 @@ CAUSES: dict[Cause, Entry] = {
     "START_CONFLICT.ignored_edit": Entry(
         "medium",
         "An edited ExecStart has no effect",
-        "Make the same change in <file>, then run `stabilize` for the node with `-e p2p_force_restart=true`. If that "
-        "file is already correct, `touch` it.",
+        f"Make the same change in <file>, then run `{RESTART_NODE}`. If that file is already correct, `touch` it.",
         first=node_command("ls -l <file>"),
     ),
     "NOT_ENABLED": Entry(
@@ -63,6 +62,13 @@ CAUSES: dict[Cause, Entry] = {
         "A user's systemd unit restarts or kills the orchestrator",
         "Runs cannot control it, and do not restart the node until it is disabled. As that user, run this on the node:",
         first="systemctl --user disable --now <unit>",
+    ),
+    "RIVAL_MANAGER.supervisor": Entry(
+        "info",
+        "The node's own supervisor still runs the orchestrator",
+        "No action is needed. The keeper replaces the supervisor when a run next restarts the node.",
+        repair="configure",
+        first=RESTART_NODE,
     ),
     "PIPELINE_MANAGER": Entry(
         "low",

@@ -85,15 +85,26 @@ def causes_and_symptoms(snapshot: ClusterSnapshot) -> tuple[list[FindingGroup], 
 
 
 def split(snapshot: ClusterSnapshot, max_blocks: int = MAX_BLOCKS) -> tuple[list[FindingGroup], list[FindingGroup]]:
-    """Return the groups that get a block, and the others. A minor one gets a block once, if nothing is worse."""
+    """Return the groups that get a block, and the minor ones."""
     groups = causes_and_symptoms(snapshot)[0]
-    # The line about the last 24 hours has the minor events that are over.
-    current = [group for group in groups if group["severity"] in SEVERE or not CAUSES[group["cause_name"]].is_over]
-    active = [group for group in current if not group["muted"]]
-    blocks = [group for group in active if group["severity"] not in ("low", "info")]
-    blocks = blocks or [group for group in active if group["severity"] == "low" and group["new"]]
+    blocks = [group for group in groups if not group["muted"] and _needs_block(group, snapshot)]
     blocks = blocks[: max(max_blocks, sum(group["severity"] in SEVERE for group in blocks))]
-    return blocks, [group for group in groups if group not in blocks]
+    # The line `later` has the nodes that were skipped for their jobs.
+    return blocks, [group for group in groups if group not in blocks and group["code"] != "BUSY"]
+
+
+def _needs_block(group: FindingGroup, snapshot: ClusterSnapshot) -> bool:
+    """Return whether a cause is severe, concerns a repair, or is about a node that is not connected."""
+    if group["severity"] != "medium":
+        return group["severity"] in SEVERE
+    is_missing = any(not snapshot["nodes"][name]["connected"] for name in group["nodes"] if name in snapshot["nodes"])
+    is_current = group["code"] != "BUSY" and not CAUSES[group["cause_name"]].is_over
+    return is_current and (_is_repaired(group) or group["fails_run"] or is_missing)
+
+
+def _is_repaired(group: FindingGroup) -> bool:
+    # A voter list has no repair stage. It is written with the node's other files.
+    return bool(group["repair"]) or group["cause_name"] == "VOTERS_DIFFER.other_list"
 
 
 def block_lines(group: FindingGroup, snapshot: ClusterSnapshot, width: int | None) -> list[str]:
@@ -128,7 +139,7 @@ def remaining_lines(
     groups: t.Iterable[FindingGroup], snapshot: ClusterSnapshot, verdict: t.Container[str], width: int | None
 ) -> list[str]:
     """Return the severe causes that remain after a repair, each as one sentence, unless the verdict states it."""
-    severe = [group for group in groups if group["severity"] in SEVERE and group["code"] != "BUSY"]
+    severe = [group for group in groups if group["severity"] in SEVERE]
     unstated = [group for group in severe if _headline.sentence_of(group) not in verdict]
     return [line for group in unstated for line in _sentence(_label(group, snapshot), group, width)]
 
@@ -142,10 +153,9 @@ def _who_fixes(group: FindingGroup) -> str:
     skipped = group["skipped"]
     if len(skipped) == len(group["nodes"]):
         return "stabilize has to skip it."
-    # A voter list has no repair stage. It is written with the node's other files.
-    if group["repair"] or group["cause_name"] == "VOTERS_DIFFER.other_list":
+    if _is_repaired(group):
         return f"stabilize fixes it, except on {_text.compact_names(skipped)}." if skipped else "stabilize fixes it."
-    return "" if group["severity"] == "low" else "It needs you."
+    return "It needs you." if group["severity"] in SEVERE or group["fails_run"] else ""
 
 
 def minor_text(groups: t.Iterable[FindingGroup]) -> list[str]:

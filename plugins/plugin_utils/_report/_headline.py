@@ -31,10 +31,8 @@ class Rank(enum.IntEnum):
     QUORUM_UNKNOWN = enum.auto()
     CRITICAL_FOR_NODES = enum.auto()
     NO_LEADER = enum.auto()
-    STOPPED = enum.auto()
     HIGH = enum.auto()
     UNKNOWN_NODES = enum.auto()
-    ROLLBACK = enum.auto()
 
 
 # These facts get a line even if another one is more severe. The rest are visible in the findings.
@@ -42,21 +40,20 @@ ALWAYS_SHOWN = frozenset(Rank) - {Rank.CRITICAL_FOR_CLUSTER, Rank.CRITICAL_FOR_N
 
 
 class Fact(t.NamedTuple):
-    """A sentence about the cluster or the run."""
+    """A sentence about the cluster."""
 
     rank: Rank
     sentence: str
 
 
 def lines(report: Report) -> list[str]:
-    """Return the result of a run in a few sentences, followed by what it has not covered."""
+    """Return the verdict in a few sentences, followed by what the run has not covered."""
     return [*findings_lines(report), *coverage_lines(report)]
 
 
 def findings_lines(report: Report) -> list[str]:
-    """Return the result of a run, without what it has not covered."""
-    facts = [*_facts_of_cluster(report["after"]), *_facts_of_run(report)]
-    return _sentences(facts) or [_without_severe_facts(report)]
+    """Return the verdict, without what the run has not covered."""
+    return cluster_lines(report["after"]) or [_without_severe_facts(report)]
 
 
 def coverage_lines(report: Report) -> list[str]:
@@ -154,19 +151,6 @@ def sentence_of(group: _report.FindingGroup) -> str:
     """Return the sentence with which a result states a cause."""
     where = "" if group["nodes"] == [_report.CLUSTER] else f"{_text.join_names(group['nodes'], 3)}: "
     return _text.one_line(group["headline"] or f"{where}{group['summary']}.")
-
-
-def _facts_of_run(report: Report) -> t.Iterator[Fact]:
-    run = report["run"]
-    if report["stopped"] and report["after"].get("evaluated", True):
-        if run["diagnose_only"] or run["check_mode"]:
-            yield Fact(Rank.STOPPED, "A repair could not complete.")
-        else:
-            yield Fact(Rank.STOPPED, "The run did not complete.")
-    elif run["rollback"] and report["reached"]:
-        verb = "would be" if run["check_mode"] else "were"
-        sentence = f"The nodes {verb} rolled back." if report["changes"] else "There was nothing to roll back."
-        yield Fact(Rank.ROLLBACK, sentence)
 
 
 def _without_severe_facts(report: Report) -> str:

@@ -10,11 +10,14 @@ import shlex
 import typing as t
 
 from .._base import _providers, _text
+from .._base._settings import TASKS
 from .._findings import _catalogue
 from .._findings._catalogue import Trait
+from . import _request, _result, _verdict
 from ._report import CLUSTER, FindingGroup, grouped
 from ._snapshot import checked_none, missing_nodes, quorum_status
-from ._types import Report, ReportedRun
+from ._types import Goal, Report, ReportedRun, SetupStep
+from ._webhook import URL_FILE
 
 # Repairs that need no node to be configured or restarted.
 REPAIRS_WITHOUT_RESTART: tuple[_catalogue.Stage, ...] = ("hosts file", "overlay", "leader")
@@ -25,6 +28,7 @@ _MAY_RESTART_HEALTHY_NODES = (
     "orchestrator_update=",
     "orchestrator_disable_rivals=",
 )
+_TASK_COMMANDS = tuple(_request.Request(task).command for task in TASKS)
 # An -e option, as `name=value` or as JSON, that says where the nodes, the hosts file or the reports are.
 _LOCATES_CLUSTER = re.compile(r'(\{")?(ansible_\w+|p2p_hosts_file|p2p_reports_directory)[="]')
 
@@ -36,26 +40,56 @@ class NextStep(t.NamedTuple):
     command: str = ""
     # Time may change the result, so the command may be the one that has just run.
     waits: bool = False
+    # The command repeats this run's options.
+    continues: bool = False
+
+
+SETUP_STEPS: dict[SetupStep, NextStep] = {
+    "chat": NextStep(
+        f"Create an incoming webhook in your chat, and save its URL in {URL_FILE}. Then schedule the check",
+        _request.Request("schedule").command,
+        True,
+    ),
+    "schedule": NextStep(
+        "Schedule the check, so that your chat hears of problems", _request.Request("schedule").command
+    ),
+}
 
 
 def next_step(report: Report) -> NextStep:
     """Return the next step. Its command has this run's inventory and variables, so it targets the same cluster."""
-    step, run = _with_keep_trainings(_choose_step(report), report), report["run"]
+    run, step = report["run"], _with_keep_trainings(_choose_step(report), report)
     if _is_repetition(step, report):
-        return NextStep(f"{step.why.rstrip('.:')}. Until that is done, another run has the same result.")
-    continued = {_without_busy(command) for command in _commands_with_options(run)}
-    if run.get("secret_options") and _without_busy(step.command) in continued:
+        step = NextStep(f"{step.why.rstrip('.:')}. Until that is done, another run has the same result.")
+    elif run.get("secret_options") and step.continues:
         step = step._replace(why=f"{step.why.rstrip('.:')}. Add your -e {', '.join(run['secret_options'])} again")
-    return step._replace(command=for_same_cluster(step.command, run)) if step.command.startswith("ansible") else step
+    command = for_same_cluster(step.command, run) if step.command.startswith("ansible") else step.command
+    return step._replace(why=_request.respelled(step.why, run.get("playbook_folder")), command=command)
+
+
+def undo_command(run: ReportedRun) -> str | None:
+    """Return the command that undoes a run and the earlier runs of the same update, if there is anything to undo."""
+    if (
+        not (run.get("lasting") or run.get("hosts_file") or run.get("first_run"))
+        or run["check_mode"]
+        or run["rollback"]
+    ):
+        return None
+    return for_same_cluster(_request.undo(run, run.get("first_run") or run["id"]).command, run)
 
 
 def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:
     """Return the step so that its run does not wait for self-play, which never ends on a GPU worker."""
-    is_run = step.command.startswith((_catalogue.STABILIZE, _catalogue.ROLLBACK))
-    nodes = _selfplay_in_the_way(step.command, report) if is_run and report["run"].get("busy") != "restart" else []
+    is_task = step.command.startswith(_TASK_COMMANDS)
+    is_run = is_task or step.command.startswith((_catalogue.STABILIZE, _catalogue.ROLLBACK))
+    typed = re.search(r" -e p2p_busy=(\S+)", step.command)
+    policy = typed[1] if typed else report["run"].get("stored_busy") or ("keep_trainings" if is_task else "wait")
+    nodes = _selfplay_in_the_way(step.command, report) if is_run and policy != "restart" else []
+    remaining = [] if report["run"]["check_mode"] or not step.continues else _result.remaining(report)
+    nodes = [name for name in nodes if name in remaining or not remaining]
     if not nodes:
         return step
-    command = step.command if KEEP_TRAININGS in step.command else f"{_without_busy(step.command)} {KEEP_TRAININGS}"
+    command = step.command if policy == "keep_trainings" else f"{_without_busy(step.command)} {KEEP_TRAININGS}"
     cost = f"A restart gives up the self-play games in progress on {_text.join_names(nodes, 3)}"
     return step._replace(why=f"{step.why.rstrip('.:')}. {cost}", command=command)
 
@@ -66,7 +100,8 @@ def _selfplay_in_the_way(command: str, report: Report) -> list[str]:
     limit = words[words.index("-l") + 1].split(",") if "-l" in words else []
     if limit and report["after"]["nodes"].keys() >= set(limit):
         nodes = [name for name in nodes if name in limit]
-    if command.startswith(_catalogue.ROLLBACK) or any(word.startswith(_MAY_RESTART_HEALTHY_NODES) for word in words):
+    restarts_healthy = command.startswith((_catalogue.ROLLBACK, *_TASK_COMMANDS[1:]))
+    if restarts_healthy or any(word.startswith(_MAY_RESTART_HEALTHY_NODES) for word in words):
         return nodes
     return [name for name in nodes if name in report["work"]["restart"] or f"p2p_leader={name}" in words]
 
@@ -80,6 +115,7 @@ def for_same_cluster(command: str, run: ReportedRun) -> str:
     """Return an Ansible command with the options that it needs to reach this run's nodes and to find its reports."""
     options = [f"-e {shlex.quote(option)}" for option in run.get("options", ()) if _LOCATES_CLUSTER.match(option)]
     missing = [option for option in options if f" {option} " not in f"{command} "]
+    command = _request.respelled(command, run.get("playbook_folder"))
     return " ".join([command, *missing, run.get("given", "")]).strip()
 
 
@@ -90,8 +126,7 @@ def _is_repetition(step: NextStep, report: Report) -> bool:
     has_undone = run["rollback"] and report["changes"] and not report["stopped"]
     if step.waits or run["check_mode"] or has_progressed or has_undone or not step.command:
         return False
-    own = rerun_command({**run, "options": []})
-    return step.command in (own, rerun_command(run))
+    return step.command in (rerun_command({**run, "options": []}), rerun_command(run), _request.of(run).command)
 
 
 def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
@@ -102,8 +137,8 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     refused = next((group for group in findings.manual if group["cause_name"] == "NO_WORK.refused"), None)
     if is_done and refused:
         return _manual_step(refused)
-    if is_done and run["limit"] and any(option.startswith("orchestrator_update=") for option in run.get("options", ())):
-        return NextStep("Update the other nodes", _unlimited_command(run))
+    if is_done and run["limit"] and "update" in _goals(run) and run["progress"].get("others", True):
+        return _continuation("Update the other nodes", _unlimited_command(run))
     if is_done and run.get("leader") and missing and _are_unmanaged(missing, report):
         returns = f"When {_text.compact_names(missing)} starts again, it will act as a second leader"
         return NextStep(
@@ -112,22 +147,72 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     if missing and (run["limit"] or not run["diagnose_only"]) and not _are_unmanaged(missing, report):
         return NextStep("Check the other nodes", _catalogue.DIAGNOSE)
     severe = [group for group in findings.manual if group["severity"] in _catalogue.SEVERE]
-    # The keeper replaces a supervisor that runs the orchestrator, which no run could merely disable.
-    unprotected = {name for group in findings.protected_in_place + findings.protected_by_run for name in group["nodes"]}
-    severe = [group for group in severe if group["code"] != "RIVAL_MANAGER" or not unprotected >= set(group["nodes"])]
     # After a rollback, the operator has just chosen what to take away.
     if not severe and findings.has("UNPROTECTED") and not run["rollback"]:
         return findings.protection_step()
     # A node that is down is also a dead seed, although its address is right.
     manual = [group for group in findings.manual if not (missing and group["code"] == "SEED_DEAD")]
-    if manual:
+    # Minor findings can wait, unless they are all that explains why the cluster is degraded.
+    if manual and (missing or _verdict.of_report(report) == "degraded"):
         return _manual_step(manual[0])
     if missing:
         return NextStep(
             f"Runs do not manage {_text.compact_names(missing)}. Start the orchestrator there, or set "
             "`status: offline` for it. Check again after a start, because a former leader returns as a second leader."
         )
-    return NextStep("nothing")
+    return SETUP_STEPS[run["setup_step"]] if is_done and "setup_step" in run else NextStep("nothing")
+
+
+def _continuation(why: str, command: str, waits: bool = False) -> NextStep:
+    return NextStep(why, command, waits, continues=True)
+
+
+def _goals(run: ReportedRun) -> list[Goal]:
+    return run["progress"]["goals"] if "progress" in run else []
+
+
+def _waiting_step(report: Report, names: list[str]) -> NextStep:
+    """Return the step that finishes a request on the nodes that it has skipped for their jobs."""
+    run, nodes = report["run"], _text.join_names(_result.remaining(report, "jobs") or names, 3)
+    request = _request.as_task(_request.remainder(run), run)
+    if run.get("busy") != "keep_trainings" and set(names).intersection(run.get("selfplay", ())):
+        return _continuation("Finish the run on the skipped nodes", request.command)
+    if not _result.remaining(report, "jobs") and "progress" in run:
+        return _held_step(run, request)
+    kept = [name for name in _result.remaining(report, "jobs") if report["after"]["nodes"][name].get("keeps_jobs")]
+    if "waited" in run and not run["wait_stopped"] and kept and request.playbook != "uninstall":
+        why = (
+            f"The wait has reached its limit. To restart {_text.join_names(kept, 3)} anyway, run this. The keeper "
+            "holds the trainings, but their models stay on these nodes, and a gauntlet ends"
+        )
+        request = request._replace(limit=",".join(kept)).with_options(p2p_busy="restart", p2p_busy_wait=None)
+        return _continuation(why, request.command, True)
+    if request.playbook not in TASKS:
+        return _continuation(f"Run this again when the jobs on {nodes} have finished", request.command, True)
+    why = f"Continue as the jobs on {nodes} finish. This can take hours"
+    why = f"If you still want it after that: {why[0].lower()}{why[1:]}" if run.get("wait_stopped") else why
+    return _continuation(why, request.with_options(p2p_busy_wait=_request.LONG_WAIT).command, True)
+
+
+def _held_step(run: ReportedRun, request: _request.Request) -> NextStep:
+    """Return the step for voters that wait until other nodes have tried the commit."""
+    if run["limit"] and run["progress"].get("others"):
+        return _continuation("Update all nodes, so that a worker goes first", request._replace(limit="").command, True)
+    return _continuation("Run this again when the commit has had its trial", request.command, True)
+
+
+def _blocked_step(report: Report) -> NextStep | None:
+    """Return the step for a request that only skipped nodes and nodes in maintenance keep from being fulfilled."""
+    run, names = report["run"], _result.remaining(report, "skipped", "maintenance")
+    if (
+        not names
+        or _result.remaining(report, "unknown", "failed")
+        or run.get("failed")
+        or _goals(run) in ([], ["protect"])
+    ):
+        return None
+    action = "End the maintenance of" if names == _result.remaining(report, "maintenance") else "Resolve the reason for"
+    return _continuation(f"{action} {_text.join_names(names, 3)}, then finish the request", rerun_command(run), True)
 
 
 def _are_unmanaged(names: t.Iterable[str], report: Report) -> bool:
@@ -139,9 +224,9 @@ def _choose_step(report: Report) -> NextStep:
     """Return the step for the first condition that holds. The most urgent conditions come first."""
     run, after, findings = report["run"], report["after"], _OpenFindings(report)
     if run.get("plan_moved"):
-        return NextStep("Make a new plan", _new_plan_command(run))
+        return _continuation("Make a new plan", _new_plan_command(run))
     if run.get("other_run"):
-        return NextStep(f"Wait for {run['other_run']} to finish, then run this again", rerun_command(run), True)
+        return _continuation(f"Wait for {run['other_run']} to finish, then run this again", rerun_command(run), True)
     if findings.has("PAUSED"):
         # This blocks every run, and only the person who has set it may end it.
         why = "Runs are paused. Ask whoever paused them to end the pause, then check again"
@@ -151,24 +236,31 @@ def _choose_step(report: Report) -> NextStep:
         # A run that must edit the hosts file is refused until then.
         return findings.step_of("HOSTS_FILE_OLDER")
     if run.get("required_step"):
-        return NextStep(run["required_step"][0], "".join(run["required_step"][1:]))
-    is_request = run.get("options") or run.get("leader") or run["rollback"] or run.get("kind") == "update"
+        why, *command = run["required_step"]
+        # Advice without a command is about this request.
+        return NextStep(why, command[0]) if command else _continuation(why, _same_command(run), True)
+    is_request = (
+        _goals(run) or run.get("options") or run.get("leader") or run["rollback"] or run.get("kind") == "update"
+    )
     is_preview = run["check_mode"] and not (run["diagnose_only"] or run.get("recovers") or run.get("refused"))
     if is_preview and (is_request or report["reached"]) and report["changes"] and not report["stopped"]:
-        return NextStep("Make these changes", rerun_command(run))
+        return _continuation("Make these changes", _request.of(run).command)
     outage = findings.outage()
     if outage:
         return _manual_step(outage)
     busy = [name for group in findings.groups if group["code"] == "BUSY" for name in group["nodes"]]
-    if busy:
-        if run.get("busy") != "keep_trainings" and set(busy).intersection(run.get("selfplay", ())):
-            return NextStep("Finish the run on the skipped nodes", rerun_command({**run, "plan": ""}))
-        why = f"Run this again when the jobs on {_text.join_names(busy, 3)} have finished"
-        return NextStep(why, rerun_command({**run, "plan": ""}), True)
+    waiting = _result.remaining(report, *_result.WAITING) if "progress" in run else busy
+    if _result.remaining(report, "skipped", "unknown", "maintenance") and not _result.remaining(report, "jobs"):
+        # The voters wait for workers that need the operator.
+        waiting = []
+    if waiting:
+        return _waiting_step(report, waiting)
+    if blocked := _blocked_step(report):
+        return blocked
     if report["reached"]:
         if not after["leader_agreed"] and not run["rollback"]:
             why = "Repair the other workers, then the voters"
-            return NextStep(why, _unlimited_command(run))
+            return _continuation(why, _unlimited_command(run))
         if findings.has("NOT_STARTED"):
             return findings.step_of("NOT_STARTED")
         return _after_success(report, findings)
@@ -186,32 +278,34 @@ def _choose_step(report: Report) -> NextStep:
         return findings.protection_step()
     if run["check_mode"]:
         if run.get("refused") or (report["stopped"] and not report["changes"]):
-            return NextStep("Fix the problems above, then check again", _preview_command(run))
+            return _continuation("Fix the problems above, then check again", _preview_command(run))
         if run.get("recovers"):
-            return NextStep("If you accept what may be lost, run", rerun_command(run))
+            return _continuation("If you accept what may be lost, run", _request.of(run).command)
     if run.get("refused"):
-        return NextStep("Fix the problems above, then run this again", rerun_command(run))
+        return _continuation("Fix the problems above, then run this again", rerun_command(run))
     if (run["diagnose_only"] or run["check_mode"]) and findings.has_work and findings.repairable:
         blocker = findings.blocking_repair(is_preview)
         return (
             _manual_step(findings.cause_of(blocker))
             if blocker
-            else NextStep("Repair the cluster", rerun_command({**run, "diagnose_only": False}))
+            else _continuation("Repair the cluster", _request.of({**run, "diagnose_only": False}).command)
         )
     # Either the run has tried a repair, or there was nothing that it could do.
     worst = findings.worst()
     if worst:
         return _manual_step(findings.cause_of(worst))
     if findings.has("STARTING") and not findings.has_work:
-        return NextStep(
+        return _continuation(
             "Some nodes are still starting. Check again in a few minutes",
             _preview_command(run) if run["check_mode"] else rerun_command({**run, "diagnose_only": True}),
             True,
         )
     # A repeat with the same tags would leave the same work undone.
     if run.get("tag_options") and not report["stopped"]:
-        return NextStep("To finish the remaining work, run without the tags", _untagged_command(run))
-    return NextStep("Fix the problems above, then run this again to finish the remaining work", rerun_command(run))
+        return _continuation("To finish the remaining work, run without the tags", _untagged_command(run))
+    if _result.status(report) == "done":
+        return NextStep("Repair the cluster", _catalogue.STABILIZE)
+    return _continuation("Fix the problems above, then run this again to finish the remaining work", rerun_command(run))
 
 
 class _OpenFindings:
@@ -310,62 +404,26 @@ def _manual_step(group: FindingGroup) -> NextStep:
 
 
 def rerun_command(run: ReportedRun) -> str:
-    """Return the command that repeats a run, without check mode."""
-    kinds = {
-        "diagnose": run["diagnose_only"],
-        "rollback": run["rollback"],
-        "recover": run.get("recovers"),
-        "protect": run.get("protects"),
-        "rotate": run.get("rotates"),
-    }
-    playbook = next((playbook for playbook, applies in kinds.items() if applies), "stabilize")
-    arguments = _command(playbook, run)
-    options = {
-        "p2p_plan": None if run["diagnose_only"] else run.get("plan"),
-        "p2p_survivors": run.get("survivors"),
-        "p2p_gone": run.get("gone"),
-        "p2p_leader": run.get("leader"),
-    }
-    for name, value in options.items():
-        arguments += ["-e", f"{name}={value}"] if value else []
-    return _with_options(arguments, run)
+    """Return the command that does what a run has left to do, without check mode."""
+    return _request.remainder(run).command
+
+
+def _same_command(run: ReportedRun) -> str:
+    return _preview_command(run) if run["check_mode"] else rerun_command(run)
 
 
 def _new_plan_command(run: ReportedRun) -> str:
-    return _with_options(_command("plan", run), run)
+    return _preview_command(run) if "task" in run else _request.remainder(run)._replace(playbook="plan").command
 
 
 def _unlimited_command(run: ReportedRun) -> str:
-    return _with_options(_command("stabilize", {**run, "limit": ""}), run)
+    request = _request.remainder(run).without_restart()._replace(limit="")
+    return (request if request.playbook in TASKS else request._replace(playbook="stabilize")).command
 
 
 def _untagged_command(run: ReportedRun) -> str:
-    return rerun_command({**run, "tag_options": []})
+    return _request.remainder(run)._replace(tag_options=()).command
 
 
 def _preview_command(run: ReportedRun) -> str:
-    return f"{rerun_command({**run, 'plan': ''})} --check --diff"
-
-
-def _commands_with_options(run: ReportedRun) -> list[str]:
-    """Return every command that continues a run with its -e options."""
-    repetitions = [rerun_command({**run, "diagnose_only": diagnose_only}) for diagnose_only in (False, True)]
-    return [
-        *repetitions,
-        _new_plan_command(run),
-        _unlimited_command(run),
-        _untagged_command(run),
-        _preview_command(run),
-    ]
-
-
-def _with_options(arguments: t.Sequence[str], run: ReportedRun) -> str:
-    """Return a command with the -e options that the operator has typed, apart from secret ones."""
-    return shlex.join([*arguments, *(word for option in run.get("options", ()) for word in ("-e", option))])
-
-
-def _command(playbook: str, run: ReportedRun) -> list[str]:
-    """Return the arguments that run a playbook on the same nodes, and with the same choice of repairs."""
-    arguments = ["ansible-playbook", f"ringrift.p2p.{playbook}"]
-    arguments += ["-l", run["limit"]] if run["limit"] else []
-    return arguments + (run.get("tag_options", []) if playbook in ("stabilize", "plan") else [])
+    return f"{rerun_command(run)} --check --diff"

@@ -35,6 +35,7 @@ from . import (
     _protection,
     _report,
     _resolution,
+    _result,
     _snapshot,
     _verdict,
 )
@@ -131,7 +132,7 @@ def _rendered(name: str, report: Report) -> str:
     return _template(name).render(
         report=report,
         run=report["run"],
-        headline=_headline.lines(report),
+        headline=list(filter(None, [_result.sentence(report), *_headline.lines(report)])),
         healthy=report["reached"] and _verdict.of_report(report) == "healthy",
         is_partial=_verdict.of_report(report) == "partial",
         disconnected=_snapshot.disconnected,

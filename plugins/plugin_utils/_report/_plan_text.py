@@ -103,6 +103,13 @@ def dropped_settings(run_plan: RunPlan) -> list[str]:
     return _console.shortened(setting_lines, "settings that are not kept")
 
 
+def held_nodes(run_plan: RunPlan) -> list[str]:
+    """List the nodes that don't get the commit of an update yet."""
+    held = run_plan.get("trial", {}).get("held", {})
+    groups = _console.group_by_text((name, why["detail"]) for name, why in held.items())
+    return [f"skipped  {_text.join_names(nodes, 4)}: {_text.one_line(text)}" for nodes, text in groups]
+
+
 def unprotectable_nodes(run_plan: RunPlan) -> list[str]:
     """List why nodes that the run works on don't get the keeper. Equal reasons of several nodes share one line."""
     reasons = [(name, text) for name, texts in run_plan.get("unprotectable", {}).items() for text in texts]
@@ -131,6 +138,8 @@ def _brief_lines(plan: SavedPlan) -> list[str]:
         restarted[wave["act"]] = restarted.get(wave["act"], 0) + len(wave_actions(plan, wave).get(wave["act"], ()))
     steps = [f"{action} {_text.pluralize(count, 'node')}" for action, count in restarted.items() if count]
     work = ", ".join(steps) or f"change {_text.pluralize(len(plan['nodes']), 'node')} without a restart"
+    if not steps and plan["nodes"] and plan["nodes"].keys() <= plan.get("later", {}).keys():
+        return ["plan     nothing can be done yet", *_job_lines(plan)]
     summary = [f"plan     {work}, in about {_text.format_duration(plan['time']['seconds'])}"]
     assurance = _job_text.assurance(plan["training_risk"])
     voters, lowest = plan["voters"], min((wave["tolerance"] for wave in plan["waves"]), default=None)

@@ -14,6 +14,7 @@ import json
 import re
 import typing as t
 
+from ...module_utils._node.records import empty_record
 from ...module_utils._observation.schema import Observation, StartMechanism
 from .._base import _text
 from .._base._settings import NOT_PRECONDITIONS
@@ -29,6 +30,8 @@ SECRET_PATHS = (_paths.TOKEN, _paths.PASSWORD, _paths.SECRETS)
 # How many digits of a digest are shown.
 DIGEST_LENGTH = 12
 _EMPTY: tuple[object, ...] = (None, [])
+# These follow from many probes, so they may have any value if one fails.
+_DERIVED_FACTS = ("not told", "wanted generation", "service manager", "next start", "identity")
 _INVALID_RESPONSE = "its answer is no observation"
 # The keys and values of preconditions are stored in `plan.json`, so they keep their spelling. Messages use these
 # labels in place of the keys.
@@ -255,6 +258,42 @@ def _differences(prefix: str, before: PreconditionValues, after: PreconditionVal
     ]
 
 
+def _has_unknown_facts(facts: PreconditionValues) -> bool:
+    """Return whether a probe has failed, or a connected orchestrator has not responded in time."""
+    return bool(facts.get("not told")) or (facts.get("connected") is True and facts.get("answering") is False)
+
+
+def _known_in_both(before: PreconditionValues, after: PreconditionValues) -> PreconditionValues:
+    """Return the later facts without those that a failed probe may have left empty or incomplete on either side."""
+    empty = node_facts({"observation": empty_record(Observation)}, connected=False)
+
+    def may_be_unknown(name: str, facts: PreconditionValues, others: PreconditionValues) -> bool:
+        value, other = facts.get(name), others.get(name)
+        is_part = isinstance(value, list) and isinstance(other, list) and set(value) < set(other)
+        return _has_unknown_facts(facts) and (is_part or value == empty.get(name) or name in _DERIVED_FACTS)
+
+    return {
+        name: value
+        for name, value in after.items()
+        if not (may_be_unknown(name, before, after) or may_be_unknown(name, after, before))
+    }
+
+
+def _with_work(work: t.Mapping[str, t.Any]) -> tuple[set[str], set[str]]:
+    """Return the nodes that get any work, and those that restart."""
+    return set(work["nodes"]), {name for wave in work["waves"] for name in wave}
+
+
+def _without_nodes(work: t.Mapping[str, t.Any], names: t.Collection[str]) -> t.Mapping[str, t.Any]:
+    if not names:
+        return work
+    by_node = {
+        key: {name: work[key][name] for name in work[key] if name not in names} for key in ("nodes", "left as they are")
+    }
+    # Without these nodes, the others may be grouped differently.
+    return {**work, **by_node, "waves": sorted(_with_work(work)[1].difference(names))}
+
+
 def differences(saved: Preconditions, current: Preconditions) -> list[str]:
     """Describe the preconditions that have changed, one sentence each.
 
@@ -273,16 +312,24 @@ def differences(saved: Preconditions, current: Preconditions) -> list[str]:
         changes.append(_difference("the scope (-l)", saved["scope"], current["scope"]))
     changes += _differences("setting", saved["settings"], current["settings"])
     changes += _differences("cluster", saved["cluster"], current["cluster"])
+    uncertain = set()
     for name, after in current["nodes"].items():
         # A node that is new in the plan is reported as a change of the scope.
         before = saved["nodes"].get(name, after)
         if before["reached"] != after["reached"]:
             changes.append(_difference(f"{name} {_label('reached')}", before["reached"], after["reached"]))
+        elif _has_unknown_facts(before) or _has_unknown_facts(after):
+            uncertain.add(name)
+            changes += _differences(name, before, _known_in_both(before, after))
         else:
             changes += _differences(name, before, after)
     if changes:
         return changes
-    old, new = saved["work"], current["work"]
+    # The run may have to leave such a node out, but it must not do more there than the plan has shown.
+    if uncertain:
+        planned, now = _with_work(saved["work"]), _with_work(current["work"])
+        uncertain -= {name for names, earlier in zip(now, planned) for name in names - earlier}
+    old, new = _without_nodes(saved["work"], uncertain), _without_nodes(current["work"], uncertain)
     changes = [f"{_label(key)} would not be the same" for key in old if key != "nodes" and old[key] != new.get(key)]
     return changes + [
         f"{name} would get different changes"

@@ -21,7 +21,7 @@ from .._findings._catalogue import Cause, Code, Severity, Stage
 from .._findings._findings import Finding
 from .._observation._facts import Observations
 from .._plan import _reachability
-from . import _gpus, _history, _last_day, _protection, _resolution, _snapshot, _verdict
+from . import _gpus, _history, _last_day, _protection, _resolution, _result, _snapshot, _verdict
 from ._retired_keys import with_retired_keys
 from ._run_types import ClusterSummary, PlanSummary, RestartRecord
 from ._types import (
@@ -264,6 +264,8 @@ class FindingGroup(t.TypedDict):
     headline: str | None
     # The stage that repairs it, or None if the operator has to.
     repair: Stage | None
+    # It makes a repair fail, although no run can repair it.
+    fails_run: bool
     # The nodes among them that a repair skips.
     skipped: list[str]
     # The first command to run.
@@ -314,6 +316,7 @@ def _group(findings: t.Sequence[ReportedFinding], states: t.Mapping[str, NodeSum
         ),
         "headline": first.get("headline"),
         "repair": first["repair"],
+        "fails_run": not first["repair"] and any("problem" in finding for finding in findings),
         "skipped": list(dict.fromkeys(str(finding["node"]) for finding in findings if finding.get("skipped"))),
         "first": _findings.first_command(findings),
         "nodes": nodes,
@@ -363,5 +366,5 @@ def summary_line(report: Report, path: str | None = None) -> str:
         f" changed={changed} gpus={gpus['ready']}/{gpus['total']} report={path or 'none'}"
         f" quorum_status={_snapshot.quorum_status(after)} unknown_nodes={len(after.get('unknown', ()))}"
         f" unknown_gpus={gpus.get('unknown', 0)} protected={protected}/{protection_known}"
-        f" verdict={_verdict.of_report(report)}"
+        f" verdict={_verdict.of_report(report)} result={_result.status(report)}"
     )

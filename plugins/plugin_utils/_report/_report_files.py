@@ -16,7 +16,7 @@ import typing as t
 from ...module_utils._node import files, formats
 from .._base import _changes
 from .._base._settings import ReportSettings
-from . import _command_effect, _headline, _history, _last_day, _next_step, _page, _report, _screen, _verdict
+from . import _command_effect, _headline, _history, _last_day, _next_step, _page, _report, _result, _screen, _verdict
 from ._types import EarlierReport, HostsFileBackup, Report, ReportedRun, SavedPlan
 
 # How many folders to try, because the newest ones may belong to unfinished runs.
@@ -50,15 +50,26 @@ def _earlier_reports(directory: str, before: str, budget: int) -> t.Iterator[Ear
         budget -= 1
         if budget < 0:
             return
-        try:
-            with open(os.path.join(directory, name, "report.json"), encoding="utf-8") as handle:
-                report = json.load(handle)
-        except (OSError, ValueError, RecursionError):
-            continue
-        if isinstance(report, dict):
+        report = read(directory, name)
+        if report is not None:
             run = report.get("run")
             budget += bool(isinstance(run, dict) and run.get("diagnose_only"))
-            yield t.cast(EarlierReport, report)
+            yield report
+
+
+def read(directory: str, run_id: str) -> EarlierReport | None:
+    """Return the report of a run, or None if it can't be read."""
+    try:
+        with open(os.path.join(directory, run_id, "report.json"), encoding="utf-8") as handle:
+            report = json.load(handle)
+    except (OSError, ValueError, RecursionError):
+        return None
+    return t.cast(EarlierReport, report) if isinstance(report, dict) else None
+
+
+def reports_after(directory: str, run_id: str) -> list[Report]:
+    """Return the readable reports of the runs after this one, oldest first."""
+    return list(filter(None, (read(directory, name) for name in reversed(_run_ids(directory)) if name > run_id)))
 
 
 def newest_report(directory: str, before: str) -> EarlierReport | None:
@@ -189,6 +200,7 @@ def write(
     report["coverage"] = _verdict.coverage_of(report)
     changes = _command_effect.changes_something(step.command)
     report["next"] = {"why": step.why, "command": step.command or None, "changes": changes}
+    report["result"] = {"status": _result.status(report), "summary": _result.sentence(report)}
     _expire_repeats(directory, report)
     os.makedirs(target, exist_ok=True)
     _write(os.path.join(target, "report.json"), _as_json(report))
@@ -204,6 +216,7 @@ def write(
     summary: dict[str, object] = {
         "headline": report["headline"],
         "verdict": report["verdict"],
+        "result": report["result"]["status"],
         "summary_line": _report.summary_line(report, target),
         "next_step": step.why,
         "next_command": step.command,

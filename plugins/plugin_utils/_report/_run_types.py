@@ -25,6 +25,7 @@ from .._hosts_file._spelling import Correction
 from .._node_files._operator_settings import Change
 from .._node_files._types import CheckoutArguments, LockArguments, ReleaseArguments
 from ._job_types import JobAtRisk, TrainingRisk
+from ._types import Remaining
 
 
 class ProbePlan(t.TypedDict):
@@ -283,7 +284,19 @@ class Housekeeping(t.TypedDict, total=False):
     discard: str
 
 
+class TrialPart(t.TypedDict, total=False):
+    """What the nodes that already have a commit mean for an update (`_commit_trial`)."""
+
+    # The nodes that don't get it in this run, and the voters that only get it if a worker does first.
+    held: dict[str, Remaining]
+    after_worker: list[str]
+    # The first run that gave it to a node, and the nodes outside the limit that are not known to have it.
+    first_run: str
+    others: list[str]
+
+
 class OptionalPart(t.TypedDict, total=False):
+    trial: TrialPart
     housekeeping: dict[str, Housekeeping]
     # Why the run does nothing: a change of voters or of the leader is refused, or its saved plan is outdated.
     refusals: list[str]
@@ -300,6 +313,8 @@ class OptionalPart(t.TypedDict, total=False):
     handover: Handover
     # RingRift's nodes still report a leader that is not connected, so it need not restart last.
     leader_is_missing: bool
+    # The commit to which each node's checkout is to be updated. It is empty if no node could resolve the revision.
+    commits: dict[str, str]
     # Why nodes that have other work, and so are not skipped, don't get the keeper.
     unprotectable: dict[str, list[str]]
     # The nodes that a rollback makes a second leader again, each with the cause.
@@ -317,6 +332,8 @@ class OptionalPart(t.TypedDict, total=False):
     wanted: dict[str, dict[str, object]]
     # The action `judge` adds whether and why it failed, and the plan as lines of text.
     failed: bool
+    # The evaluation has failed because of the request or the hosts file, and not because of a bug.
+    is_invalid: bool
     msg: str
     plan_lines: list[str]
 

@@ -12,7 +12,6 @@ import typing as t
 from ...module_utils._cluster.view import epoch_seconds
 from .._base import _text
 from .._diagnosis._types import DiagnosisSummary
-from .._findings import _catalogue
 from . import (
     _causes,
     _change_text,
@@ -26,10 +25,12 @@ from . import (
     _node_table,
     _protection,
     _report,
+    _request,
+    _result,
     _snapshot,
     _verdict,
 )
-from ._types import ClusterSnapshot, Coverage, Report
+from ._types import ClusterSnapshot, Coverage, Report, ReportedRun
 
 # Beside the causes, the table of nodes is only printed if both together have at most this many lines.
 MAX_TABLE_AND_CAUSES = 18
@@ -61,6 +62,13 @@ def report_lines(
     `notification` is the outcome of `p2p_notify`.
     """
     run, after, step = report["run"], report["after"], _next_step.next_step(report)
+    next_lines = [
+        *_layout.labelled("next", [f"{step.why.rstrip('.:')}:" if step.command else step.why], width),
+        *([_layout.command(step.command)] if step.command else []),
+        _report.summary_line(report, path),
+    ]
+    if run.get("refusal"):
+        return [*_layout.paragraphs(_refusal_lines(report), width), *next_lines]
     # A repair that had nothing to do stays short.
     is_brief = report["reached"] and not report["changes"] and not run["diagnose_only"]
     blocks, minor = _causes.split(after, 1 if is_brief else _causes.MAX_BLOCKS)
@@ -69,20 +77,26 @@ def report_lines(
     if has_repaired:
         # The verdict counts the other findings, and `diagnose` shows them with their evidence.
         remaining = _causes.remaining_lines(blocks, after, _headline.findings_lines(report), width)
-        blocks, minor = [group for group in blocks if group["code"] == "BUSY"], []
+        blocks, minor = [], []
     # A preview has printed its causes above its plan.
     shows_causes = run["diagnose_only"] or not (run["check_mode"] and any(report["work"].values()))
     causes = [line for group in blocks * shows_causes for line in _causes.block_lines(group, after, width)]
     has_table = run["diagnose_only"] and not _snapshot.checked_none(after)
     table = _node_table.lines(after, _verdict.coverage_of(report), width) if has_table else []
-    changes = [] if run["diagnose_only"] else _change_text.lines(report) or ["nothing"]
+    # After a run without work, the result says so.
+    changes = [] if run["diagnose_only"] else _change_text.lines(report)
+    changes = changes or ([] if _result.status(report) == "done" or run["diagnose_only"] else ["nothing"])
     omits_keeper = bool(causes) if run["diagnose_only"] else has_repaired and not run.get("protects")
     details = {
         "minor": _causes.minor_text(minor),
         "24 h": _last_day.of_report(report) if run["diagnose_only"] else [],
         "keeper": _protection.shortfall(after) if shows_causes and not omits_keeper else [],
         "planned" if run["check_mode"] and report["changes"] else "changed": changes,
-        "why": _console.reason_lines(_unexplained(report)),
+        "waited": _waited_lines(run),
+        # A preview's plan has the same line.
+        "later": [] if run["check_mode"] else _later_lines(report),
+        "why": [_respelled(line, run) for line in _console.reason_lines(_unexplained(report))],
+        "note": run.get("notes", []),
         "error": [f"p2p_fail_on: {_text.join_names(failing, 3)}"] if failing else [],
         "runs": run.get("unfinished", []),
         "message": [notification] if notification else [],
@@ -90,16 +104,11 @@ def report_lines(
     files = {
         "report": [_relative(f"{path}/report.html")] if path else [],
         "plan": [_relative(f"{path}/plan.html")] if path and run.get("plan") else [],
-        "undo": _undo_command(report),
+        "undo": list(filter(None, [_next_step.undo_command(run)])),
     }
     state = _state(after, report["before"] if report["verified"] else None)
-    verdict = [*_headline.lines(report), state, *_gpus.verdict(after), *_forecast(report)]
-    ending = [
-        *_layout.paragraphs(verdict, width),
-        *_layout.labelled("next", [f"{step.why.rstrip('.:')}:" if step.command else step.why], width),
-        *([_layout.command(step.command)] if step.command else []),
-        _report.summary_line(report, path),
-    ]
+    verdict = [_result.sentence(report), *_headline.lines(report), state, *_gpus.verdict(after), *_forecast(report)]
+    ending = [*_layout.paragraphs(verdict, width), *next_lines]
     table = [] if causes and len(table) + len(causes) > MAX_TABLE_AND_CAUSES else table
     body = [*remaining, *causes, *_labelled(details, width), *_labelled(files, None)]
     return _joined([*body, *ending]) if is_brief else _joined(table, body, ending)
@@ -156,10 +165,37 @@ def _skipped(snapshot: ClusterSnapshot) -> dict[str | None, list[str]]:
     return {finding["node"]: finding["skipped"] for finding in snapshot["findings"] if "skipped" in finding}
 
 
-def _undo_command(report: Report) -> list[str]:
-    run = report["run"]
-    can_undo = (run.get("lasting") or run.get("hosts_file")) and not (run["check_mode"] or run["rollback"])
-    return [_next_step.for_same_cluster(_catalogue.ROLLBACK, run)] if can_undo else []
+def _respelled(text: str, run: ReportedRun) -> str:
+    return _request.respelled(_text.one_line(text), run.get("playbook_folder"))
+
+
+def _refusal_lines(report: Report) -> list[str]:
+    """Return the whole reason of a refusal. The state of the cluster would only distract from it."""
+    reasons = [_respelled(reason, report["run"]) for reason in report["run"]["refusal"]]
+    return [_result.sentence(report), *reasons]
+
+
+def waiting_lines(report: Report, seconds: float) -> list[str]:
+    """Return what a task has done so far, before it waits for jobs."""
+    wait = f"up to {_text.format_duration(seconds)}. Each node that becomes free gets a run of its own."
+    undo = list(filter(None, [_next_step.undo_command(report["run"])]))
+    return [_result.sentence(report), *_labelled({"later": _later_lines(report), "undo": undo, "wait": [wait]}, None)]
+
+
+def _later_lines(report: Report) -> list[str]:
+    """Return the nodes that were skipped for their jobs, with these jobs."""
+    names, delayed = _result.remaining(report, "jobs"), report["work"].get("delayed", {})
+    known = {name: delayed[name]["jobs"] for name in names if name in delayed}
+    others = [(name, report["run"]["progress"]["remaining"][name]["detail"]) for name in names if name not in known]
+    texts = [f"{_text.compact_names(nodes)}: {text}" for nodes, text in _console.group_by_text(others)]
+    return [*_job_text.by_node(known), *map(_text.one_line, texts)]
+
+
+def _waited_lines(run: ReportedRun) -> list[str]:
+    """Return how long the nodes of a wait took to become free."""
+    times = {name: node["free_after"] for name, node in run.get("waited", {}).items()}
+    freed = sorted((seconds, name) for name, seconds in times.items() if seconds is not None)
+    return [f"{name} became free after {_text.format_duration(seconds)}" for seconds, name in freed]
 
 
 def _unexplained(report: Report) -> list[str]:

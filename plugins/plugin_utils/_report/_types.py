@@ -9,6 +9,7 @@ import typing as t
 
 from ...module_utils._observation.schema import ProbeName
 from .._base._changes import RunInfo
+from .._base._settings import Task
 from .._diagnosis._activity import Activity
 from .._diagnosis._types import GpuCount, NodeVitals
 from .._findings._catalogue import Code, Severity
@@ -79,6 +80,33 @@ class ClusterSnapshot(t.TypedDict):
     findings: list[ReportedFinding]
 
 
+# What a request can ask for besides a repair.
+Goal = t.Literal["update", "restart", "protect", "rollback", "uninstall"]
+SetupStep = t.Literal["chat", "schedule"]
+RemainingReason = t.Literal["jobs", "held", "maintenance", "skipped", "unknown", "failed"]
+
+
+class Remaining(t.TypedDict):
+    """Why a request is not fulfilled on a node."""
+
+    reason: t.Annotated[RemainingReason, "held: a voter waits until a worker has tried the commit"]
+    detail: str
+
+
+class Progress(t.TypedDict):
+    """How far a request is fulfilled, according to the last check of the nodes."""
+
+    goals: t.Annotated[list[Goal], "what was asked for besides a repair"]
+    nodes: t.Annotated[list[str], "the nodes that the request is about"]
+    remaining: dict[str, Remaining]
+    commit: t.NotRequired[t.Annotated[str, "the commit to which an update leads"]]
+    others: t.NotRequired[t.Annotated[list[str], "the nodes outside the limit that are not known to run it"]]
+
+
+class WaitedNode(t.TypedDict):
+    free_after: t.Annotated[int | None, "the seconds until its jobs had ended; null: they had not"]
+
+
 class ReportedRun(RunInfo):
     rollback: bool
     diagnose_only: bool
@@ -104,6 +132,18 @@ class ReportedRun(RunInfo):
     written: t.NotRequired[t.Annotated[list[str], "the nodes that got new files, even if they were reverted"]]
     kind: t.NotRequired[t.Annotated[str, "what it was for, such as `repair` or `update`"]]
     unfinished: t.NotRequired[t.Annotated[list[str], "other runs that were killed or are still running"]]
+    task: t.NotRequired[t.Annotated[Task, "the playbook, if it is that of a task"]]
+    playbook_folder: t.NotRequired[t.Annotated[str, "the folder of the playbook, if its path was typed"]]
+    stored_busy: t.NotRequired[t.Annotated[str, "the value of `p2p_busy`, if a file sets it"]]
+    progress: t.NotRequired[Progress]
+    failed: t.NotRequired[t.Annotated[bool, "a step has failed; a skipped node is no failure"]]
+    refusal: t.NotRequired[t.Annotated[list[str], "why the whole run was refused before it changed anything"]]
+    first_run: t.NotRequired[t.Annotated[str, "the first run of an update that has taken several"]]
+    continues: t.NotRequired[t.Annotated[str, "the run whose wait for jobs has started this one"]]
+    waited: t.NotRequired[t.Annotated[dict[str, WaitedNode], "after such a wait, the nodes that it was for"]]
+    wait_stopped: t.NotRequired[t.Annotated[bool, "that wait has ended early; `stopped` says why"]]
+    notes: t.NotRequired[t.Annotated[list[str], "what else the operator should know about the result"]]
+    setup_step: t.NotRequired[t.Annotated[SetupStep, "after `setup`, the next step of the set-up"]]
     undoes: t.NotRequired[t.Annotated[str, "the run that a rollback undoes"]]
     required_step: t.NotRequired[t.Annotated[list[str], "what resolves a refusal, and the command for it"]]
 
@@ -223,6 +263,16 @@ class ReportedNextStep(t.TypedDict):
     changes: t.Annotated[bool, "false: the command is known to change nothing"]
 
 
+ResultStatus = t.Literal["done", "unfinished", "failed", "refused", "preview", "checked"]
+
+
+class Result(t.TypedDict):
+    """Whether the run has fulfilled its request. `run.progress` has the nodes."""
+
+    status: t.Annotated[ResultStatus, "unfinished: nothing has failed, but some work remains; checked: a diagnosis"]
+    summary: t.Annotated[str, "the same in words; empty after a diagnosis"]
+
+
 class Report(t.TypedDict):
     """The content of `report.json`."""
 
@@ -247,6 +297,7 @@ class Report(t.TypedDict):
     headline: t.NotRequired[t.Annotated[list[str], "the verdict in words"]]
     coverage: t.NotRequired[Coverage]
     next: t.NotRequired[ReportedNextStep]
+    result: t.NotRequired[Result]
 
 
 class PlannedReason(t.TypedDict):

@@ -13,11 +13,12 @@ import time
 
 from ...module_utils._cluster.lease import identity
 from ...module_utils._node import files, formats
+from .._base._settings import TASKS
 from . import _last_day
 
 FORMAT = 1
 PREFIX = ".unfinished-"
-PLAYBOOKS = ("protect", "recover", "rollback", "rotate", "stabilize")
+PLAYBOOKS = ("protect", "recover", "rollback", "rotate", "stabilize", *TASKS)
 
 
 def _process(pid: int) -> list[object]:

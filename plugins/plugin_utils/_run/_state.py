@@ -24,9 +24,11 @@ from .._base._task_results import (
     TaskResult,
 )
 from .._report._run_types import RunPlan, RunSetup
-from ._types import Confirmation, FollowUpChecks, HeldLeases, Wave
+from ._types import Confirmation, FollowUpChecks, HeldLeases, NodeWait, SetupResult, Wave
 
 _Variables = t.Mapping[str, t.Any]
+# The variable that tells a run which one it continues.
+CONTINUES = "__p2p_continues"
 FIRST_CHECK, FINAL_CHECK = "p2p_observed", "p2p_observed_again"
 # The steps at the end of a run, each of which is a task of its own.
 _FINAL_STEPS: dict[StepName, str] = {
@@ -48,6 +50,7 @@ class NodeResults:
         self.rollback_preview: ConfigResult = variables.get("p2p_rollback_foreseen") or {}
         self.pause: PauseResult = variables.get("p2p_pause_answer") or {}
         self.evidence: ArchiveResult = variables.get("p2p_evidence_kept") or {}
+        self.wait: NodeWait = (variables.get("__p2p_awaited") or {}).get("wait") or NodeWait()
         self.final_steps: dict[StepName, TaskResult] = {
             step: variables.get(name) or {} for step, name in _FINAL_STEPS.items()
         }
@@ -76,6 +79,10 @@ class RunState:
         self.voter_pauses: list[PauseResult] = self._loop_results("p2p_pauses")
         self.leases: HeldLeases = variables.get("p2p_lease") or {}
         self.hosts_edit: HostsFileResult = variables.get("p2p_hosts_edited") or {}
+        self.controller_setup: SetupResult = variables.get("__p2p_controller_setup") or {}
+        # The nodes that a task waits for after its first report, and the run that this one continues.
+        self.awaited: list[str] = (variables.get("p2p_report_written") or {}).get("awaited") or []
+        self.continues: str | None = variables.get(CONTINUES)
         # The failure or refusal that has ended the work early.
         self.stopped: TaskResult = variables.get("p2p_stopped") or {}
         self.health_wait: HealthResult = variables.get("p2p_waited") or {}
@@ -175,7 +182,11 @@ class RunState:
     def steps(self) -> list[Step]:
         """Return the steps that the report and the audit log show: those on the controller, then each node's."""
         followers = [name for name, node in self.nodes.items() if node.final_steps["followed"].get("changed")]
-        steps = _changes.steps_of_tasks(_changes.CONTROLLER, {"hosts_edited": self.hosts_edit})
+        on_controller: dict[StepName, TaskResult] = {
+            "hosts_edited": self.hosts_edit,
+            "settings_created": self.controller_setup,
+        }
+        steps = _changes.steps_of_tasks(_changes.CONTROLLER, on_controller)
         for name in dict.fromkeys([*self.outcomes, *followers]):
             steps += [*self.node(name).outcome.steps, *_changes.steps_of_tasks(name, self.node(name).final_steps)]
         return list(filter(_changes.is_notable, steps))
@@ -209,6 +220,11 @@ class RunState:
     def outside_hosts_files(self) -> list[ObserveResult]:
         """Return the results of querying the voters outside the limit for their hosts files."""
         return self._loop_results("__p2p_voter_hosts_files") if self._follow_up.get("hosts_files") else []
+
+    def others(self) -> dict[str, ObserveResult]:
+        """Return the results of checking the nodes outside the limit of an update."""
+        results = self._loop_results("__p2p_others") if self._follow_up.get("others") else []
+        return {result["item"]: result for result in results}
 
     def leader_check(self) -> StabilityResult | None:
         """Return the result of `cluster_health` if the latest check left the leader in doubt and it has succeeded."""

@@ -7,6 +7,9 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._task_results import TaskResult
+from .._report._types import SetupStep
+
 
 class HeartbeatWait(t.TypedDict):
     """How to wait for nodes from which no heartbeat was received during the first check."""
@@ -80,6 +83,8 @@ class FollowUpChecks(t.TypedDict, total=False):
     voters: list[str]
     # The voters outside the limit whose hosts files are compared with the run's file.
     hosts_files: list[str]
+    # In an update, the managed nodes outside the limit.
+    others: list[str]
     # It is empty if the run does not wait for heartbeats.
     watch: HeartbeatWait
     start_early: bool
@@ -92,3 +97,22 @@ class HeldLeases(t.TypedDict, total=False):
     run_id: str
     since: float
     other_run: str
+
+
+class SetupResult(TaskResult, total=False):
+    """The result of `controller_setup`."""
+
+    notes: list[str]
+    setup_step: SetupStep | None
+
+
+class NodeWait(t.TypedDict, total=False):
+    """The state of the wait for one node, which each probe passes to the next. Times are epoch seconds."""
+
+    finished: bool
+    # What the node was last seen to wait for.
+    status: str
+    free_at: float | None
+    retry_at: float
+    # Why a run could not be made, or has ended without a report.
+    error: str

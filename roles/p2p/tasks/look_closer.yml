@@ -37,6 +37,21 @@
   ignore_errors: true  # the other voters or the workers are then the witnesses
   register: __p2p_voter_hosts_files
 
+# An update is judged by all nodes that have its commit.
+- name: Check the code of the nodes outside the limit
+  ringrift.p2p.node_info:
+    node_id: "{{ item }}"
+    port: "{{ hostvars[item].p2p_port | default(omit, true) }}"
+    path: "{{ hostvars[item].p2p_path | default(omit, true) }}"
+    probes: [disk, files, orchestrator, processes, resources, service]
+  loop: "{{ p2p_unheard.others }}"
+  delegate_to: "{{ item }}"
+  run_once: true
+  become: true
+  ignore_unreachable: true
+  ignore_errors: true  # such a node proves nothing about the commit
+  register: __p2p_others
+
 - name: Prepare to start workers that are down
   ansible.builtin.include_tasks: prepare_early_start.yml
   run_once: true

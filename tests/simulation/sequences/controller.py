@@ -33,7 +33,9 @@ from ansible.utils.display import Display
 from ansible_collections.ringrift.p2p.plugins.action import node_info, restart_lease
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.run_check import RunCheck
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _module_action
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._settings import TASKS
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _later_runs, _schedulers
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.inputs import _added_settings, _tags
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import FOLDER, NODES, replaced
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.machine import NotSimulated
@@ -53,6 +55,9 @@ KEYWORDS = {
     "delegate_to",
     "ignore_errors",
     "check_mode",
+    "until",
+    "retries",
+    "delay",
 }
 OMIT = object()
 
@@ -118,6 +123,8 @@ class Command(t.NamedTuple):
     tags: tuple[str, ...] = ()
     skip_tags: tuple[str, ...] = ()
     check: bool = False
+    # The folder of the playbook, if it is given by its path.
+    folder: str | None = None
 
 
 class Cancelled(BaseException):
@@ -155,9 +162,15 @@ class Run:
         self.cancelled_at, self.calls, self.output, self.failed = None, [], [], False
         # The plans that the run has printed before its work.
         self.plan_lines = []
+        # The runs that its wait for jobs has started.
+        self.later_runs = []
         self.hosts = [name for name in NODES if name in (command.limit or NODES)]
         self.reports = cluster.folder / "reports"
         common = {**SETTINGS, "p2p_hosts_file": str(cluster.hosts_file), "p2p_path": FOLDER, "p2p_port": 8770}
+        if command.playbook in TASKS:
+            del common["p2p_busy_wait"]
+        settings_file = cluster.folder / "group_vars" / "p2p.yml"
+        common.update(parse_yaml(settings_file.read_text()) or {} if settings_file.exists() else {})
         common.update(p2p_reports_directory=str(self.reports), p2p_lease_path=str(cluster.folder / "lease"))
         common.update(ansible_run_tags=command.tags or ("all",), ansible_skip_tags=command.skip_tags)
         common.update(ansible_check_mode=command.check, ansible_limit=",".join(command.limit), **command.variables)
@@ -214,7 +227,7 @@ class Run:
                 self._tasks(load(f"roles/p2p/tasks/{file}"), hosts, variables, conditions, once)
             else:
                 chosen = [host for host in hosts if host in self.active][: 1 if once else None]
-                step = self._include if name == "include_tasks" else self._task
+                step = self._include if name == "include_tasks" else self._repeat if "until" in task else self._task
                 step({**task, "when": conditions, "run_once": once}, action, chosen, variables)
 
     def _items(self, task, host, scope):
@@ -240,6 +253,24 @@ class Run:
         included = [host for host in hosts if items[host]]
         for item in items[included[0]] if included else ():
             self._tasks(load(f"roles/p2p/tasks/{task[action]}"), included, item)
+
+    def _repeat(self, task, action, hosts, scope):
+        """Run a task until its condition holds. The hosts take turns, where Ansible would have a process for each."""
+        self._task(task, action, hosts, scope)
+        while hosts := [host for host in hosts if not expression(task["until"])(self.variables(host, scope))]:
+            self.cluster.sleep(task["delay"])
+            self._task(task, action, hosts, scope)
+
+    def _later_run(self, command):
+        """Stand in for another process of `ansible-playbook`."""
+        self.cluster.sleep(1)
+        self.later_runs.append(Run(self.cluster, command).execute())
+        return ""
+
+    def _repeat_command(self, names, variables):
+        return self._later_run(
+            self.command._replace(limit=tuple(names), variables={**self.command.variables, **variables})
+        )
 
     def _task(self, task, action, hosts, scope):
         failure = None
@@ -345,8 +376,13 @@ class Run:
         holder = {"run_id": self.id, "user": "operator", "controller": "controller", "machine_id": "controller"}
         holder.update(boot_id="1", pid_namespace="1", pid=2, pid_start=1)
         extra_vars = [json.dumps(dict(self.command.variables))] if self.command.variables else []
+        name, folder = self.command.playbook, self.command.folder
+        playbook = f"ringrift.p2p.{name}" if folder is None else f"{folder}/{name}.yml"
         return [
-            (context, "CLIARGS", {"args": [f"ringrift.p2p.{self.command.playbook}"], "extra_vars": extra_vars}),
+            (context, "CLIARGS", {"args": [playbook], "extra_vars": extra_vars}),
+            (_later_runs, "repeat", self._repeat_command),
+            (_later_runs, "diagnose", lambda: self._later_run(Command("diagnose", limit=self.command.limit))),
+            (_schedulers, "read_crontab", lambda: ""),
             (_added_settings, "load_extra_vars", lambda _loader: self.command.variables),
             *((Display, name, lambda *_, **__: None) for name in ("display", "warning", "v")),
             *((AnsibleModule, name, finish) for name in ("exit_json", "fail_json")),

@@ -398,6 +398,12 @@ class Machine:
         head = self.reflog[-1][1]
         if "--walk-reflogs" in words:
             return "\n".join(f"HEAD@{{{int(moment)}}} {commit}" for moment, commit in reversed(self.reflog))
+        if verb == "rev-parse" and words[-1].endswith("^{commit}"):
+            known = [commit for machine in self.world.machines.values() for _moment, commit in machine.reflog]
+            prefix = words[-1].removesuffix("^{commit}")
+            head = next(
+                (commit for commit in (head, self.world.newest_commit, *known) if commit.startswith(prefix)), head
+            )
         outputs = {
             "rev-parse": "main" if "--abbrev-ref" in words else head,
             "log": f"{head} {self.world.EPOCH + int(head[-4:])}",

@@ -115,33 +115,51 @@ def _names_of(change: LastChange) -> dict[str, str]:
 def _blame(node: NodeView) -> tuple[LastChange | None, list[str]]:
     """Return the change that has caused a node's crashes, if any, and the comparison with the other nodes that have it.
 
-    A change is to blame if another node has crashed with it in the same way, or if no other node has proved it. Nodes
-    that the check has not seen may have proved it, unless the crashes began right after the change.
+    A change is to blame if most comparable nodes fail with it in the same way. Nodes that the check has not seen may
+    run it well, unless the crashes began right after the change.
     """
     change, observation = _preceding_change(node.observation), node.observation
     if change is None:
         return None, []
     exits = observation["journal"]["exits"]
-    others = {
-        name: other
-        for name, other in node.view.observed.items()
-        if name != node.name and _has_same_change(observation, other)
-    }
-    crashing = [name for name, other in others.items() if _preceding_change(other) and _fails_alike(exits, other)]
-    lifetime = (exits[-1]["seconds"] or 0.0) if exits else 0.0
-    stable = [name for name, other in others.items() if responds(other) and _is_over(other, lifetime)]
-    kinds = " and ".join(change["kinds"])
-    if stable and not crashing:
-        return None, [
-            f"the run {change['run']} changed its {kinds}, which {_text.join_names(stable, 3)} run without this"
-        ]
     began_late = bool(exits) and exits[-1]["since"] - change["time"] > LOOP_WINDOW
+    others = _comparable_nodes(node, began_late)
+    crashing = [name for name, other in others.items() if fails_since_change(other) and _fails_alike(exits, other)]
+    kinds = " and ".join(change["kinds"])
+    if 2 * (len(crashing) + 1) <= len(others) + 1:
+        stable = _text.join_names([name for name in others if name not in crashing], 3)
+        return None, [f"the run {change['run']} changed its {kinds}, which {stable} run without this"]
     unseen = set(filter(node.view.is_managed, node.view.members)) - node.view.observed.keys()
     if began_late and unseen and not crashing:
         return None, [
             f"the run {change['run']} changed its {kinds}; a check of all nodes shows whether that is the cause"
         ]
     return change, [f"it did not crash like this before the run {change['run']} changed its {kinds}"]
+
+
+def _comparable_nodes(node: NodeView, began_late: bool) -> dict[str, Observation]:
+    """Return the other nodes with the same change. Voters run other code than workers, so each compares with its kind.
+
+    Without another one of its kind, a node compares with all. Only the first voter is a trial of its own.
+    """
+    voters = node.view.voters
+    others = {
+        name: other
+        for name, other in node.view.observed.items()
+        if name != node.name and _has_same_change(node.observation, other)
+    }
+    same_kind = {name: other for name, other in others.items() if (name in voters) == (node.name in voters)}
+    return same_kind if same_kind or (node.name in voters and not began_late) else others
+
+
+def fails_since_change(observation: Observation) -> bool:
+    """Return whether a node has crashed since its last change. One crash that it has outlived does not count."""
+    change, crashes = _preceding_change(observation), recent_crashes(observation)
+    crashes = [crash for crash in crashes if change and crash["time"] >= change["time"]]
+    if not crashes:
+        return bool(change and _loop(observation, crashes))
+    lifetime = crashes[-1]["seconds"] if len(crashes) > 1 else None
+    return not _is_over(observation, lifetime or 0.0) or _crashes_frequently(observation, crashes)
 
 
 def _has_same_change(observation: Observation, other: Observation) -> bool:
@@ -154,11 +172,9 @@ def _has_same_change(observation: Observation, other: Observation) -> bool:
 
 
 def _fails_alike(exits: t.Sequence[Exit], other: Observation) -> bool:
-    """Return whether another node has crashed since its change, unless it is known to have done so differently."""
-    change, crashes = other["written"]["last_change"], recent_crashes(other)
-    crashes = [crash for crash in crashes if change and crash["time"] >= change["time"]]
-    signatures = {_signature(series[-1]) for series in (exits, crashes) if series} - {""}
-    return bool(crashes or _loop(other, crashes)) and len(signatures) < 2
+    """Return whether another node's last crash may have been the same as this node's."""
+    signatures = {_signature(series[-1]) for series in (exits, recent_crashes(other)) if series} - {""}
+    return len(signatures) < 2
 
 
 def last_logged(observation: Observation) -> list[str]:

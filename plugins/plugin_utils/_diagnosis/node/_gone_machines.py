@@ -68,8 +68,8 @@ def still_alive(names: t.Iterable[str], observed: t.Container[str], views: Views
     for name in names:
         seen_by = [observer for observer, view in views.items() if has_heartbeat(view, name)]
         if name in observed or seen_by:
-            evidence = "it was reached just now" if name in observed else f"{seen_by[0]} receives its heartbeats"
-            errors.append(
-                f"p2p_gone lists {name}, but {evidence}: remove it from p2p_gone, or terminate the machine first."
+            evidence = (
+                "it was reached just now" if name in observed else f"{seen_by[0]} still has a recent heartbeat from it"
             )
+            errors.append(f"p2p_gone lists {name}, but {evidence}, so it may still be running.")
     return errors

@@ -28,5 +28,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
         elif watchdog["active"] and "/.config/systemd/user/" in str(watchdog["location"]):
             command = f"systemctl --user disable --now {watchdog['name']}"
             yield _findings.make("RIVAL_MANAGER.user_unit", node.name, evidence, first=command)
+        elif watchdog["active"] and watchdog["supervises"] and node.connected:
+            yield _findings.make("RIVAL_MANAGER.supervisor", node.name, evidence)
         elif watchdog["active"]:
             yield _findings.make("RIVAL_MANAGER.watchdog", node.name, evidence)

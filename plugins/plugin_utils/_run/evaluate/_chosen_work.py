@@ -59,6 +59,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
     if not _protect.is_only_goal(survey.settings):
         diagnosis, waiting = _with_keeper_replacements(survey, desired.nodes, diagnosis)
         diagnosis = _with_forced_restarts(diagnosis, _requested_restarts(survey, desired.nodes), desired.nodes)
+        diagnosis = _with_forced_restarts(diagnosis, _supervised_nodes(survey, desired.nodes, diagnosis), desired.nodes)
         diagnosis = _with_forced_restarts(diagnosis, _outdated_leaders(survey, desired, diagnosis), desired.nodes)
         skipped = {**waiting, **_unrepairable(survey, desired, diagnosis)}
         work, skipped, refusals = _safe_repairs(survey, desired, diagnosis, skipped)
@@ -132,6 +133,15 @@ def _requested_restarts(survey: Survey, nodes: Nodes) -> list[str]:
     if not survey.settings["p2p_force_restart"] or survey.inputs.final:
         return []
     return [name for name in survey.scope if name in nodes and _facts.orchestrator_processes(nodes[name].observation)]
+
+
+def _supervised_nodes(survey: Survey, nodes: Nodes, diagnosis: Diagnosis) -> list[str]:
+    """Return the nodes whose own supervisor the set-up replaces with the keeper. One that trains keeps it for now."""
+    if survey.settings.get("task") != "setup" or survey.inputs.final:
+        return []
+    found = {item["node"] for item in diagnosis["findings"] if item["cause_name"] == "RIVAL_MANAGER.supervisor"}
+    names = [name for name in survey.scope if name in found and name in nodes and nodes[name].has_keeper]
+    return sorted(set(names) - _work_limits.blocking_jobs(names, (), survey, nodes).keys())
 
 
 def _outdated_leaders(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) -> list[str]:

@@ -56,7 +56,15 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
 
     runs_upstream = _facts.runs_upstream(survey.observations, survey.views)
     desired = desired_nodes(
-        survey.cluster, plan, survey.changeable, content, settings_of, find_release, inputs.updates, runs_upstream
+        survey.cluster,
+        plan,
+        survey.changeable,
+        content,
+        settings_of,
+        find_release,
+        inputs.updates,
+        runs_upstream,
+        inputs.held,
     )
     errors = [*survey.errors, *desired.errors]
     if settings["p2p_rotation"]:

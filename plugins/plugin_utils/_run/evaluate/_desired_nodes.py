@@ -54,11 +54,12 @@ def desired_nodes(
     find_release: ReleaseFinder,
     updates: t.Mapping[str, RemoteRevision] | None = None,
     runs_upstream: bool = False,
+    held: t.Container[str] = (),
 ) -> DesiredNodes:
     """Return the desired state of each observed node.
 
     `updates` has the revisions for checkouts, from `_checkout_update.agreed_revisions`. `runs_upstream` is set if the
-    cluster runs RingRift's orchestrator.
+    cluster runs RingRift's orchestrator. The `held` nodes keep their code.
     """
     desired = DesiredNodes({}, {}, {}, [])
     nodes_by_error: dict[str, list[str]] = {}
@@ -89,7 +90,9 @@ def desired_nodes(
             settings["unmet"] = _requested_options.unmet_options(
                 _node_settings.changed_options(variables), settings, observation
             )
-            settings["update_to"] = _checkout_update.code_update(settings, observation, updates or {})
+            settings["update_to"] = (
+                None if name in held else _checkout_update.code_update(settings, observation, updates or {})
+            )
             if settings["firewall"]:
                 settings["allowed"] = allowed(*settings["firewall_sources"])
             settings["neighbours"] = paths.get(host["provider"], ProviderPathUsage())

@@ -11,7 +11,7 @@ from ..._base._settings import Settings
 from ..._diagnosis._types import summarize
 from ..._report._run_types import RunPlan
 from ..inputs import _tags
-from . import _chosen_work, _comparison, _early_start, _leader_change, _protect, _run_plan, _work_limits
+from . import _chosen_work, _commit_trial, _comparison, _early_start, _leader_change, _protect, _run_plan, _work_limits
 from ._desired_cluster import desired_cluster
 from ._desired_nodes import ReleaseFinder, SettingsReader
 from ._survey import EvaluationInputs, Survey, survey
@@ -32,7 +32,14 @@ def evaluate(
         unfiltered = survey(text, source, {**settings, "p2p_tags": None}, scope, inputs)
         selected = _selected_nodes(unfiltered, settings, settings_of, find_release)
     scope = scope if selected is None else selected
-    run_plan = _plan_run(survey(text, source, settings, scope, inputs), settings_of, find_release)
+    facts = survey(text, source, settings, scope, inputs)
+    run_plan = _plan_run(facts, settings_of, find_release)
+    if "commits" in run_plan and not (inputs.final or facts.is_rollback):
+        trial, commits = _commit_trial.plan(facts, run_plan), run_plan["commits"]
+        if trial["held"]:
+            # These nodes still get their repairs.
+            run_plan = _plan_run(facts._replace(inputs=inputs._replace(held=trial["held"])), settings_of, find_release)
+        run_plan = {**run_plan, "trial": trial, "commits": commits}
     if selected is not None:
         run_plan["selected"] = list(selected)
     if not (run_plan.get("refusals") and (settings["p2p_gone"] or settings["p2p_leader"])):

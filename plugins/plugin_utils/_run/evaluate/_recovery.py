@@ -32,7 +32,7 @@ from ..inputs import _inputs
 
 # An election needs this many voters.
 MINIMUM_VOTERS = 3
-REFUSAL_HEADING = "The recovery was refused, and nothing was changed:"
+REFUSAL_HEADING = "The recovery was refused:"
 # The key in the hosts file that marks a lost voter.
 _LOST_KEY: t.Final = "p2p_voter_lost"
 

@@ -88,6 +88,9 @@ def _optional_part(survey: Survey, chosen: ChosenWork) -> OptionalPart:
     state = chosen.diagnosis["state"]
     if survey.runs_upstream and not survey.inputs.recovering and state["leader"] in state["missing"]:
         part["leader_is_missing"] = True
+    updates = {name: update for name, node in chosen.nodes.items() if (update := node.settings["update_to"])}
+    if updates:
+        part["commits"] = {name: update["revision"] or "" for name, update in updates.items()}
     if chosen.unprotectable:
         part["unprotectable"] = chosen.unprotectable
     if survey.inputs.all_files:
@@ -227,7 +230,7 @@ def without_work(run_plan: RunPlan) -> RunPlan:
 
 def with_outdated_plan(run_plan: RunPlan, plan: SavedPlan, reasons: t.Sequence[str]) -> RunPlan:
     """Return a run plan without work, because the preconditions of the saved plan have changed."""
-    heading = f"the cluster has changed since the plan {plan['id']} was made, so nothing was done:"
+    heading = f"the cluster has changed since the plan {plan['id']} was made:"
     return {**without_work(run_plan), "moved": [heading, *reasons]}
 
 

@@ -10,7 +10,7 @@ import typing as t
 from ....module_utils._cluster import view as _cluster_view
 from ....module_utils._cluster.view import StabilityResult, View
 from ....module_utils._observation.schema import HostsFile, Observation, RemoteRevision
-from ..._base import _changes, _providers
+from ..._base import _changes, _providers, _text
 from ..._base._settings import Settings
 from ..._base._task_results import ConfigResult, ObserveResult
 from ..._diagnosis._activity import Activity
@@ -41,6 +41,9 @@ class EvaluationInputs(t.NamedTuple):
     maintenance: t.Mapping[str, object] = {}
     # The revisions for checkouts, from `_checkout_update.agreed_revisions`.
     updates: t.Mapping[str, RemoteRevision] = {}
+    # In an update: the nodes outside the limit, and those that must not get the commit yet (`_commit_trial`).
+    others: t.Mapping[str, Observation] = {}
+    held: t.Collection[str] = ()
     # In a rollback, what `node_config` would do on each node.
     previews: t.Mapping[str, ConfigResult] | None = None
     # In a rollback, the operator's hosts file if it is restored, and whether all runs are undone.
@@ -135,7 +138,10 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     gone = _inputs.remove_gone_hosts(text, source, settings)
     still_alive = _gone_machines.still_alive(settings["p2p_gone"], observations, views)
     if still_alive:
-        raise _inputs.RunError("\n".join(still_alive))
+        error = _inputs.RunError("\n".join(still_alive))
+        window = _text.format_duration(settings["p2p_window"])
+        error.advice = f"Shut the machine down first. If you have just done that, run this again in {window}"
+        raise error
     text, cluster = gone.text, _inputs.read_cluster(gone.text, source, settings)
     requested = settings["p2p_leader"]
     leaders = _leader_change.current_leaders(observations, cluster, requested) if runs_upstream else frozenset()

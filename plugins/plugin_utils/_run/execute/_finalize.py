@@ -10,7 +10,7 @@ import typing as t
 
 from ....module_utils._cluster.view import StateSummary
 from ..._base import _changes
-from ..._base._outcome import StepName
+from ..._base._outcome import OutcomeStatus, Step, StepName
 from ..._base._task_results import HealthResult, observation_of
 from ..._plan import _raft
 from ..._report._run_types import RunPlan
@@ -160,13 +160,33 @@ def files_to_roll_back(state: RunState) -> list[str]:
     for name in state.plan["configure"]:
         outcome = state.outcome(name)
         restart = outcome.restart
-        keeps_files = restart.get("left") and state.plan["nodes"][name]["keeps_files"] and name not in failed_change
+        work = state.plan["nodes"][name]
+        may_keep = work["keeps_files"] and "code" not in work["changes"] and name not in failed_change
+        keeps_files = restart.get("left") and may_keep
         not_started = restart.get("left") or (restart.get("failed") and restart.get("failed_at"))
         may_have_started = restart and not not_started
         is_settled = may_have_started or keeps_files or outcome.last_step("rolled_back")
         if name in to_restart and outcome.has_written_files and not is_settled:
             nodes.append(name)
     return nodes
+
+
+def shown_steps(state: RunState) -> list[Step]:
+    """Return the steps that have had an effect. Preparing a node that is then skipped, and undoing that, has none."""
+    skipped = {name for name, outcome in state.outcomes.items() if outcome.status is OutcomeStatus.SKIPPED}
+    skipped.update(_waves.held_nodes(state))
+    withdrawn = {
+        name for name in files_to_roll_back(state) if not state.node(name).final_steps["withdrawn"].get("failed")
+    }
+
+    def has_effect(step: Step) -> bool:
+        if step["node"] not in skipped or step["failed"]:
+            return True
+        if step["act"] == "restarted":
+            return step["changed"]
+        return not (step["node"] in withdrawn and step["act"] in ("fetched", "configured", "withdrawn"))
+
+    return list(filter(has_effect, state.steps()))
 
 
 def nodes_to_get_hosts_file(state: RunState) -> list[str]:
@@ -194,12 +214,36 @@ def describe_skipped_nodes(run_plan: RunPlan) -> list[str]:
     return [f"{name} is skipped: {reason}" for name, reasons in run_plan["refused"].items() for reason in reasons]
 
 
-def run_problems(state: RunState) -> list[str]:
-    """Return what went wrong apart from the findings, one sentence each."""
+def refusal(state: RunState) -> list[str]:
+    """Return why the whole run was refused. The list is empty if it has changed anything."""
     run_plan = state.plan
-    messages = evaluation_error(run_plan) + list(run_plan.get("moved") or ())
-    messages += run_plan.get("refusals") or ()
+    # The second run of a rotation follows one that has changed the nodes.
+    if any(step["changed"] for step in state.steps()) or state.setup["settings"]["p2p_rotation"] == "new":
+        return []
+    if run_plan.get("is_invalid"):
+        return [line.strip() for line in run_plan["msg"].splitlines() if line.strip()]
+    # A pause and a lease stop a run without a failed task.
+    stopped = [state.stopped["msg"]] if state.stopped and not state.stopped.get("failed") else []
+    return [*run_plan.get("moved", ()), *run_plan.get("refusals", ()), *stopped]
+
+
+def run_problems(state: RunState) -> list[str]:
+    """Return what has kept the run from its goal apart from the findings, one sentence each."""
+    run_plan = state.plan
+    messages = evaluation_error(run_plan) + [*run_plan.get("moved", ()), *run_plan.get("refusals", ())]
     messages += describe_skipped_nodes(run_plan)
+    messages += [f"{name} is skipped: {why['detail']}" for name, why in _waves.held_nodes(state).items()]
+    messages += failures(state)
+    # Outside a rollback, a skipped restart is reported as a finding.
+    for name, outcome in state.outcomes.items():
+        if outcome.restart.get("left") and run_plan["nodes"][name]["back"]:
+            messages.append(f"{name} was not restarted: {outcome.restart.get('left_reason')}")
+    return list(dict.fromkeys(messages))
+
+
+def failures(state: RunState) -> list[str]:
+    """Return what has gone wrong during the work. A skipped node is no failure."""
+    messages = []
     if state.stopped:
         messages.append(f"the run was stopped: {_changes.failure_reason(state.stopped)}")
     stopped = _waves.stop_reason(state) if state.last_wave else ""
@@ -213,9 +257,11 @@ def run_problems(state: RunState) -> list[str]:
     ]
     for name in state.outcomes:
         messages += _problems_of_node(state, name, name in not_started)
+    if state.controller_setup.get("failed"):
+        messages.append(_changes.failure_reason(state.controller_setup))
     if state.health_wait.get("reached") is False:
         messages.append(f"the cluster did not become healthy in time: {state.health_wait.get('reason')}")
-    return list(dict.fromkeys(messages))
+    return messages
 
 
 def _problems_of_node(state: RunState, name: str, not_started: bool) -> list[str]:
@@ -224,9 +270,6 @@ def _problems_of_node(state: RunState, name: str, not_started: bool) -> list[str
     `not_started` means that the node was already disconnected and could not be started, which is a separate finding.
     """
     outcome, messages = state.outcome(name), []
-    # Outside a rollback, a skipped restart is reported as a finding.
-    if outcome.restart.get("left") and state.plan["nodes"][name]["back"]:
-        messages.append(f"{name} was not restarted: {outcome.restart.get('left_reason')}")
     if outcome.revert_failure and not not_started:
         messages.append(f"{name} could not be reverted either: {_changes.failure_reason(outcome.revert_failure)}")
     if outcome.needs_rollback and not outcome.restart:

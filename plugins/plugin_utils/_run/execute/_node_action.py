@@ -52,40 +52,42 @@ class NodeAction(ActionBase):
                 outcome.failure = error
         return {**result, **combined_result(steps, earlier)}
 
-    def module_caller(self, variables: Variables) -> ModuleCaller:
-        """Return a function that calls a module through its own action plugin, as a task would."""
 
-        def call(module: str, arguments: t.Mapping[str, object], check_mode: bool) -> TaskResult:
-            task = self._task.copy()
-            task.action = module if "." in module else f"ringrift.p2p.{module}"
-            task.args, task.check_mode = {**self._defaults(task.action), **arguments}, check_mode
-            action = self._shared_loader_obj.action_loader.get(
-                task.action,
-                task=task,
-                connection=self._connection,
-                play_context=self._play_context,
-                loader=self._loader,
-                templar=self._templar,
-                shared_loader_obj=self._shared_loader_obj,
-            )
-            try:
-                result: TaskResult = action.run(task_vars=variables)
-            except AnsibleConnectionFailure as exc:
-                result = {"unreachable": True, "msg": str(exc)}
-            except AnsibleError as exc:
-                result = {"failed": True, "msg": str(exc)}
-            finally:
-                action.cleanup()
-            if check_mode == self._task.check_mode:
-                display.v(describe_step(module, arguments, result), host=variables["inventory_hostname"])
-            return result
+def module_caller(caller: ActionBase, variables: Variables) -> ModuleCaller:
+    """Return a function that calls a module through its own action plugin, as a task would."""
 
-        return call
+    def call(module: str, arguments: t.Mapping[str, object], check_mode: bool) -> TaskResult:
+        task = caller._task.copy()
+        task.action = module if "." in module else f"ringrift.p2p.{module}"
+        task.args, task.check_mode = {**_defaults(caller, task.action), **arguments}, check_mode
+        action = caller._shared_loader_obj.action_loader.get(
+            task.action,
+            task=task,
+            connection=caller._connection,
+            play_context=caller._play_context,
+            loader=caller._loader,
+            templar=caller._templar,
+            shared_loader_obj=caller._shared_loader_obj,
+        )
+        try:
+            result: TaskResult = action.run(task_vars=variables)
+        except AnsibleConnectionFailure as exc:
+            result = {"unreachable": True, "msg": str(exc)}
+        except AnsibleError as exc:
+            result = {"failed": True, "msg": str(exc)}
+        finally:
+            action.cleanup()
+        if check_mode == caller._task.check_mode:
+            display.v(describe_step(module, arguments, result), host=variables["inventory_hostname"])
+        return result
 
-    def _defaults(self, action: str) -> dict[str, t.Any]:
-        """Return the operator's `module_defaults` for a module."""
-        matching = [defaults[action] for defaults in self._task.module_defaults or () if action in defaults]
-        return {name: self._templar.template(value) for defaults in matching for name, value in defaults.items()}
+    return call
+
+
+def _defaults(caller: ActionBase, action: str) -> dict[str, t.Any]:
+    """Return the operator's `module_defaults` for a module."""
+    matching = [defaults[action] for defaults in caller._task.module_defaults or () if action in defaults]
+    return {name: caller._templar.template(value) for defaults in matching for name, value in defaults.items()}
 
 
 def describe_step(module: str, arguments: Arguments, result: TaskResult) -> str:

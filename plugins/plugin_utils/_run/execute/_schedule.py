@@ -110,6 +110,11 @@ def edit_crontab(controller: Controller, crontab: str, shell_command: str, minut
     return "".join(f"{line}\n" for line in (*lines, *entry)), notes
 
 
+def has_check(crontab: str) -> bool:
+    """Return whether a crontab runs a check."""
+    return any(map(_RUNS_CHECK.match, crontab.splitlines()))
+
+
 def _checks_other_cluster(controller: Controller, line: str) -> bool:
     """Return whether a cron line names an existing folder or an inventory that this run does not use."""
 

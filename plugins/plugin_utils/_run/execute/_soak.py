@@ -12,7 +12,6 @@ import typing as t
 
 from ..._base import _text
 from ..._base._outcome import OutcomeStatus, StartedProcess
-from ..._diagnosis import _commands
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Trait
 from ..._report._run_types import RunPlan
@@ -181,6 +180,4 @@ def required_step(state: RunState, lasting: t.Collection[str]) -> list[str]:
     remaining = [name for name in lasting if kinds & _changes(run_plan, name)]
     if remaining:
         return [f"{problem}. Roll back {_text.join_names(remaining, 3)}", _catalogue.ROLLBACK]
-    observation = state.node(crashed[0]).final_check.get("observation")
-    show_log = _findings.with_node_names(_commands.log_command(observation) or _catalogue.SHOW_LOG, crashed[:1])
-    return [f"{problem}, so the change was rolled back. Fix it before you try again. The log shows the error", show_log]
+    return [f"{problem}, so the change was rolled back. Fix the error above before you try again", ""]

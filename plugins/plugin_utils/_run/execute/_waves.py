@@ -16,9 +16,11 @@ from ..._findings._catalogue import SEVERE
 from ..._plan import _wave_order
 from ..._report._job_types import DelayedNode, ReportedJobs
 from ..._report._run_types import RestartRecord, RunPlan, keeps_planned_order
+from ..._report._types import Remaining
 from .._state import RunState
 from .._types import Wave, WaveHistory
 from ..evaluate import _leader_forecast
+from ..evaluate._commit_trial import NO_WORKER
 
 # If a restart fails at one of these steps, the node was not stopped.
 STEPS_BEFORE_STOP: tuple[FailedStep, ...] = ("parameters", "guard", "jobs", "leader", "startup")
@@ -44,7 +46,8 @@ def next_wave(state: RunState, now: float, check_mode: bool = False) -> Wave:
     stopped = stop_reason(state)
     if check_mode and not stopped:
         stopped = _expected_refusal(run_plan, chosen, alive)
-    nodes = [] if stopped else [name for name in chosen if not state.outcome(name).loses_turn]
+    held = held_voters(state)
+    nodes = [] if stopped else [name for name in chosen if not (state.outcome(name).loses_turn or name in held)]
     busy_since = history["busy_since"]
     if busy_since is None and not run_plan["later"].keys().isdisjoint(nodes):
         busy_since = now
@@ -71,6 +74,24 @@ def next_wave(state: RunState, now: float, check_mode: bool = False) -> Wave:
             for name in nodes
         },
     }
+
+
+def held_voters(state: RunState) -> list[str]:
+    """Return the running voters that lose their turn, because no worker has started with the commit."""
+    run_plan = state.plan
+    voters = run_plan.get("trial", {}).get("after_worker", [])
+    for name, outcome in state.outcomes.items() if voters else ():
+        has_started = outcome.restart and not outcome.restart.get("left") and outcome.status is OutcomeStatus.DONE
+        if has_started and not _is_voter(run_plan, name) and "code" in run_plan["nodes"][name]["changes"]:
+            return []
+    return [name for name in voters if name not in run_plan["before"]["work"]["down"]]
+
+
+def held_nodes(state: RunState) -> dict[str, Remaining]:
+    """Return why nodes have not got the commit of an update, although nothing is wrong with them."""
+    past = state.last_wave["past"] if state.last_wave and not state.last_wave["stopped"] else []
+    missed = [name for name in held_voters(state) if name in past and name not in _had_turn(state)]
+    return {**state.plan.get("trial", {}).get("held", {}), **dict.fromkeys(missed, NO_WORKER)}
 
 
 def upcoming(state: RunState, last: WaveHistory) -> list[str]:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import pathlib
 import re
 import typing as t
@@ -16,14 +17,15 @@ from ansible import context
 from ansible.parsing.splitter import parse_kv
 
 from ....module_utils._node import secrets
+from ..._report import _request
 
 _COLLECTION_PREFIX = "ringrift.p2p."
 _PLAYBOOKS = pathlib.Path(__file__).resolve().parents[4] / "playbooks"
 _READ_ONLY_PLAYBOOKS = ("bundle", "diagnose", "plan", "status")
 _REPEATED = re.compile(r"(p2p|orchestrator)_\w+|ansible_(user|port|python_interpreter|ssh_private_key_file)")
 _REPORTED_SEPARATELY = ("p2p_plan", "p2p_survivors", "p2p_gone", "p2p_leader")
-# A repeated restart would make no progress, and a repair needs no message.
-_NOT_REPEATED = (*_REPORTED_SEPARATELY, "p2p_force_restart", "p2p_notify", "p2p_heartbeat_url")
+# A repair needs no message.
+_NOT_REPEATED = (*_REPORTED_SEPARATELY, "p2p_notify", "p2p_heartbeat_url")
 # A secret in one of these can't be recognized.
 _FREE_TEXT = ("orchestrator_environment", "orchestrator_extra_args", "orchestrator_hosts_content")
 
@@ -38,6 +40,25 @@ def playbook_names() -> list[str | None]:
             path = pathlib.Path(argument).resolve()
             names.append(path.stem if path.parent == _PLAYBOOKS else None)
     return names
+
+
+def playbook_folder() -> str | None:
+    """Return the folder of the collection's playbooks as the operator has typed it, or None if no path was typed."""
+    arguments = zip(context.CLIARGS.get("args") or (), playbook_names())
+    paths = (argument for argument, name in arguments if name and not argument.startswith(_COLLECTION_PREFIX))
+    return next((os.path.dirname(path) for path in paths), None)
+
+
+def respelled(text: str) -> str:
+    """Return a text whose commands spell playbooks as the operator has."""
+    return _request.respelled(text, playbook_folder())
+
+
+def can_be_repeated() -> bool:
+    """Return whether the command line holds the whole request, and needs nobody to type a password."""
+    prompts = ("ask_pass", "become_ask_pass", "ask_vault_pass", "step")
+    asks = any(map(context.CLIARGS.get, prompts)) or "prompt" in str(context.CLIARGS.get("vault_ids"))
+    return len(playbook_names()) == 1 and runs_only_this_collection() and not asks
 
 
 def runs_changing_playbook() -> bool:

@@ -27,6 +27,9 @@ from ..._report._types import EarlierReport
 class RunError(ValueError):
     """The run can't continue. The message has one line for each reason."""
 
+    # What the operator should do about it, if that is not obvious.
+    advice = ""
+
 
 # --- the hosts file ---
 

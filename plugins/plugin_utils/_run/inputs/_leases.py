@@ -54,7 +54,7 @@ def refusal_reason(results: t.Sequence[LeaseResult], run_plan: RunPlan) -> str |
     )
     details = f" ({failure_reasons})" if failure_reasons else ""
     return (
-        f"the leases of {needed} are needed, but only {len(held)} could be acquired. Nothing was changed. Bring the "
+        f"the leases of {needed} are needed, but only {len(held)} could be acquired. Bring the "
         f"unreachable voters back first{details}.{removal_hint}"
     )
 

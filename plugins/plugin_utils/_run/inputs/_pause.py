@@ -75,10 +75,10 @@ def _reported_pauses(results: t.Iterable[PauseResult]) -> dict[str, Pause | None
     }
 
 
-def refusal_message(reasons: t.Iterable[str], consequence: str) -> str:
+def refusal_message(reasons: t.Iterable[str]) -> str:
     """Return the message for a run that a pause stops. `reasons` comes from `pause_reasons`."""
     advice = "To resume them: `ansible-playbook ringrift.p2p.resume`"
-    return f"runs are paused by {'; by '.join(reasons)}. {consequence}. {advice}"
+    return f"runs are paused by {'; by '.join(reasons)}. {advice}"
 
 
 def refusal_reason(
@@ -90,15 +90,14 @@ def refusal_reason(
     """
     pauses = _reported_pauses(results)
     reasons = pause_reasons(setting, pauses)
-    consequence = "Nothing more is changed" if holds_leases else "Nothing was changed"
     if reasons:
-        return refusal_message(reasons, consequence)
+        return refusal_message(reasons)
     if holds_leases and not _leases.has_enough(pauses, run_plan):
         voters, former = run_plan["voters"], run_plan["former_voters"]
         needed = "a quorum of both the former list and the new one is" if former else f"{len(voters) // 2 + 1} are"
         return (
             f"cannot verify that runs are not paused: {len(pauses)} of {len({*voters, *former})} voters responded, "
-            f"{needed} needed. {consequence}."
+            f"{needed} needed."
         )
     return None
 

@@ -131,7 +131,7 @@ def evaluate_with_secrets(
         replaces_secrets = stored and secrets.values != stored.values
         if pauses and replaces_secrets:
             # The first run after the pause would otherwise restart every node for the new secrets.
-            raise _inputs.RunError(_pause.refusal_message(pauses[0], "Nothing more is changed"))
+            raise _inputs.RunError(_pause.refusal_message(pauses[0]))
         if replaces_secrets and run_plan["configure"]:
             # Another run may hold the leases, and would give its nodes the secrets that are in the file.
             file.stage(secrets, setup["run"]["id"])

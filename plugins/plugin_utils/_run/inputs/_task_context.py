@@ -24,16 +24,17 @@ from ....module_utils._observation.schema import Observation
 from ..._base import _macos, _providers, _regular_file, _settings
 from ..._base._module_action import Variables
 from ..._base._node_plan import NodePlan
-from ..._base._settings import OptionSpecs, Settings
+from ..._base._settings import TASKS, OptionSpecs, RawVariables, Settings, Task
 from ..._base._task_results import ObserveResult
 from ..._base._template_safety import as_data
+from ..._findings import _catalogue
 from ..._hosts_file._types import Cluster
 from ..._node_files import _role_options
 from ..._report import _alerts, _mutes, _notify, _plan_file, _report_files, _webhook
 from ..._report._run_types import RunPlan, RunSetup
-from ..._report._types import SavedPlan
+from ..._report._types import Report, SavedPlan
 from .._state import RunState
-from . import _added_settings, _command_line, _inputs, _pause, _tags
+from . import _added_settings, _command_line, _inputs, _limit, _pause, _tags, _task_settings, _typed_variables
 
 display = Display()
 
@@ -107,8 +108,10 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
         errors += without_effect
     else:
         warnings += without_effect
-    for warning in warnings:
-        display.warning(warning)
+    typed_errors, typed_warnings = _command_line_problems(task_vars, variables_by_host)
+    errors += typed_errors
+    for warning in [*warnings, *typed_warnings]:
+        display.warning(_command_line.respelled(warning))
     for argument in _settings.truncated_extra_vars(context.CLIARGS.get("extra_vars") or ())[1]:
         if argument in options or argument in _node_options():
             errors.append(f"-e {argument} has no value; write -e {argument}=VALUE")
@@ -125,9 +128,17 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
     repairs = _tags.chosen_repairs(*_tags.Tags.of(task_vars).for_repairs(run_settings["p2p_use_tags"]))
     # In the inventory, a variable of this name is the operator's own.
     protects = "p2p_protecting" in task_vars and action._task.get_play().vars.get("p2p_protecting")
+    task = task_of(action) if _task_settings.VARIABLE in task_vars else None
+    if task:
+        chosen = chosen_settings(action, task_vars)
+        run_settings = _task_settings.with_task(run_settings, task, chosen, _command_line.can_be_repeated())
+    if task == "restart" and not task_vars.get("ansible_limit"):
+        errors.append(
+            f"restart needs -l with the nodes to restart: `{_catalogue.RESTART_NODE.replace('NODE', '<node>')}`"
+        )
     if repairs is not None:
         run_settings["p2p_tags"] = repairs
-        if protects or run_settings["p2p_leader"] or any(task_vars.get(name) for name in _WHOLE_CLUSTER_RUNS):
+        if task or protects or run_settings["p2p_leader"] or any(task_vars.get(name) for name in _WHOLE_CLUSTER_RUNS):
             errors.append("Tags only select repairs in a plain stabilize run. Remove them, and use -l to select nodes.")
     if protects:
         run_settings = _tags.for_protect(run_settings)
@@ -136,13 +147,40 @@ def validated_settings(action: ActionBase, task_vars: Variables) -> Settings:
         if run_settings["p2p_gone"]:
             errors.append("protect cannot change the hosts file. Run stabilize with p2p_gone.")
     if errors:
-        raise AnsibleActionFail("\n".join(["The settings can't be used:", *(f"  {error}" for error in errors)]))
+        message = "\n".join(["The settings can't be used:", *(f"  {error}" for error in errors)])
+        raise AnsibleActionFail(_command_line.respelled(message))
     run_settings["p2p_muted_findings"], unmatched = _mutes.expand(
         mutes, _settings.to_builtin(task_vars.get("groups") or {})
     )
     for warning in unmatched:
         display.warning(warning)
     return run_settings
+
+
+def task_of(action: ActionBase) -> Task | None:
+    """Return the task that the playbook has requested, if it is the playbook of a task."""
+    requested = action._task.get_play().vars.get(_task_settings.VARIABLE)
+    return next((task for task in TASKS if task == requested), None)
+
+
+def chosen_settings(action: ActionBase, task_vars: Variables) -> set[str]:
+    """Return the names of the variables that the operator has set, as opposed to the defaults of the roles."""
+    variables = {**task_vars["hostvars"].raw_get(task_vars["inventory_hostname"]), **action._task.get_play().vars}
+    return {name for name, value in variables.items() if value is not None}
+
+
+def _command_line_problems(
+    task_vars: Variables, variables_by_host: t.Mapping[str, RawVariables]
+) -> tuple[list[str], list[str]]:
+    """Return the errors and the warnings about -e and -l. With other playbooks, these may be for those."""
+    playbook, *others = _command_line.playbook_names() or [None]
+    if not playbook or others:
+        return [], []
+    groups = _settings.to_builtin(task_vars.get("groups") or {})
+    options = {**_role_options.options("p2p"), **_node_options()}
+    typed = {str(name): value for name, value in _command_line.typed_variables().items()}
+    errors, warnings = _typed_variables.problems(playbook, typed, options, variables_by_host, groups)
+    return errors + _limit.errors(str(task_vars.get("ansible_limit") or ""), groups, playbook in TASKS), warnings
 
 
 def _use_of_tags(action: ActionBase, task_vars: Variables, use_tags: bool | None) -> bool | None:
@@ -268,6 +306,15 @@ def build_saved_plan(setup: RunSetup, run_plan: RunPlan, observed: t.Mapping[str
     directory = _report_files.directory_of(setup["settings"])
     measured = _report_files.measured_restarts(directory, setup["run"]["id"]) if run_plan["waves"] else {}
     return _plan_file.build(run_plan, observed, setup, collection_digest(), measured)
+
+
+def report_of(settings: Settings, run_id: str) -> Report:
+    """Return the report of the run that a wait for jobs continues. Raises AnsibleActionFail."""
+    directory = _report_files.directory_of(settings)
+    report = _report_files.read(directory, run_id)
+    if report is None:
+        raise AnsibleActionFail(f"The report of the run {run_id} is no longer in {directory}, so the wait has ended.")
+    return report
 
 
 def hosts_file_path(action: ActionBase, task_vars: Variables) -> str:

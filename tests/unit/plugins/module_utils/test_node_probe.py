@@ -694,8 +694,8 @@ def test_what_a_run_has_paused_is_told_beside_what_is_active(tmp_path: pathlib.P
     seen = observed({"node_id": "a", "probes": ["rivals"]}, _node_files.Files(str(tmp_path), "/root"))
     line = {"kind": "cron", "name": "p2p_keepalive.sh", "line": 1}
     assert [item for item in seen["rivals"] if item["kind"] == "cron"] == [
-        dict(line, location="/etc/cron.d/kept", active=True, held=False, replaced=False),
-        dict(line, location="/etc/cron.d/held", active=False, held=True, replaced=False),
+        dict(line, location="/etc/cron.d/kept", active=True, held=False, replaced=False, supervises=False),
+        dict(line, location="/etc/cron.d/held", active=False, held=True, replaced=False, supervises=False),
     ]
 
 

@@ -269,10 +269,11 @@ def test_one_nodes_loop_does_not_roll_back_a_change_that_the_others_run(cluster)
 
 
 @pytest.mark.parametrize(("error", "is_blamed"), [("KeyError: 'x'", True), ("OSError: disk I/O error", False)])
-def test_a_change_is_blamed_if_two_nodes_crash_with_it_in_the_same_way(cluster, error, is_blamed):
+def test_a_change_is_blamed_if_most_nodes_crash_with_it_in_the_same_way(cluster, error, is_blamed):
     updated_hours_ago(cluster)
     crashing(cluster, test_failover.WORKER, [160, 90, 20], changed=10800)
-    crashing(cluster, test_failover.OTHER, [900], changed=10800, uptime=890)["journal"]["exits"][0]["error"] = error
+    for name in test_failover.VOTERS[-3:]:
+        crashing(cluster, name, [300], changed=10800, uptime=290)["journal"]["exits"][0]["error"] = error
     assert ("RESTART_LOOP.after_change" in causes(cluster, test_failover.WORKER)) is is_blamed
 
 

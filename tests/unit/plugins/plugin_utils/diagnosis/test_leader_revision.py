@@ -52,7 +52,7 @@ def test_the_leader_is_not_the_next_step_while_nodes_still_need_the_update(runni
 
 def test_a_later_diagnosis_still_reports_the_leader():
     (finding,) = find(OLD[:7], NEW)
-    assert finding["severity"] == "low" and "orchestrator_update=true" in finding["remedy"]
+    assert finding["severity"] == "low" and "ringrift.p2p.update" in finding["remedy"]
 
 
 @pytest.mark.parametrize("version", [f"main@{NEW[:9]}", f"HEAD@{NEW[:7]}", f"fix/a@b@{NEW[:9]}", NEW[:9]])

@@ -66,7 +66,7 @@ def test_the_limit_of_descriptors_is_raised_for_the_process_that_runs():
 def test_leaked_descriptors_need_a_restart_because_no_limit_ends_the_finding():
     leaking = observation("gpu1", resources={"descriptors": 6000, "descriptors_limit": 65536}, running={"pid": 10})
     (finding,) = [item for item in diagnose({"gpu1": leaking})["findings"] if item["code"] == "DESCRIPTORS_LOW"]
-    assert _findings.first_command([finding]).endswith("-l gpu1 -e p2p_force_restart=true")
+    assert _findings.first_command([finding]).endswith("restart -l gpu1")
 
 
 @pytest.mark.parametrize(
@@ -137,8 +137,7 @@ def test_broken_imports_are_not_reported_while_the_orchestrator_runs():
 
 
 @pytest.mark.parametrize(
-    "own, repairable, command",
-    [("there", True, "stabilize -l"), ("gone", False, "orchestrator_update"), (None, False, "pip")],
+    "own, repairable, command", [("there", True, "stabilize -l"), ("gone", False, "update -l"), (None, False, "pip")]
 )
 def test_only_a_missing_package_is_to_be_installed(own, repairable, command):
     broken = {"kind": "field", "imports": {"ok": False, "missing": "scripts.p2p", "own": own}}

@@ -69,3 +69,10 @@ def test_each_healer_is_reported_until_its_own_switch_is_off():
     assert healers(recovery) == ("low", [second, third])
     assert healers(recovery, healing) == ("info", [third])
     assert healers(written=(recovery, healing)) == ("info", ["v1: they are switched off from its next start", third])
+
+
+def test_the_supervisor_of_a_connected_node_is_no_fault():
+    supervisor = {"kind": "process", "name": "p2p_supervisor.py", "active": True, "supervises": True}
+    result = diagnose({"gpu1": observation("gpu1", rivals=[supervisor])})
+    assert result["healthy"] and [item["cause_name"] for item in result["findings"]] == ["RIVAL_MANAGER.supervisor"]
+    assert not diagnose({"gpu1": observation("gpu1", rivals=[{**supervisor, "supervises": False}])})["healthy"]

@@ -63,7 +63,7 @@ def test_the_other_workers_get_the_same_repairs():
     assert _next_step.next_step(report).command == f"{PLAYBOOK}stabilize --skip-tags restart"
 
 
-@pytest.mark.parametrize(("is_down", "advice"), [(True, "Runs do not manage"), (False, "SEED_DEAD")])
+@pytest.mark.parametrize(("is_down", "advice"), [(True, "Runs do not manage"), (False, "nothing")])
 def test_an_unmanaged_node_that_is_down_comes_before_its_dead_seed(is_down, advice):
     name, cluster = cases.names(22)[-1], cases.cluster(22)
     cluster["hosts"][name]["provider"] = "mac"
@@ -136,7 +136,7 @@ def test_replacing_a_supervisor_does_not_wait_for_self_play():
     assert step.command == f"{PLAYBOOK}stabilize -l {WORKER} -e orchestrator_disable_rivals=true {KEEP}"
 
 
-@pytest.mark.parametrize("run", [{"selfplay": [OTHER]}, {"selfplay": [WORKER], "busy": "restart"}])
+@pytest.mark.parametrize("run", [{"selfplay": [OTHER]}, {"selfplay": [WORKER], "stored_busy": "restart"}])
 def test_self_play_that_is_not_in_the_way_adds_no_option(run):
     assert step_with({"STALE_LOCK": WORKER}, [WORKER], diagnose_only=True, **run).command == f"{PLAYBOOK}stabilize"
 
@@ -162,7 +162,9 @@ def test_a_saved_plan_is_not_followed_with_another_policy_for_jobs():
 
 
 def test_the_trial_of_an_update_leads_to_the_other_nodes():
-    assert step_with({}, limit=WORKER, options=[UPDATE]).command == f"{PLAYBOOK}stabilize -e {UPDATE}"
+    progress = {"goals": ["update"], "nodes": [WORKER], "remaining": {}, "commit": "7eddfab" + "0" * 33}
+    step = step_with({}, limit=WORKER, options=[UPDATE], progress=progress)
+    assert step.command == f"{PLAYBOOK}stabilize -e {UPDATE} -e orchestrator_revision=7eddfab"
 
 
 def test_a_repair_leads_to_the_restart_of_a_leader_that_still_refuses_the_node():

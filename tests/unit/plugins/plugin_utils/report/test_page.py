@@ -114,7 +114,7 @@ def test_the_page_shows_the_result_and_the_next_step():
         "The cluster is healthy, with 1 minor finding.",
         "13 of 22",
         "22 of 22",
-        "Next: CLOCK_SKEW on hetzner-node-0: Start a time service on the node.",
+        "Next: nothing",
         "changed the startup of 9 nodes",
         "hetzner (4 of 4)",
         "★ hetzner-node-0 ⇄",
@@ -152,7 +152,7 @@ def test_a_report_without_details_has_a_page():
 
 def test_the_markdown_page_shows_the_result():
     page = _page.as_markdown(cases.repaired())
-    assert "**The cluster is healthy, with 1 minor finding.**" in page
+    assert "**The repair is done.** The cluster is healthy, with 1 minor finding." in page
     assert "| runpod-node-3 | **disconnected** | STALE_LOCK | connected | – | wrote generation" in page
     assert "Changes on controller: hosts file, lambda-node-1.role" in page
 

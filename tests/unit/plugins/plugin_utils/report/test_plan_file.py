@@ -11,6 +11,8 @@ import pathlib
 
 import jsonschema
 import pytest
+from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Service
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _next_step,
@@ -228,7 +230,6 @@ OF_A_NODE = {
     "mapped port": (put("mapped_port", port=40000), " mapped port was none, is 40000"),
     "system": (keep(init="supervisord"), " init system was systemd, is supervisord"),
     "Python": (put("python", version="3.12.1"), " Python was 3.11.2, is 3.12.1"),
-    "failed probes": (keep(errors={"locks": "too slow"}), " failed probes: new: locks"),
     "no vote": (put("view", voting=False), " voting was yes, is no"),
     "counted voters": (put("view", voter_node_ids=["hetzner-0"]), " voter list: new: hetzner-0"),
 }
@@ -318,7 +319,6 @@ OF_THE_CLUSTER = {
     "unreachable": (gone, f"{WELL} reachable was yes, is no"),
     "invalid answer": (invalid, f"{WELL} reachable was yes, is yes (with an invalid response)"),
     "cut off": (cut_off, f"{WELL} connected was yes, is no"),
-    "silent": (silent, f"{WELL} responding was yes, is no"),
     "voter down": (voter_down, f"cluster voters alive: no longer {VOTER}"),
     "leader": (another_leader, f"cluster leader was {LEADER}, is {VOTER}"),
     "no agreed leader": (two_leaders, "cluster agreement on the leader was yes, is no"),
@@ -648,3 +648,26 @@ def test_a_restart_that_no_finding_requires_is_shown_beside_the_cleared_flag(for
     plan = _plan_file.build(forced.told, forced.observed, forced.begun, COLLECTION)
     assert plan["nodes"][WORKER]["does"] == ["clear the forced-leader flag", "restart the orchestrator in wave 1"]
     assert f"wave 1   restart {WORKER}" in _plan_text.lines(plan)
+
+
+def lose_service_probe(observation):
+    observation["service"] = empty_record(Service)
+    observation["errors"] = {"service": "it did not finish within 20 s"}
+
+
+@pytest.mark.parametrize("name", [WELL, VOTER])
+@pytest.mark.parametrize("fail", [lose_service_probe, keep(errors={"locks": "too slow"})])
+def test_a_probe_that_has_timed_out_is_no_change(look, again, name, fail):
+    fail(again.node(name))
+    assert moved(look, again) == []
+
+
+def test_an_orchestrator_that_responds_late_is_no_change(look, again):
+    silent(again)
+    assert moved(look, again) == []
+
+
+def test_a_probe_that_has_timed_out_hides_no_other_change(look, again):
+    lose_service_probe(again.node(WELL))
+    again.node(WELL)["orchestrator"]["interpreter"] = "/opt/python3"
+    assert [sentence.split(" was ")[0] for sentence in moved(look, again)] == [f"{WELL} interpreter"]

@@ -18,6 +18,7 @@ from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _next_step,
     _page,
     _report,
+    _result,
     _screen,
 )
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _run_plan
@@ -85,7 +86,7 @@ def test_a_run_whose_evaluation_failed_has_a_report():
 def test_a_rollback_only_needs_quorum_to_succeed():
     back = {**cases.RUN, "rollback": True}
     report = _report.build(cases.well(), cases.sick(), {}, back)
-    assert report["reached"] and _headline.lines(report)[-1] == "There was nothing to roll back."
+    assert report["reached"] and _result.sentence(report) == "There was nothing to roll back."
     assert not _report.build(cases.well(), cases.diagnosis(22, alive=2), {}, back)["reached"]
 
 
@@ -139,14 +140,7 @@ def test_equal_findings_are_grouped_and_causes_come_before_consequences():
     ("report", "verdict", "step"),
     [
         (cases.healthy(), "The cluster is healthy.", ("nothing", "")),
-        (
-            cases.repaired(),
-            "The cluster is healthy, with 1 minor finding.",
-            (
-                "CLOCK_SKEW on hetzner-node-0: Start a time service on the node.",
-                "ansible hetzner-node-0 -b -m command -a 'timedatectl set-ntp true'",
-            ),
-        ),
+        (cases.repaired(), "The cluster is healthy, with 1 minor finding.", ("nothing", "")),
         (
             cases.diagnosed(limit="vast"),
             "9 of 22 nodes are disconnected.",
@@ -298,7 +292,7 @@ def test_a_run_that_was_blocked_by_another_one_recommends_waiting():
 def test_the_summary_line():
     assert _report.summary_line(cases.healthy(), "/r/1") == (
         "p2p: connected=22/22 quorum=5/5 tolerance=2 leader=hetzner-node-0 findings=0 changed=0 gpus=0/0 report=/r/1"
-        " quorum_status=ok unknown_nodes=0 unknown_gpus=0 protected=0/0 verdict=healthy"
+        " quorum_status=ok unknown_nodes=0 unknown_gpus=0 protected=0/0 verdict=healthy result=done"
     )
     lost = _report.build(cases.diagnosis(22, alive=2), None, {}, cases.RUN)
     assert " quorum=2/5 tolerance=0 leader=none " in _report.summary_line(lost)

@@ -23,6 +23,8 @@ from hypothesis import strategies as st
 NODES = cases.names(22)
 A, B, C = NODES[6], NODES[12], NODES[7]
 
+UNDO = f"ansible-playbook ringrift.p2p.rollback -e p2p_run={cases.RUN['id']} -e p2p_busy=keep_trainings"
+
 
 def report(findings=(), out=(), size=22, **run):
     return _report.build(cases.diagnosis(size, out, findings), None, {}, {**cases.RUN, "diagnose_only": True, **run})
@@ -102,11 +104,10 @@ def test_every_severe_cause_gets_a_block():
     assert set(codes_of_blocks(report([any_finding(code) for code in codes]))) == set(codes)
 
 
-def test_a_minor_finding_gets_a_block_once_and_one_that_needs_no_action_is_not_counted():
+def test_a_minor_finding_gets_no_block_and_one_that_needs_no_action_is_not_counted():
     findings = [any_finding("ZOMBIES", A, ["30 zombies"]), any_finding("SEEDS_NOT_LASTING", B)]
-    first = report(findings)
-    second = _report.with_history(report(findings), first)
-    assert (codes_of_blocks(first), codes_of_blocks(second)) == (["ZOMBIES"], [])
+    second = report(findings)
+    assert codes_of_blocks(second) == []
     assert f"minor    {findings[0]['cause_name']} ({A})" in screen(second) and "with 1 minor finding." in "".join(
         screen(second)
     )
@@ -139,7 +140,7 @@ def test_the_table_has_a_line_for_each_node_and_in_a_large_cluster_only_for_thos
 
 def test_the_undo_command_finds_the_reports_of_its_run_and_repeats_no_change():
     options = ["orchestrator_update=true", "p2p_reports_directory=/srv/r", '{"ansible_user": "a b"}']
-    undo = """ansible-playbook ringrift.p2p.rollback -e p2p_reports_directory=/srv/r -e '{"ansible_user": "a b"}'"""
+    undo = UNDO + """ -e p2p_reports_directory=/srv/r -e '{"ansible_user": "a b"}'"""
     assert f"undo     {undo}" in screen(cases.repaired(lasting=[A], options=options))
 
 
@@ -151,7 +152,7 @@ def test_a_large_cluster_lists_a_node_whose_gpu_is_unknown():
 
 
 def test_a_repair_ends_with_its_undo_command_and_a_preview_does_not():
-    undo = "undo     ansible-playbook ringrift.p2p.rollback -i lab.yml"
+    undo = f"undo     {UNDO} -i lab.yml"
     assert undo in screen(cases.repaired(lasting=[A], given="-i lab.yml"))
     assert undo not in screen(cases.repaired(lasting=[A], given="-i lab.yml", check_mode=True))
 
@@ -325,7 +326,7 @@ def test_a_block_shows_each_different_error_of_its_nodes_but_not_each_figure():
         B: ["31 times in 50 s: hex8_2p.npz is not a zip file"],
         C: ["5 times in 2 h 5 min: loop registration failed"],
     }
-    lines = screen(report([any_finding("RECURRING_ERROR", name, lines) for name, lines in evidence.items()]))
+    lines = screen(report([any_finding("WORK_STUCK.failing", name, lines) for name, lines in evidence.items()]))
     shown = [line.strip() for line in lines if "times in" in line or "stopped loops" in line]
     assert shown == [f"{A}: {evidence[A][0]}", evidence[A][1], f"{B}: {evidence[B][0]}"]
 

@@ -81,7 +81,7 @@ def test_a_limited_check_states_its_limit_and_the_earlier_finding_in_every_outpu
     report = json.loads(outputs["report.json"])
     assert report["verdict"] == "partial"
     assert report["coverage"]["unchecked"] == {name: "limit" for name in NODES if name != WORKER}
-    assert outputs["terminal"].endswith(" verdict=partial")
+    assert outputs["terminal"].endswith(" verdict=partial result=checked")
     assert json.loads(controller.check()[1]["report.json"])["verdict"] == "healthy"
 
 

@@ -305,7 +305,7 @@ def takes_over_repeatedly(cluster, name, seconds_ago=10.0):
 def test_a_node_that_only_leads_between_checks_is_reported_and_not_restarted(cluster):
     judgement = takes_over_repeatedly(cluster, NEW).judge()
     assert _headline.lines(report_of(judgement)) == [f"{NEW}: The node keeps making itself a second leader."]
-    assert f" -l {NEW} " in _next_step.next_step(report_of(judgement)).command and judgement["waves"] == []
+    assert _next_step.next_step(report_of(judgement)).command.endswith(f"restart -l {NEW}") and judgement["waves"] == []
 
 
 @pytest.mark.parametrize("case", ["over", "has the variable", "should lead"])

@@ -315,7 +315,10 @@ def test_a_node_with_correct_files_and_an_old_voter_list_is_told_to_restart(prot
     seen["files"] = {path: {"exists": True, "sha256": digest, "mode": "0600"} for path, digest in digests.items()}
     seen["running"]["generation"] = seen["written"]["generation"] = work["generation"]
     assert not judge(protected)["waves"]
-    assert advice() == (f"ansible-playbook ringrift.p2p.stabilize -l {own.WORKER} -e p2p_force_restart=true", False)
+    groups = _report.grouped(report_of(judge(protected), diagnose_only=True)["after"])
+    assert [group["first"] for group in groups if group["code"] == "VOTERS_DIFFER"] == [
+        f"ansible-playbook ringrift.p2p.restart -l {own.WORKER}"
+    ]
     restart = judge(protected, {"p2p_force_restart": True})["nodes"][own.WORKER]
     assert restart["state"] == "restarted"
 
@@ -367,4 +370,4 @@ def test_a_failed_probe_leaves_unknown_whether_trainings_survive_a_crash(observe
 def test_the_advice_for_an_edited_unit_restarts_through_the_guard(observed):
     observed[own.VOTER]["observation"]["service"]["ignored_start"] = "/u/override.conf"
     text = _page.as_markdown(report_of(judge(observed), diagnose_only=True))
-    assert "p2p_force_restart=true" in text and "systemctl reload" not in text
+    assert "ringrift.p2p.restart -l" in text and "systemctl reload" not in text

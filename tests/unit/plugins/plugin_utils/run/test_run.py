@@ -458,7 +458,11 @@ def test_a_machine_in_p2p_gone_is_terminated_in_the_hosts_file_and_not_planned(o
 
 @pytest.mark.parametrize(
     ("name", "message"),
-    [("lambda-7", "it was reached just now"), ("lambda-3", "receives its heartbeats"), ("lamda-7", "no such host")],
+    [
+        ("lambda-7", "it was reached just now"),
+        ("lambda-3", "has a recent heartbeat from it"),
+        ("lamda-7", "no such host"),
+    ],
 )
 def test_p2p_gone_is_refused_for_living_machines_and_wrong_names(observed, name, message):
     observed["lambda-3"] = GONE

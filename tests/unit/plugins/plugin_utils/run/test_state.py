@@ -59,7 +59,12 @@ def test_nothing_reads_the_released_variables():
 
 
 def test_the_state_only_reads_what_a_task_registers_or_a_playbook_sets():
-    assert variables_in(STATE) - REGISTERED == {"p2p_diagnose_only", "p2p_recovering", "p2p_rolling_back"}
+    assert variables_in(STATE) - REGISTERED == {
+        "p2p_diagnose_only",
+        "p2p_recovering",
+        "p2p_rolling_back",
+        "__p2p_continues",
+    }
 
 
 @pytest.mark.parametrize(

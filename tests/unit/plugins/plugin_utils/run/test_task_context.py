@@ -93,7 +93,7 @@ def test_only_an_extra_variable_moves_the_leader(playbook, monkeypatch, warnings
         assert run_with(monkeypatch, playbook, text, p2p_leader="c")["p2p_leader"] == "b"
     assert not warnings
     for value in ("c", {"name": "c"}, "{{ undefined }}"):
-        assert run_with(monkeypatch, playbook, "other=p2p_leader=b", p2p_leader=value)["p2p_leader"] == ""
+        assert run_with(monkeypatch, playbook, "ansible_other=p2p_leader=b", p2p_leader=value)["p2p_leader"] == ""
     assert [warning.split("-e ")[1] for warning in warnings] == ["p2p_leader=c`.", *["p2p_leader=<node>`."] * 2]
 
 

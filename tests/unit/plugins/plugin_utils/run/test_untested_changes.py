@@ -70,5 +70,5 @@ def test_a_change_that_has_failed_is_not_offered_as_a_repair(failed_at, is_repai
     # After the rollback, the final check finds the same as the first.
     final = _soak.with_failed_change(run_plan, acts.state(run_plan, outcomes, wave))["before"]
     text = " ".join(_screen.diagnosis_lines(final))
-    assert "CONFIG_DRIFT" in text and ("stabilize fixes it" in text) is is_repairable
+    assert ("stabilize fixes it" in text) is is_repairable
     assert {item["repairable"] for item in final["findings"] if item["code"] == "CONFIG_DRIFT"} == {is_repairable}

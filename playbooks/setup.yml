@@ -1,0 +1,9 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Repairs and protects the cluster, and creates the settings file.
+- name: Repair and protect the cluster
+  ansible.builtin.import_playbook: stabilize.yml
+  vars:
+    __p2p_task: setup

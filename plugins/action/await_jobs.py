@@ -1,0 +1,35 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Take one step of the wait for a node's jobs. Documented in the module of the same name."""
+
+from __future__ import annotations
+
+from ansible.plugins.action import ActionBase
+
+from ..plugin_utils._base._module_action import ActionResult, Variables
+from ..plugin_utils._base._template_safety import as_data
+from ..plugin_utils._report import _report_files
+from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.execute import _await_node, _long_wait
+from ..plugin_utils._run.execute._node_action import module_caller
+from ..plugin_utils._run.inputs import _task_context
+
+
+class ActionModule(ActionBase):
+    """The task repeats this until it returns `finished`, for all awaited nodes at once."""
+
+    def run(self, tmp: object = None, task_vars: Variables | None = None) -> ActionResult:
+        super().run(tmp, task_vars)
+        variables = task_vars or {}
+        state, name = RunState.load(variables), variables["inventory_hostname"]
+        settings, earlier = state.setup["settings"], state.node(name).wait
+        directory = _report_files.directory_of(settings)
+        first = _task_context.report_of(settings, state.setup["run"]["id"])
+        deadline = _long_wait.began(first) + settings["long_wait"]
+        work, call = state.plan["nodes"][name], module_caller(self, variables)
+        wait = _await_node.step(name, work, call, directory, first, deadline, earlier)
+        if wait.get("status") != earlier.get("status"):
+            # The console shows a line that begins like this as its progress.
+            _task_context.display.display(wait["status"] if wait["finished"] else f"  [{name}] {wait['status']}")
+        return {"changed": False, "finished": wait["finished"], "wait": as_data(wait)}

@@ -1,0 +1,40 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Do the controller's part of the set-up. Documented in the module of the same name."""
+
+from __future__ import annotations
+
+import os
+
+from ansible.errors import AnsibleActionFail
+
+from ..plugin_utils._base._module_action import ActionResult, Variables
+from ..plugin_utils._run._state import RunState
+from ..plugin_utils._run.execute import _finalize, _setup
+from ..plugin_utils._run.inputs import _command_line, _task_context
+
+
+class ActionModule(_task_context.RunAction):
+    """Creates the settings file, unless the run was refused."""
+
+    def compute_result(self, task_vars: Variables) -> ActionResult:
+        self.validate_argument_spec({})
+        if _finalize.refusal(RunState.load(task_vars)):
+            return {"changed": False}
+        chosen = _task_context.chosen_settings(self, task_vars)
+        folder = task_vars.get("inventory_dir") or os.path.dirname(_task_context.hosts_file_path(self, task_vars))
+        file = _setup.plan_settings_file(str(folder), chosen.difference(_command_line.typed_variables()))
+        result: ActionResult = {"changed": bool(file.content), "done": [], "notes": file.notes}
+        result["setup_step"] = _setup.next_step("p2p_notify" in chosen)
+        if not file.content:
+            return result
+        try:
+            if not self._task.check_mode:
+                _setup.create(file)
+        except OSError as exc:
+            raise AnsibleActionFail(f"{file.path} cannot be created: {exc.strerror}") from exc
+        result["done"] = [f"created {_setup.shown(file.path)}, so that runs give up self-play and skip other jobs"]
+        if self._task.diff:
+            result["diff"] = {"before": "", "after": file.content, "after_header": str(file.path)}
+        return result

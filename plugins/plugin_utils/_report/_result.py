@@ -1,0 +1,77 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide whether a run has fulfilled its request. That is not the verdict, which is about the cluster. Pure."""
+
+from __future__ import annotations
+
+from .._base import _text
+from . import _request, _snapshot
+from ._types import Goal, Progress, RemainingReason, Report, ResultStatus
+
+# Such nodes need no action, only time.
+WAITING: tuple[RemainingReason, ...] = ("jobs", "held")
+_NOUNS: dict[Goal, str] = {
+    "update": "The update",
+    "restart": "The restart",
+    "rollback": "The rollback",
+    "uninstall": "The removal",
+    "protect": "The protection",
+}
+
+
+def status(report: Report) -> ResultStatus:
+    """Return the result of a run."""
+    run = report["run"]
+    if run.get("refusal"):
+        return "refused"
+    if run.get("failed") or _snapshot.checked_none(report["after"]):
+        return "failed"
+    if run["diagnose_only"] or run["check_mode"]:
+        return "checked" if run["diagnose_only"] else "preview"
+    has_remaining = "progress" in run and run["progress"]["remaining"]
+    # A task also repairs its nodes, but only `setup` is asked to.
+    includes_repair = run.get("task", "setup") == "setup"
+    return "unfinished" if has_remaining or (includes_repair and not report["reached"]) else "done"
+
+
+def remaining(report: Report, *reasons: RemainingReason) -> list[str]:
+    """Return the nodes on which the request is not fulfilled, for any reason or for one of these."""
+    nodes = report["run"]["progress"]["remaining"] if "progress" in report["run"] else {}
+    return [name for name, node in nodes.items() if not reasons or node["reason"] in reasons]
+
+
+def sentence(report: Report) -> str:
+    """Return the result in words. It is empty after a diagnosis, whose verdict is its result."""
+    run, outcome = report["run"], status(report)
+    if outcome == "refused":
+        return "Nothing was changed."
+    if run["diagnose_only"]:
+        return ""
+    if run["check_mode"]:
+        return "The run could not complete." if outcome == "failed" else "This was a preview, so nothing was changed."
+    progress = run.get("progress")
+    goal = progress["goals"][0] if progress and progress["goals"] else None
+    subject = "The set-up" if run.get("task") == "setup" else _NOUNS[goal] if goal else "The repair"
+    subject = "The change of leader" if run.get("leader") else subject
+    if outcome == "done" and not report["changes"] and goal in (None, "rollback"):
+        return "There was nothing to roll back." if run["rollback"] else "The run had nothing to do."
+    state = {"done": "is done", "failed": "has failed"}.get(outcome, "is not finished")
+    count = _count(goal, progress) if progress and goal else ""
+    names = _text.compact_names(remaining(report)) if outcome == "unfinished" else ""
+    return _text.one_line(f"{subject} {state}{count and f': {count}'}.{names and f' Remaining: {names}.'}")
+
+
+def _count(goal: Goal, progress: Progress) -> str:
+    """Return on how many nodes the goal is reached, such as `13 of 16 nodes run 7eddfab`."""
+    total = len(progress["nodes"])
+    code = _request.short(progress["commit"]) if "commit" in progress else "the requested code"
+    verb, rest = {
+        "update": (("runs", "run"), code),
+        "restart": (("runs", "run"), "a new process"),
+        "rollback": (("is", "are"), "rolled back"),
+        "uninstall": (("is", "are"), "without the collection"),
+        "protect": (("is", "are"), "protected"),
+    }[goal]
+    reached = len(set(progress["nodes"]) - progress["remaining"].keys())
+    return f"{reached} of {_text.pluralize(total, 'node')} {verb[total != 1]} {rest}" if total else ""

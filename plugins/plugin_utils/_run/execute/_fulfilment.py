@@ -1,0 +1,152 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Compare the request with the nodes as the last check has found them, whatever the run's steps have reported. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ....module_utils._observation.schema import Observation
+from ..._base import _text
+from ..._base._outcome import OutcomeStatus
+from ..._findings._catalogue import Code
+from ..._observation import _facts
+from ..._report import _job_text
+from ..._report._types import Goal, Progress, Remaining
+from .._state import RunState
+from ..inputs import _inputs
+from . import _waves
+
+
+def goals(state: RunState) -> list[Goal]:
+    """Return what the operator has asked for besides a repair, the most telling goal first."""
+    settings = state.setup["settings"]
+    task = settings.get("task")
+    if state.rolls_back:
+        return ["uninstall" if task == "uninstall" else "rollback"]
+    requested: dict[Goal, object] = {
+        "update": task == "update" or state.plan.get("commits"),
+        "restart": settings["p2p_force_restart"] and settings.get("p2p_tags") != [],
+        "protect": settings["p2p_protect"],
+    }
+    return [goal for goal, is_requested in requested.items() if is_requested]
+
+
+def progress(state: RunState) -> Progress:
+    """Return on which nodes the request is not fulfilled, and why. In check mode, these are the skipped nodes."""
+    check, requested = _LastCheck(state), goals(state)
+    is_reached: dict[Goal, t.Callable[[str, Observation], bool]] = {
+        "update": check.runs_commit,
+        "restart": check.runs_new_process,
+        "protect": check.is_protected,
+        "rollback": check.is_rolled_back,
+        "uninstall": check.is_rolled_back,
+    }
+    names, remaining = check.nodes_of(requested), {}
+    for name in names:
+        observation, obstacle = check.observations.get(name), check.obstacle(name)
+        if observation is None:
+            remaining[name] = Remaining(reason="unknown", detail="it could not be checked")
+        elif requested and all(is_reached[goal](name, observation) for goal in requested):
+            continue
+        elif obstacle or (requested and not state.is_check_mode):
+            remaining[name] = obstacle or Remaining(reason="failed", detail="")
+    result: Progress = {"goals": requested, "nodes": names, "remaining": remaining}
+    commits = set(state.plan.get("commits", {}).values())
+    if len(commits) == 1 and all(commits):
+        result["commit"] = commits.pop()
+        result["others"] = state.plan.get("trial", {}).get("others", [])
+    return result
+
+
+def notes(state: RunState) -> list[str]:
+    """Return a sentence about the nodes that a protection has left under their own supervisors."""
+    findings = _LastCheck(state).diagnosis["findings"] if "protect" in goals(state) else []
+    names = {str(finding["node"]) for finding in findings if finding["cause_name"] == "RIVAL_MANAGER.supervisor"}
+    names = names.difference(name for wave in state.plan["waves"] for name in wave if state.is_check_mode)
+    if not names:
+        return []
+    return [
+        f"A supervisor of its own still runs the orchestrator of {_text.compact_names(names)}. That is no fault, "
+        "and the keeper takes over at the next restart by a run."
+    ]
+
+
+class _LastCheck:
+    """The newest observations of a run, and their evaluation."""
+
+    def __init__(self, state: RunState) -> None:
+        self.state, self.plan = state, state.plan
+        final = state.final_plan if state.final_plan and "before" in state.final_plan else None
+        final = None if final and final.get("failed") else final
+        self.diagnosis = (final or state.plan)["before"]
+        self.observations = _inputs.observations(state.checks(final=final is not None))
+        self.first = _inputs.observations(state.checks())
+        self.held = _waves.held_nodes(state)
+        self.needs_work = {*self.diagnosis["work"]["configure"], *self.diagnosis["work"]["restart"]}
+
+    def nodes_of(self, requested: t.Sequence[Goal]) -> list[str]:
+        """Return the nodes that the request is about."""
+        plan = self.plan
+        members = [name for name in plan.get("selected", self.state.nodes) if name in self.diagnosis["nodes"]]
+        if self.state.rolls_back:
+            undone = {name for name, work in plan["nodes"].items() if work["back"]}
+            return [name for name in members if name in undone or name in plan["refused"]]
+        if "update" in requested or "restart" in requested:
+            return members
+        active = [name for name in members if not self._has_finding(name, "MAINTENANCE")]
+        return active if requested else [name for name in active if name in plan["nodes"] or name in plan["refused"]]
+
+    def _has_finding(self, name: str, code: Code) -> bool:
+        return code in self.diagnosis["nodes"][name]["findings"]
+
+    def obstacle(self, name: str) -> Remaining | None:
+        """Return what has kept the run from doing its work on a node, if anything."""
+        outcome = self.state.outcome(name)
+        if self._has_finding(name, "MAINTENANCE"):
+            return {"reason": "maintenance", "detail": "it is in maintenance"}
+        if name in self.held:
+            return self.held[name]
+        if name in self.plan["refused"]:
+            return {"reason": "skipped", "detail": "; ".join(self.plan["refused"][name])}
+        if outcome.restart.get("left") and not outcome.restart.get("recovered"):
+            return {
+                "reason": "jobs",
+                "detail": _job_text.describe(outcome.restart.get("awaited_jobs") or ())
+                or str(outcome.restart.get("left_cause")),
+            }
+        if outcome.status not in (OutcomeStatus.DONE, OutcomeStatus.SKIPPED):
+            return {"reason": "failed", "detail": ""}
+        return None
+
+    def runs_commit(self, name: str, observation: Observation) -> bool:
+        """Return whether the node has the requested code, and a process that was started with it."""
+        commit, software = self.plan.get("commits", {}).get(name), observation["orchestrator"]
+        has_commit = commit is None or {software["revision"], software["running_revision"] or commit} == {commit}
+        has_obstacle = commit is None and self.obstacle(name) is not None
+        return has_commit and _runs(observation) and name not in self.needs_work and not has_obstacle
+
+    def runs_new_process(self, name: str, observation: Observation) -> bool:
+        """Return whether an orchestrator runs that did not exist when the run began."""
+        earlier = _processes(self.first[name]) if name in self.first else None
+        return earlier is not None and _runs(observation) and earlier.isdisjoint(_processes(observation))
+
+    def is_protected(self, name: str, _observation: Observation) -> bool:
+        """Return whether the node recovers by itself, and needs no repair."""
+        node = self.diagnosis["nodes"][name]
+        return node.get("protected") is True and name not in self.needs_work
+
+    def is_rolled_back(self, name: str, observation: Observation) -> bool:
+        """Return whether the node has the files to which the rollback leads."""
+        target = self.plan["nodes"][name]["back"] if name in self.plan["nodes"] else None
+        has_files = target is not None and observation["written"]["generation"] == target["expected"]
+        return has_files and self.obstacle(name) is None
+
+
+def _runs(observation: Observation) -> bool:
+    return bool(_facts.orchestrator_processes(observation))
+
+
+def _processes(observation: Observation) -> set[tuple[int, object]]:
+    return {(process["pid"], process["start_ticks"]) for process in _facts.orchestrator_processes(observation)}

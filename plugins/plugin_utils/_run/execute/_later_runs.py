@@ -1,0 +1,40 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Start `ansible-playbook` again with the operator's own command line, so that a later run is an ordinary one."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+import typing as t
+
+from ansible import context
+
+OUTPUT_LINES = 5
+
+
+def repeat(names: t.Sequence[str], variables: t.Mapping[str, object]) -> str:
+    """Repeat the command for these nodes, with more variables. Return the end of its output."""
+    # Ansible takes the last limit, and the last value of a variable.
+    return _execute([*sys.argv[1:], "-l", ",".join(names), "-e", json.dumps(variables)])
+
+
+def diagnose() -> str:
+    """Check the nodes of the command, without its request. Return the end of the output."""
+    (playbook,) = context.CLIARGS["args"]
+    words = ["ringrift.p2p.diagnose" if word == playbook else word for word in sys.argv[1:]]
+    unrequested = {"p2p_plan": "", "p2p_force_restart": False, "orchestrator_update": False}
+    return _execute([*words, "-e", json.dumps(unrequested)])
+
+
+def _execute(arguments: t.Sequence[str]) -> str:
+    process = subprocess.run(
+        [sys.executable, "-m", "ansible.cli.playbook", *arguments],
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        check=False,
+    )
+    return "\n".join(process.stdout.decode(errors="replace").splitlines()[-OUTPUT_LINES:])

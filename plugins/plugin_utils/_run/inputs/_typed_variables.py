@@ -1,0 +1,154 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find the variables after -e that would have no effect, or not the intended one. Pure.
+
+The playbook of a task refuses all of them. The other playbooks have accepted them in earlier releases, so they only
+refuse plain mistakes, and warn about the rest.
+"""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+from ..._base import _booleans, _settings
+from ..._base._name_matching import HOST_NAMES, NameMatcher
+from ..._base._settings import TASKS, OptionSpecs, RawVariables
+from ..._findings import _catalogue
+from . import _limit
+
+READ_ONLY_PLAYBOOKS = ("bundle", "diagnose", "status")
+# The inventory sets these, and -e may override them.
+_INVENTORY_VARIABLES = ("p2p_hosts_file", "p2p_path", "p2p_port")
+_REPAIRS = ("stabilize", "plan", "diagnose", "setup", "update", "restart")
+# The settings that only some playbooks read. The first playbook is the one to suggest.
+_READ_BY = {
+    "p2p_run": ("rollback", "bundle"),
+    "p2p_mask_addresses": ("bundle",),
+    "p2p_survivors": ("recover",),
+    "p2p_pause_reason": ("pause",),
+    "p2p_check_interval": ("schedule",),
+    "p2p_rotation": ("rotate", "stabilize"),
+    "p2p_leader": (*_REPAIRS, "protect", "rollback", "recover"),
+    "p2p_gone": (*_REPAIRS, "protect", "recover"),
+    "p2p_force_restart": (*_REPAIRS, "recover", "rotate"),
+    "orchestrator_update": (*_REPAIRS, "protect", "recover", "rotate"),
+}
+# The value that a task gives a setting.
+_FIXED_BY_TASK = {"update": "orchestrator_update", "restart": "p2p_force_restart", "setup": "p2p_protect"}
+# The words with which people guess at a task, and its command.
+_GUESSES = {
+    "update|upgrade|pull|deploy": _catalogue.UPDATE_ALL,
+    "restart|reboot": _catalogue.RESTART_NODE.replace("NODE", "<node>"),
+    "rollback|undo|revert": _catalogue.ROLLBACK,
+    "uninstall|remove|reset": _catalogue.UNINSTALL,
+    "setup|install": _catalogue.SETUP,
+    "failover": f"{_catalogue.STABILIZE} -e p2p_leader=<node>",
+    "resume|unpause": "ansible-playbook ringrift.p2p.resume",
+}
+_COMMIT_GUESS = re.compile(r"((p2p|orchestrator)_)?(commit|branch|tag|ref|version)\Z|(p2p_)?revision\Z")
+
+
+class Problem(t.NamedTuple):
+    """A typed variable that does not do what it seems to."""
+
+    message: str
+    is_plain_mistake: bool = False
+
+
+def problems(
+    playbook: str,
+    typed: RawVariables,
+    options: OptionSpecs,
+    variables: t.Mapping[str, RawVariables],
+    groups: _limit.Groups,
+) -> tuple[list[str], list[str]]:
+    """Return the errors and the warnings. `variables` has the unrendered variables of each host of the run."""
+    found = [
+        *_unknown_names(typed, options, variables, playbook in TASKS),
+        *_settings_of_other_playbooks(playbook, typed),
+        *_revision_without_update(playbook, typed, variables),
+        *_maintenance_of_named_node(typed, variables, groups),
+    ]
+    errors = [problem.message for problem in found if problem.is_plain_mistake or playbook in TASKS]
+    return errors, [problem.message for problem in found if problem.message not in errors]
+
+
+def _is_off(value: object) -> bool:
+    text = "" if value is None else str(value).strip()
+    return not text or _booleans.parse_boolean(text) is False
+
+
+def _unknown_names(
+    typed: RawVariables, options: OptionSpecs, variables: t.Mapping[str, RawVariables], is_task: bool
+) -> t.Iterator[Problem]:
+    """Yield the names that nothing reads. Those that resemble a setting or an option have their own message too."""
+    for name, value in typed.items():
+        is_known = name in options or name in _INVENTORY_VARIABLES or name.startswith(("ansible_", "_"))
+        if is_known or any(_settings.is_referenced(name, scope) for scope in variables.values()):
+            continue
+        guessed = (
+            command for words, command in _GUESSES.items() if re.fullmatch(rf"(p2p_|orchestrator_)?({words})", name)
+        )
+        if command := next(guessed, None):
+            yield Problem(f"{name} is not a setting. For that, run `{command}`.", not _is_off(value))
+        elif _COMMIT_GUESS.match(name):
+            command = f"{_catalogue.UPDATE_ALL} -e orchestrator_revision=<revision>"
+            yield Problem(
+                f"{name} is not a setting. To choose the code, run `{command}`.",
+                name.startswith(("p2p_", "orchestrator_")),
+            )
+        elif is_task or not (
+            _settings.find_misspelt([name], options) or _settings.ineffective_variables({name: value}, [f"{name}="])
+        ):
+            yield Problem(f"{name} is neither a setting of ringrift.p2p nor one of Ansible's, so it has no effect.")
+
+
+def _settings_of_other_playbooks(playbook: str, typed: RawVariables) -> t.Iterator[Problem]:
+    for name, playbooks in _READ_BY.items():
+        if name in typed and playbook not in playbooks and not (_is_off(typed[name]) and str(typed[name]) != "0"):
+            yield Problem(f"{name} has no effect on {playbook}. It belongs to the playbook {playbooks[0]}.")
+    fixed = _FIXED_BY_TASK.get(playbook)
+    if fixed and fixed in typed and _is_off(typed[fixed]):
+        yield Problem(
+            f"{fixed}={typed[fixed]} contradicts {playbook}. For a repair only, run `{_catalogue.STABILIZE}`."
+        )
+
+
+def _revision_without_update(
+    playbook: str, typed: RawVariables, variables: t.Mapping[str, RawVariables]
+) -> t.Iterator[Problem]:
+    revision = typed.get("orchestrator_revision")
+    if not revision or playbook == "update":
+        return
+    deploys = any(
+        not _is_off(scope.get("orchestrator_update"))
+        or scope.get("orchestrator_source") not in (None, "", "present", "embedded", "local")
+        for scope in variables.values()
+    )
+    if not deploys or playbook in ("rollback", "uninstall"):
+        # A script may pass the revision always, and switch the update on or off.
+        is_deliberate = "orchestrator_update" in typed or playbook in READ_ONLY_PLAYBOOKS
+        command = f"{_catalogue.UPDATE_ALL} -e orchestrator_revision={revision}"
+        yield Problem(f"orchestrator_revision has no effect without an update. Run `{command}`.", not is_deliberate)
+
+
+def _maintenance_of_named_node(
+    typed: RawVariables, variables: t.Mapping[str, RawVariables], groups: _limit.Groups
+) -> t.Iterator[Problem]:
+    value = str(typed.get("p2p_maintenance") or "")
+    named: set[str] = set()
+    for word in value.replace(",", " ").split():
+        match = NameMatcher(groups.get("all", ()), kind=HOST_NAMES).match(word)
+        # A reason may well contain a word such as `all`.
+        is_whole_value = word == value or "," in value
+        named.update(_limit.hosts_of(word, groups) if is_whole_value else (), filter(None, [match.name]))
+        named.update(match.suggestions if is_whole_value else ())
+    if named and not named.issuperset(variables):
+        yield Problem(
+            f"p2p_maintenance is the reason for a maintenance, so p2p_maintenance={value} would apply to every node. "
+            f'Add `p2p_maintenance: "<reason>"` to the node\'s entry in the hosts file, and run '
+            f"`{_catalogue.STABILIZE} -l {','.join(sorted(named))}`.",
+            is_plain_mistake=True,
+        )

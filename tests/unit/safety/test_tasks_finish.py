@@ -1,0 +1,143 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Each task of the manual ends: `next` leads to nothing, and the nodes themselves then fulfil the request."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+
+import pytest
+
+if os.geteuid() != 0:
+    pytest.skip("only root can confine code to the folder of a simulated machine", allow_module_level=True)
+
+from ansible_collections.ringrift.p2p.tests.simulation.sequences import operator as simulation
+from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import MAC
+
+PLAY = "ansible-playbook playbooks/"
+TRAINING_SECONDS = 900
+# Ctrl-C, three seconds into the second restart.
+INTERRUPTION = ("orchestrator_service", 1, 3)
+
+
+class Task(t.NamedTuple):
+    """A command, what leads to it, and the test of its result. Both functions take the operator."""
+
+    line: str
+    prepare: t.Callable
+    is_fulfilled: t.Callable
+    can_be_undone: bool = True
+
+
+def has_keeper(operator, name):
+    return (operator.cluster.folder / name / "etc/ringrift/keeper").exists()
+
+
+def set_up(operator):
+    operator.finish(f"{PLAY}setup.yml")
+
+
+def stop_two_nodes(operator):
+    for name in (operator.workers[0], operator.voters[1]):
+        with operator.cluster.machines[name].entered():
+            operator.cluster.machines[name].service.systemctl("stop")
+    operator.cluster.sleep(300)
+
+
+def set_up_and_push(operator):
+    set_up(operator)
+    operator.push()
+
+
+def set_up_and_lose_the_mac(operator):
+    set_up(operator)
+    operator.cluster.mac_is_up = False
+    operator.cluster.sleep(600)
+
+
+def all_respond(operator, _before):
+    return all(map(operator.cluster.responds, operator.nodes))
+
+
+def all_are_protected(operator, before):
+    return all_respond(operator, before) and all(has_keeper(operator, name) for name in operator.nodes)
+
+
+def all_run_main(operator, _before):
+    return operator.on(operator.cluster.newest_commit) == list(operator.nodes)
+
+
+def restarted(*names):
+    def is_fulfilled(operator, before):
+        changed = [name for name, pid in operator.processes().items() if pid not in (None, before[name])]
+        return changed == sorted(names, key=operator.nodes.index)
+
+    return is_fulfilled
+
+
+TASKS = {
+    "setup": Task(f"{PLAY}setup.yml", stop_two_nodes, all_are_protected),
+    "repair": Task(f"{PLAY}stabilize.yml", stop_two_nodes, all_respond),
+    "update": Task(f"{PLAY}update.yml", set_up_and_push, all_run_main),
+    "update with a wait": Task(f"{PLAY}update.yml -e p2p_busy_wait=6h", set_up_and_push, all_run_main),
+    "update of one node": Task(f"{PLAY}update.yml -l lambda-3", set_up_and_push, all_run_main),
+    "update by stabilize": Task(f"{PLAY}stabilize.yml -e orchestrator_update=true", set_up_and_push, all_run_main),
+    "restart": Task(
+        f"{PLAY}restart.yml -l vultr-1,lambda-3,hetzner-4", set_up, restarted("vultr-1", "lambda-3", "hetzner-4"), False
+    ),
+    "restart by stabilize": Task(
+        f"{PLAY}stabilize.yml -l lambda-3,hetzner-4 -e p2p_force_restart=true",
+        set_up,
+        restarted("lambda-3", "hetzner-4"),
+        False,
+    ),
+    "failover": Task(
+        f"{PLAY}stabilize.yml -e p2p_leader=vultr-1 -e p2p_switched_off={MAC}",
+        set_up_and_lose_the_mac,
+        lambda operator, _before: operator.cluster.leaders() == ["vultr-1"],
+        False,
+    ),
+}
+
+
+@pytest.fixture
+def operator():
+    with simulation.at_work() as operator:
+        yield operator
+
+
+def start_work(operator):
+    """Start self-play on the workers that run, and a training on the last one. Return its item of work."""
+    operator.start_selfplay()
+    return operator.start_training(operator.workers[-1], TRAINING_SECONDS)
+
+
+def has_ended(run):
+    """Return whether `next` is nothing, or a step that only a person can do."""
+    return "playbook" not in (run.report["next"]["command"] or "") or "schedule" in run.report["next"]["command"]
+
+
+@pytest.mark.parametrize(
+    ("name", "way"),
+    [
+        pytest.param(name, way, marks=() if (name, way) == ("update", "directly") else pytest.mark.slow)
+        for name in TASKS
+        for way in ("directly", "through its preview", "interrupted")
+    ],
+)
+def test_a_task_finishes(operator, name, way):
+    task = TASKS[name]
+    task.prepare(operator)
+    before, training = operator.processes(), start_work(operator)
+    cancel_in = INTERRUPTION if name not in ("failover", "update of one node") else ("orchestrator_service", 0, 3)
+    start = len(operator.runs)
+    last = operator.finish(task.line, way == "through its preview", cancel_in if way == "interrupted" else None)
+    assert has_ended(last), operator.transcript()
+    assert task.is_fulfilled(operator, before), operator.transcript()
+    done = [run for run in operator.runs[start:] if run.report and run.command.playbook != "diagnose"]
+    assert done[-1].screen[-1].endswith(" result=done"), operator.transcript()
+    commands = [run.report["next"]["command"] or "" for run in done] + [run.undo or "" for run in done]
+    assert not any("ringrift.p2p." in command for command in commands), operator.transcript()
+    assert not training.is_lost
