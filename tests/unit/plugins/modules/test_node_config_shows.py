@@ -50,7 +50,10 @@ def test_no_log_or_result_contains_secrets(tmp_path, refused):
         check=True,
         env=dict(os.environ, PYTHONPATH=os.pathsep.join(sys.path)),
     )
-    shown = done.stdout.decode() + done.stderr.decode()
+    result, log = map(json.loads, done.stdout.strip().splitlines())
+    # In this key, ansible-core 2.22 tells the controller what to mask. The controller removes it from the result.
+    result.pop("_ansible_new_secrets", None)
+    shown = json.dumps([result, log]) + done.stderr.decode()
     if refused != [{"content": "x"}]:
         assert "/x/token" in shown and "Invoked with" in shown
     assert not [form for form in forms(secret) if form in shown]
