@@ -211,7 +211,7 @@ observation:
       C(games_unchanged_since), C(forced_leader), C(unexpected), C(candidates),
       C(coordinator_environment), C(hosts_file), C(token), C(requires_token), C(stalls), C(work_queues),
       C(self_reports), C(halted),
-      C(torch), C(clock_offset), C(errors).
+      C(leader_models), C(models), C(torch), C(clock_offset), C(errors).
   returned: if it is valid
   type: dict
   sample: {"node_id": "hetzner-cpu1", "init": "systemd", "identity": {"effective": "hetzner-cpu1", "conflicts": []}}

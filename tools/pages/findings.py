@@ -22,7 +22,10 @@ suffix if that code has several causes. Critical and high findings send an alert
 [mute](../routine.md#mute-a-finding) them.
 
 Where a remedy mentions a command or the evidence, `reports/latest/report.html` has them for your node. It also says
-what to do if the finding remains."""
+what to do if the finding remains.
+
+A finding about work that is not handed out, done or delivered stays until a check has seen that work succeed. A busy
+moment or a restart does not resolve it."""
 LIMITS = """## What a check misses
 
 - Errors that only show in the Mac's log, unless the check runs on that Mac.
@@ -31,6 +34,8 @@ LIMITS = """## What a check misses
 - A training that runs twice, and one hung self-play job among working ones.
 - Stalls of less than 2.5 s, and short stalls that occur only every few minutes.
 - A training that keeps computing without a result, and work that waits in a follower's own queue.
+- Self-play that computes, but saves no games.
+- A lost model that a newer one replaces, on its node or on the leader, before a check has seen it.
 - A GPU fault that only shows under load. A check never starts CUDA, so that it cannot disturb a job."""
 # A run fills these in. The page describes them instead.
 PLACEHOLDERS = {

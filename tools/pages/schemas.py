@@ -9,6 +9,7 @@ import json
 import types
 import typing as t
 
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _catalogue
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _retired_keys, _types
 
 # Objects that may have further keys.
@@ -30,6 +31,9 @@ def of(kind: t.Any, objects: dict[str, t.Any]) -> dict[str, t.Any]:
     if kind == _types.Code:
         objects["Code"] = {"enum": list(inner)}
         return {"$ref": "#/$defs/Code"}
+    if kind == _catalogue.Cause:
+        # The report of an earlier release may have a retired cause.
+        return {"enum": [*inner, *_catalogue.RETIRED_CAUSES]}
     if outer is t.Literal:
         return {"enum": list(inner)}
     if outer is t.Union:

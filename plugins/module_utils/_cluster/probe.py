@@ -21,7 +21,7 @@ CANDIDATES_TIMEOUT = 2.0
 RETRY_DELAYS = (0.5, 1.5)
 CANDIDATES_TOTAL_TIMEOUT = CANDIDATES_TIMEOUT * (len(RETRY_DELAYS) + 1) + sum(RETRY_DELAYS)
 SAMPLE_TIMEOUT = 5.0
-# Reading the queue takes up to seven requests.
+# Reading the queue takes six requests.
 QUEUE_TIMEOUT = 10.0
 # A node that does not respond is queried again after this many seconds.
 RETRY_INTERVAL = 0.5
@@ -273,6 +273,7 @@ class NodeReport(t.NamedTuple):
     # Only the queue of the leader of RingRift's orchestrators is read.
     queue: work_queue.WorkQueue | None = None
     condition: self_report.SelfReport | None = None
+    models: dict[str, float] | None = None
 
 
 def clock_offset(offsets: t.Iterable[float | None]) -> float | None:
@@ -376,7 +377,9 @@ def sample_view(
     is_upstream = health is not None and view["voting"] is None and "signing" not in health
     requires_token = http.rejects(node_address, SAMPLE_TIMEOUT) if is_upstream else None
     is_leader = is_upstream and view["role"] == "leader" and reads_queue
-    queue, queue_error = work_queue.read(node_address, health, QUEUE_TIMEOUT) if health and is_leader else (None, None)
+    queue, queue_error, models = None, None, None
+    if health and is_leader:
+        (queue, queue_error), models = work_queue.read_with_models(node_address, health, QUEUE_TIMEOUT)
     condition = None
     if health and is_upstream and view["answers"]:
         condition = self_report.summarize(health, status, loops, status_error, queue_error, stalls.slow_statuses)
@@ -385,7 +388,17 @@ def sample_view(
         condition = self_report.summarize({}, status, loops, slow_statuses=stalls.slow_statuses)
         condition["health_error"] = health_error
     return NodeReport(
-        view, health, health_error, forced, unexpected, status_error, requires_token, stalls.seconds, queue, condition
+        view,
+        health,
+        health_error,
+        forced,
+        unexpected,
+        status_error,
+        requires_token,
+        stalls.seconds,
+        queue,
+        condition,
+        models,
     )
 
 

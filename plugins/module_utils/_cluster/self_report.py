@@ -49,8 +49,9 @@ class SelfReport(t.TypedDict):
     reported_host: str | None
     disk_percent: float | None
     memory_percent: float | None
-    # The digest of the hosts file that it has now.
+    # The start of the digest of the hosts file that it has now, and when that file was written.
     hosts_digest: str | None
+    hosts_modified: float | None
     # It asks for no work while it counts a training, or measures a high GPU utilization.
     training_jobs: int
     gpu_percent: float | None
@@ -124,6 +125,7 @@ def summarize(
         "disk_percent": percentage(health.get("disk_percent")),
         "memory_percent": percentage(health.get("memory_percent")),
         "hosts_digest": digest[:64] if isinstance(digest, str) else None,
+        "hosts_modified": _count(as_mapping(status.get("config_version")).get("timestamp")) or None,
         "training_jobs": int(_count(as_mapping(status.get("self")).get("training_jobs"))),
         "gpu_percent": percentage(as_mapping(status.get("self")).get("gpu_percent")),
         "found_no_gpu": as_mapping(status.get("self")).get("has_gpu") is False,

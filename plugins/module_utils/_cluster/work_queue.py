@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Summarizes the work queue of RingRift's leader, and which trained models it has received.
+"""Summarizes the work queue of RingRift's leader, and lists the models that it has.
 
 It reads `/work/history` and `/models/inventory`. Several other GET routes take or expire work, and `/work/metrics`
 blocks the event loop.
@@ -10,28 +10,23 @@ blocks the event loop.
 from __future__ import annotations
 
 import collections
-import itertools
 import os
 import time
 import typing as t
 
 from .._node import secrets
-from . import http
+from . import http, parallel
 from .view import Json, as_mapping, epoch_seconds
 
 # The newest items of each status are read. The leader deletes finished items early once it has more than 200.
 MAX_ITEMS = 200
 # By default, the leader rejects new work once this many items wait.
 MAX_WAITING = 1000
-MAX_TYPES, MAX_TARGETS = 20, 20
+MAX_TYPES, MAX_TARGETS, MAX_MODELS = 20, 20, 500
 # An item that has been claimed for this many seconds is abandoned. The leader's own time limits are a few hours.
 ABANDONED_SECONDS = 12 * 3600.0
-# A training or a gauntlet cannot even load its model within this many seconds.
-INSTANT_SECONDS = 2.0
 # The leader fetches a model as soon as its training is complete, and gives up after 180 s.
 FETCH_SECONDS = 200.0
-# The leader reads from these keys of a result how much was done. Self-play is complete as soon as it is launched.
-_AMOUNTS = {"training": ("training_samples",), "gauntlet": ("games_played", "total_games")}
 _Status = t.Literal["pending", "claimed", "running", "completed", "failed", "timeout"]
 
 
@@ -47,21 +42,22 @@ class WorkType(t.TypedDict):
     running_on: dict[str, float]
     last_created_age: float | None
     last_completed_age: float | None
-    # This many of the last completed items in a row took no time, or have no samples or games in their result.
-    completed_empty: int
     # These have failed or timed out since the last one completed.
     failed: int
     last_failed_age: float | None
     last_error: str | None
 
 
-class Deliveries(t.TypedDict):
-    """When the trainings of one node were completed, by the leader's clock."""
+class FinishedTraining(t.TypedDict):
+    """A training that has completed or finally failed. The times are those of the leader's clock."""
 
-    # The last one whose model the leader has.
-    received: float | None
-    # Those whose models it lacks.
-    missing: list[float]
+    node: str
+    claimed_at: float
+    completed_at: float
+    # The name of the file that it has reported, if any.
+    model: str
+    # This is None if it has completed.
+    error: str | None
 
 
 class WorkQueue(t.TypedDict):
@@ -69,15 +65,24 @@ class WorkQueue(t.TypedDict):
 
     leader_uptime: float | None
     types: dict[str, WorkType]
-    # This is empty if the leader does not list its models.
-    deliveries: dict[str, Deliveries]
+    trainings: list[FinishedTraining]
 
 
 class QueueResult(t.NamedTuple):
-    """The queue, or None if any part of it can't be read. An older leader without a route gives no `error`."""
+    """The queue, or None if a part of it can't be read. An older leader without a route gives no `error`."""
 
     queue: WorkQueue | None = None
     error: str | None = None
+
+
+def read_with_models(address: str, health: Json, timeout: float) -> tuple[QueueResult, dict[str, float] | None]:
+    """Read the leader's queue and its models at once. Either may be slow or fail while the other one works."""
+    requests: list[t.Callable[[], object]] = [
+        lambda: read(address, health, timeout),
+        lambda: read_models(address, timeout),
+    ]
+    queue, models = parallel.map_in_threads(lambda request: request(), requests, len(requests))
+    return t.cast(QueueResult, queue), t.cast("dict[str, float] | None", models)
 
 
 def read(address: str, health: Json, timeout: float) -> QueueResult:
@@ -92,15 +97,19 @@ def read(address: str, health: Json, timeout: float) -> QueueResult:
         items += [item for item in history if item.get("status") == status]
     # The times of the items are those of the leader's clock.
     now = epoch_seconds(health.get("timestamp")) or time.time()
-    models, error = None, None
-    if any(map(_model_name, items)):
-        models, error = _get_list(address, "/models/inventory", "", "models", deadline)
-    queue: WorkQueue = {
-        "leader_uptime": epoch_seconds(health.get("uptime_seconds")),
-        "types": summarize(items, now),
-        "deliveries": {} if models is None else deliveries(items, models, now),
-    }
-    return QueueResult(error=error) if error else QueueResult(queue)
+    uptime = epoch_seconds(health.get("uptime_seconds"))
+    return QueueResult({"leader_uptime": uptime, "types": summarize(items, now), "trainings": trainings(items)})
+
+
+def read_models(address: str, timeout: float) -> dict[str, float] | None:
+    """Return when each of the leader's newest models was written, by its file name. None if that is unknown."""
+    models, _error = _get_list(address, "/models/inventory", "", "models", time.monotonic() + timeout)
+    if models is None:
+        return None
+    files = [(epoch_seconds(model.get("modified")) or 0.0, _file_name(model.get("path"))) for model in models]
+    # Candidates come last, so that any number of newer checkpoints can't displace them.
+    files.sort(key=lambda file: (file[1].startswith("candidate_"), file[0]))
+    return {name: modified for modified, name in files[-MAX_MODELS:] if name and modified}
 
 
 def _get_list(address: str, path: str, query: str, key: str, deadline: float) -> tuple[list[Json] | None, str | None]:
@@ -140,7 +149,6 @@ def _summary(items: t.Sequence[Json], now: float) -> WorkType:
         "running_on": last_claims("claimed", "running"),
         "last_created_age": created[0][0] if created else None,
         "last_completed_age": completed[0][0] if completed else None,
-        "completed_empty": len(list(itertools.takewhile(_is_empty, (item for _age, item in completed)))),
         "failed": len(failed),
         "last_failed_age": failed[0][0] if failed else None,
         "last_error": next((secrets.mask_text(error)[:300] for error in errors), None),
@@ -157,36 +165,25 @@ def _target(item: Json, now: float) -> str:
     return "" if has_expired else str(config.get("target_node") or "")[:80]
 
 
-def _is_empty(item: Json) -> bool:
-    claimed_at, completed_at = epoch_seconds(item.get("claimed_at")), epoch_seconds(item.get("completed_at"))
-    is_instant = bool(claimed_at and completed_at and 0 <= completed_at - claimed_at < INSTANT_SECONDS)
-    result, keys = item.get("result"), _AMOUNTS.get(item["work_type"], ())
-    has_no_amount = isinstance(result, dict) and not any(result.get(key) for key in keys)
-    return bool(keys) and (is_instant or has_no_amount)
+def _file_name(path: object) -> str:
+    return os.path.basename(path)[:120] if isinstance(path, str) else ""
 
 
-def _model_name(item: Json) -> str:
-    """Return the name of the file that a completed training has reported, or an empty string."""
-    is_trained = (item.get("work_type"), item["status"]) == ("training", "completed")
-    return os.path.basename(str(as_mapping(item.get("result")).get("model_path") or "")) if is_trained else ""
-
-
-def deliveries(items: t.Iterable[Json], models: t.Iterable[Json], now: float) -> dict[str, Deliveries]:
-    """Return, for each node, which of its trained models the leader has. Pure.
-
-    Each board configuration has one file, so a model has arrived if that file was written after its training began.
-    """
-    written: dict[str, float] = collections.defaultdict(float)
-    for model in models:
-        name = os.path.basename(str(model.get("path")))
-        written[name] = max(written[name], epoch_seconds(model.get("modified")) or 0.0)
-    result: dict[str, Deliveries] = {}
-    for item in filter(_model_name, items):
+def trainings(items: t.Iterable[Json]) -> list[FinishedTraining]:
+    """Return the trainings that have completed or failed. One that has timed out may merely have taken long. Pure."""
+    finished: list[FinishedTraining] = []
+    for item in items:
         claimed_at, completed_at = epoch_seconds(item.get("claimed_at")), epoch_seconds(item.get("completed_at"))
-        if claimed_at and completed_at and _node(item):
-            of_node = result.setdefault(_node(item), {"received": None, "missing": []})
-            if written[_model_name(item)] >= claimed_at:
-                of_node["received"] = max(of_node["received"] or 0.0, completed_at)
-            elif now - completed_at >= FETCH_SECONDS:
-                of_node["missing"].append(completed_at)
-    return result
+        is_finished = item.get("work_type") == "training" and item["status"] in ("completed", "failed")
+        if is_finished and claimed_at and completed_at and _node(item):
+            error = secrets.mask_text(str(item.get("error") or ""))[:300]
+            finished.append(
+                {
+                    "node": _node(item),
+                    "claimed_at": claimed_at,
+                    "completed_at": completed_at,
+                    "model": _file_name(as_mapping(item.get("result")).get("model_path")),
+                    "error": error if item["status"] == "failed" else None,
+                }
+            )
+    return finished

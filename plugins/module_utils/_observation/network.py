@@ -153,6 +153,7 @@ def collect_results(node: ObservedNode) -> None:
             if probed.view["answers"] and probed.requires_token is not None
         }
         observation["work_queues"] = {name: probed.queue for name, probed in reports.items() if probed.queue}
+        observation["leader_models"] = {name: one.models for name, one in reports.items() if one.models is not None}
         observation["self_reports"] = {name: probed.condition for name, probed in reports.items() if probed.condition}
         observation["stalls"] = {name: list(probed.stalls) for name, probed in reports.items() if probed.stalls}
     if results.get(("candidates", "")):

@@ -18,8 +18,8 @@ from .._service.service_status import unknown_service
 from . import (
     gpus,
     host,
-    job_times,
     journal,
+    models,
     network,
     orchestrator_log,
     process,
@@ -118,7 +118,7 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
     torch_test.start_probe(node)
     node.run_with_timeout("answers", lambda: network.collect_results(node), None, 3600.0 + PROBE_TIMEOUT)
     _run_probes(LAST_PROBES, node)
-    _add_game_files(node)
+    _add_models(node)
     if "imports" in node.requested_probes:
         node.observation["orchestrator"]["imports"] = software.imports(node)
     node.observation["init"] = "systemd" if node.systemd else "supervisord" if node.supervisords else "none"
@@ -134,11 +134,10 @@ def _run_probes(selection: t.Iterable[Probe], node: ObservedNode) -> None:
             parts[name] = node.run_with_timeout(name, functools.partial(probe, node), parts[name], timeout)
 
 
-def _add_game_files(node: ObservedNode) -> None:
-    """Probe the output of self-play. It is in `data`, which may be a hung mount, and that must not cost the jobs."""
+def _add_models(node: ObservedNode) -> None:
+    """Probe the trained models, unless the disk hangs."""
     if "disk" in node.requested_probes and "disk" not in node.errors:
-        read = functools.partial(job_times.games_unchanged_since, node)
-        node.observation["games_unchanged_since"] = node.run_with_timeout("disk", read, None)
+        node.observation["models"] = node.run_with_timeout("disk", functools.partial(models.candidates, node), None)
 
 
 def _check_journal_sources(node: ObservedNode) -> None:

@@ -475,6 +475,16 @@ class Journal(t.TypedDict):
     run_restart_at: float | None
 
 
+class ModelFile(t.TypedDict):
+    """A model that a training has written on the node."""
+
+    path: str
+    # This is None until the training's first save.
+    modified: float | None
+    # No running training has written it.
+    is_finished: bool
+
+
 class JobTime(t.TypedDict):
     """The CPU time that a running job and its descendants have used."""
 
@@ -557,7 +567,7 @@ class Observation(t.TypedDict):
     running_work: list[Work]
     # The orchestrator's log shows its work. Otherwise, `running_work` may lack the work inside it.
     logs_work: bool
-    # The running self-play has written no game file since then. This is None if none runs.
+    # This is always None. Release 1.6.0 has offered it.
     games_unchanged_since: float | None
     forced_leader: bool | None
     # This maps each live peer that the run did not expect to its address.
@@ -572,6 +582,10 @@ class Observation(t.TypedDict):
     stalls: dict[str, list[float]]
     # The work queue of each of the same nodes that leads RingRift's orchestrators.
     work_queues: dict[str, WorkQueue]
+    # For each such leader that has listed its models, when each file was written.
+    leader_models: dict[str, dict[str, float]]
+    # The node's own models. This is None if they could not be read.
+    models: list[ModelFile] | None
     # What each of the same nodes reports about its own condition, if it runs RingRift's orchestrator.
     self_reports: dict[str, SelfReport]
     # RingRift's emergency halt is set.

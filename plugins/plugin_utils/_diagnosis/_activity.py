@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import typing as t
 
-from ...module_utils._cluster.work_queue import Deliveries
 from ...module_utils._observation.schema import JobTime
 from .._observation import _validation
 
@@ -43,19 +42,56 @@ class LeadersDelay(t.TypedDict):
     lost_seconds: float
 
 
+# `in_transit` has not been compared yet, or still has time to arrive. `replaced` was missing until the leader got
+# another node's newer model. `unknown` may have arrived before the leader replaced or deleted it.
+ModelState = t.Literal["training", "in_transit", "arrived", "missing", "replaced", "unknown"]
+
+
+class Model(t.TypedDict):
+    """A model file of a node, and whether it has reached the leader."""
+
+    path: str
+    modified: float
+    ended_at: t.Annotated[float, "the last time at which its training is known to have run"]
+    state: ModelState
+
+
+class Trainings(t.TypedDict):
+    """When a node last finished a training, and what has happened since."""
+
+    finished_at: float | None
+    failures: t.Annotated[int, "at least this many trainings have failed"]
+    failed_at: float | None
+    error: str | None
+    waited: t.Annotated[Period | None, "its length is the time for which the node had room while trainings waited"]
+
+
+class Failure(t.TypedDict):
+    """The last finding about an outcome that has not succeeded since."""
+
+    cause: str
+    node: str | None
+    seen: float
+    evidence: list[str]
+    first: str | None
+
+
 class Activity(t.TypedDict):
     """What stands still, and since when."""
 
     idle: t.Annotated[dict[str, Period], "the nodes whose GPUs have no job"]
     unused: t.Annotated[dict[str, Period], "the nodes whose GPUs do not compute, whether or not jobs run"]
     unserved: t.Annotated[dict[str, Period], "the workers with room for a job whose requests are not accepted"]
-    deliveries: t.Annotated[dict[str, Deliveries], "for each node, its last model that arrived, and the missing ones"]
+    models: t.Annotated[dict[str, list[Model]], "for each node, its trained models, oldest first"]
+    trainings: t.Annotated[dict[str, Trainings], "for each node that may train"]
+    failures: t.Annotated[dict[str, Failure], "by the outcome, and its node or type of work"]
     queue_full: Period | None
     job_states: t.Annotated[dict[str, dict[str, Period]], "for each node, its jobs by PID, start and CPU time"]
     waiting: t.Annotated[dict[str, Period], "the types of work that wait while none of it runs"]
     trained_at: t.Annotated[float | None, "when a check last saw a training that may have come from the queue"]
     import_errors: t.Annotated[dict[str, str], "for each node, why PyTorch could not be imported when last tried"]
     leaders_list: LeadersList | None
+    disabled_work: t.Annotated[dict[str, list[str]], "each host, with the kinds of work that the hosts file disables"]
     leaders_delays: t.Annotated[list[LeadersDelay], "from the latest checks of the leader's process, oldest first"]
     check_times: t.Annotated[list[float], "when the checks of the last hour began, because these may cause stalls"]
 
@@ -66,13 +102,16 @@ def empty() -> Activity:
         "idle": {},
         "unused": {},
         "unserved": {},
-        "deliveries": {},
+        "models": {},
+        "trainings": {},
+        "failures": {},
         "queue_full": None,
         "job_states": {},
         "waiting": {},
         "trained_at": None,
         "import_errors": {},
         "leaders_list": None,
+        "disabled_work": {},
         "leaders_delays": [],
         "check_times": [],
     }
@@ -96,7 +135,10 @@ def for_same_run(earlier: Activity, first_check: Activity | None) -> Activity:
         **earlier,
         "trained_at": first_check["trained_at"],
         "import_errors": first_check["import_errors"],
-        "deliveries": first_check["deliveries"],
+        "models": first_check["models"],
+        "trainings": first_check["trainings"],
+        "failures": first_check["failures"],
+        "disabled_work": first_check["disabled_work"],
         "leaders_list": first_check["leaders_list"],
         "check_times": first_check["check_times"],
     }
@@ -115,6 +157,11 @@ def job_state(job: JobTime) -> str:
 def length(period: Period | None) -> float:
     """Return the seconds between the first and the last check of a period."""
     return period["seen"] - period["since"] if period else 0.0
+
+
+def paused(period: Period, now: float) -> Period:
+    """Return a period that keeps its length, for a check that shows neither the problem nor its end."""
+    return {"since": now - length(period), "seen": now}
 
 
 def extended(period: Period | None, now: float, reported_from: float) -> Period:

@@ -27,7 +27,7 @@ from .node import (
     _unreachable,
     _watchdogs,
 )
-from .work import _deliveries, _jobs, _leaders_list, _logs, _queue, _requests
+from .work import _jobs, _leaders_list, _logs, _models, _outcomes, _queue, _trainings
 
 RULES: tuple[Rule, ...] = (
     # Can the node be checked and changed?
@@ -89,12 +89,11 @@ RULES: tuple[Rule, ...] = (
     _remote_healers.find,
     # Is work handed out, done and delivered?
     _leaders_list.find,
-    _requests.find,
-    _deliveries.find,
-    _jobs.check_idle,
+    _outcomes.find,
+    _trainings.check_missing_gpu,
+    _models.find,
     _jobs.check_progress,
     _queue.check_queue,
-    _queue.check_items,
     _logs.check_killed_trainings,
     _logs.find,
     _logs.find_on_leader,

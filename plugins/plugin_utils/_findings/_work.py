@@ -12,18 +12,35 @@ from ._entry import DIAGNOSE, RESTART_NODE, SHOW_LOG, UPDATE, Entry, node_comman
 Cause = t.Literal[
     "NO_WORK.idle_gpu", "NO_WORK.nothing_waits", "NO_WORK.held_memory", "NO_WORK.refused", "NO_WORK.not_accepted",
     "NO_WORK.not_accepted_recently", "NO_WORK.cut_off", "NO_WORK.unseen_gpu", "NO_WORK.seems_busy", "NO_WORK.unhealthy",
-    "NO_WORK.hung_job", "NO_WORK.no_games", "NO_WORK.gpu_unused", "NO_WORK.models_missing", "NO_WORK.model_missing",
-    "WORK_STUCK.waiting", "WORK_STUCK.delayed", "WORK_STUCK.failing", "WORK_STUCK.no_results", "WORK_STUCK.full",
+    "NO_WORK.hung_job", "NO_WORK.gpu_unused", "NO_WORK.trainings_fail", "NO_WORK.no_training",
+    "NO_WORK.trains_without_gpu", "NO_WORK.models_missing", "NO_WORK.model_missing", "NO_WORK.models_unknown",
+    "WORK_STUCK.waiting", "WORK_STUCK.delayed", "WORK_STUCK.failing", "WORK_STUCK.full",
     "WORK_STUCK.stays_full", "WORK_STUCK.not_filled", "WORK_STUCK.database_locked", "WORK_STUCK.unreadable",
     "WORK_STUCK.no_history", "TRAINING_KILLED.as_selfplay", "TRAINING_KILLED.at_start", "RECURRING_ERROR.logged",
     "RECURRING_ERROR.loop", "RECURRING_ERROR.broken_heartbeats",
 ]  # fmt: skip
+# These causes report a failed outcome, which only a success resolves. Several causes may explain the same one.
+OUTCOME_OF: dict[str, str] = {
+    "NO_WORK.idle_gpu": "work",
+    "NO_WORK.not_accepted": "work",
+    "NO_WORK.cut_off": "work",
+    "NO_WORK.unseen_gpu": "work",
+    "NO_WORK.seems_busy": "work",
+    "NO_WORK.unhealthy": "work",
+    "NO_WORK.gpu_unused": "computing",
+    "NO_WORK.trainings_fail": "training",
+    "NO_WORK.no_training": "training",
+    "WORK_STUCK.waiting": "start",
+    "WORK_STUCK.failing": "completion",
+    "WORK_STUCK.not_filled": "filling",
+}
 
 _HISTORY = "curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'"
-_FETCH_MODEL = (
-    "Check that <leader> can log in to the node over SSH with the `ssh_key` of its entry. The models are still in the "
-    "node's `models` folder, so copy them from there."
+_RECOVER_MODEL = (
+    "Run the command on <leader>. It copies the node's newest such model to a new file, and queues that for "
+    "evaluation. Never copy a model over a candidate: it could be promoted on the old one's rating."
 )
+_TRAINS_AGAIN = "It is resolved when the node has finished a training."
 _FIND_WORKER = "Check that a connected node may do this type of work. The command lists the newest waiting items."
 _DRAIN = "Find out why nobody takes the most numerous type of work, or make <leader> create less of it."
 
@@ -101,12 +118,6 @@ CAUSES: dict[Cause, Entry] = {
         "Find out what the job waits for. If it can't go on, kill it. The command shows its traceback.",
         first=SHOW_LOG,
     ),
-    "NO_WORK.no_games": Entry(
-        "high",
-        "Self-play runs, but writes no games",
-        "Read the logs in the jobs' output folders, and check that these can be written.",
-        first=SHOW_LOG,
-    ),
     "NO_WORK.gpu_unused": Entry(
         "high",
         "The node's jobs do not use its GPU",
@@ -114,24 +125,56 @@ CAUSES: dict[Cause, Entry] = {
         "<cause> for the node.",
         first=SHOW_LOG,
     ),
+    "NO_WORK.trainings_fail": Entry(
+        "high",
+        "The node's trainings keep failing",
+        "Fix the error in the evidence. The node's log has the output of each training after `Training failed`.",
+        _TRAINS_AGAIN,
+        first=SHOW_LOG,
+    ),
+    "NO_WORK.no_training": Entry(
+        "high",
+        "The node finishes no training, although trainings are waiting",
+        "Search the log on <leader> for `rejected`, and check that self-play leaves the GPU below 90 % and 8 GB of its "
+        "memory free. If the node is not meant to train, set `training_enabled: false` in its entry.",
+        _TRAINS_AGAIN,
+        first=SHOW_LOG,
+    ),
+    "NO_WORK.trains_without_gpu": Entry(
+        "high",
+        "A node without a GPU holds a training",
+        "Set `training_enabled: false` in its entry, and restart the orchestrator on <leader> once it has that file. "
+        "Kill the training, so that a GPU gets it. The command lists it.",
+        first=node_command("pgrep -af app.training.[t]rain"),
+    ),
     "NO_WORK.models_missing": Entry(
         "high",
         "The node's trained models keep failing to reach the leader",
-        _FETCH_MODEL,
-        "It is resolved when the leader has the model of the node's last training, or two days after that training.",
-        first=node_command("journalctl -u ssh -n 50"),
+        "Check that <leader> can log in to the node over SSH with the `ssh_key` of its entry. If trainings take over "
+        "an hour, check the upload to S3, because the leader only fetches the models of shorter ones. "
+        f"{_RECOVER_MODEL}",
+        "It is resolved when the leader has the model of the node's last training.",
+        first=DIAGNOSE,
     ),
     "NO_WORK.model_missing": Entry(
         "medium",
-        "The node's last trained model has not reached the leader",
-        _FETCH_MODEL,
-        first=node_command("journalctl -u ssh -n 50"),
+        "A finished model has not reached the leader",
+        _RECOVER_MODEL,
+        "It is resolved when the leader has that model, or a newer one for the same board.",
+        first=DIAGNOSE,
+    ),
+    "NO_WORK.models_unknown": Entry(
+        "low",
+        "The leader has not listed its models, so a lost one would go unnoticed",
+        "Check again. `/models/inventory` is slow while <leader> is busy.",
+        first=DIAGNOSE,
+        waits=True,
     ),
     "WORK_STUCK.waiting": Entry(
         "high",
         "A type of work waits on the leader, but no node does it",
         _FIND_WORKER,
-        "It is resolved when such an item runs or completes, or none waits.",
+        "It is resolved when such an item runs or completes, or none has waited for three hours.",
         first=_HISTORY,
     ),
     "WORK_STUCK.delayed": Entry("medium", "A type of work has been waiting for long", _FIND_WORKER, first=_HISTORY),
@@ -139,13 +182,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "A type of work keeps failing",
         "Fix the error in the evidence. The command lists the latest failures, except timeouts.",
-        "It is resolved when such an item completes, or three hours after the last failure.",
-        first=_HISTORY,
-    ),
-    "WORK_STUCK.no_results": Entry(
-        "high",
-        "Work is reported as completed without being done",
-        "The command shows the results. Read in the logs of their nodes why they skip the work.",
+        "It is resolved when such an item completes.",
         first=_HISTORY,
     ),
     "WORK_STUCK.full": Entry("medium", "The leader's queue is full, so it rejects new work", _DRAIN, first=DIAGNOSE),

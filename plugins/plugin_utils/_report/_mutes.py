@@ -14,8 +14,9 @@ import typing as t
 from .._base._name_matching import HOST_NAMES, NameMatcher
 from .._base._settings import MuteSetting
 from .._findings import _findings
-from .._findings._catalogue import CATALOGUE, CAUSES
+from .._findings._catalogue import CATALOGUE, CAUSES, RETIRED_CAUSES
 
+_NAMES = {*CATALOGUE, *CAUSES, *RETIRED_CAUSES}
 KEYS = ("code", "cause", "node", "until", "reason")
 # `strptime` reads month names in the controller's locale, so they are replaced with `m` and their number first.
 _DATES = ("%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d m%m %Y", "m%m %d, %Y")
@@ -47,7 +48,7 @@ def _entry_errors(mute: MuteSetting) -> t.Iterator[str]:
     for key in mute:
         if key not in KEYS:
             yield f": unknown key {key}.{_suggestion(NameMatcher(KEYS), str(key))}"
-    known, subjects = NameMatcher({*CATALOGUE, *CAUSES}), _subjects(mute)
+    known, subjects = NameMatcher(_NAMES), _subjects(mute)
     key = "code" if mute.get("cause") is None else "cause"
     if not subjects:
         expected = "a finding code, a cause or a list of them"
@@ -96,7 +97,7 @@ def _split_names(value: object) -> list[str] | None:
 
 def expand(mutes: t.Sequence[MuteSetting], groups: t.Mapping[str, t.Sequence[str]]) -> ExpandedMutes:
     """Expand valid mutes. A node may be a host, a pattern such as `vast-*`, or one of the inventory's `groups`."""
-    hosts, codes = NameMatcher(groups.get("all", ()), kind=HOST_NAMES), NameMatcher({*CATALOGUE, *CAUSES})
+    hosts, codes = NameMatcher(groups.get("all", ()), kind=HOST_NAMES), NameMatcher(_NAMES)
     expanded = ExpandedMutes([], [])
     for number, mute in enumerate(mutes):
         selectors = _split_names(mute.get("node") or []) or []

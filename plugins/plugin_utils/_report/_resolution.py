@@ -14,6 +14,7 @@ import typing as t
 
 from .._base import _providers
 from .._findings._catalogue import CATALOGUE, PROBLEM_PROBES, SEVERE, Code, Trait
+from .._findings._work import OUTCOME_OF
 from . import _history, _snapshot
 from ._types import ClusterSnapshot, Report
 
@@ -52,6 +53,8 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
     found = [_history.key(finding) for finding in after["findings"]]
     if _snapshot.checked_none(after) or key in found or key in map(_history.without_cause, found):
         return False
+    if node and _fails_for_other_cause(key, found):
+        return False
     if key == QUORUM_LOST:
         return after["quorum"]["ok"]
     if code is None or (CATALOGUE[code].probes == () and code not in Trait.SKIPPED.codes):
@@ -72,6 +75,14 @@ def is_resolved(key: str, report: Report, witnesses: t.Collection[str] | None = 
     if node:
         return _is_resolved_on_node(code, node, report)
     return all(_was_checked(code, name, report) for name in _required_witnesses(report, witnesses))
+
+
+def _fails_for_other_cause(key: str, found: t.Container[str]) -> bool:
+    """Return whether a node's outcome still fails, and only its explanation has changed."""
+    cause, _space, node = key.partition(" ")
+    return cause in OUTCOME_OF and any(
+        f"{other} {node}" in found for other, outcome in OUTCOME_OF.items() if outcome == OUTCOME_OF[cause]
+    )
 
 
 def _lacks_leaders_status(code: Code, node: str, snapshot: ClusterSnapshot) -> bool:

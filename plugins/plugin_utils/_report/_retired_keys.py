@@ -10,7 +10,7 @@ import typing as t
 from .._diagnosis._activity import Activity
 
 # Each is an empty map, so that a program that reads it keeps working.
-RETIRED_ACTIVITY = ("false_load", "leaderless", "process_errors")
+RETIRED_ACTIVITY = ("deliveries", "false_load", "leaderless", "process_errors")
 
 
 def with_retired_keys(activity: Activity) -> Activity:

@@ -353,6 +353,9 @@ class Cluster:
         if path == "/status":
             peers = {other: {"last_heartbeat": moment} for other, moment in self.heartbeats.items() if other != name}
             body.update(peers=peers, voter_node_ids=list(VOTERS), forced_leader_override=name in leaders)
+            if name == MAC:
+                with self.confined_to(None):
+                    body["config_version"] = {"timestamp": self.hosts_file.stat().st_mtime}
         else:
             started = self.EPOCH if name == MAC else self.listener(name).started
             body.update(healthy=True, timestamp=self.now, uptime_seconds=self.now - started)

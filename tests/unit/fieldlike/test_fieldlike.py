@@ -62,6 +62,15 @@ def post(port, headers, path="/heartbeat"):
         connection.close()
 
 
+def send(port, path, body):
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=30)
+    try:
+        connection.request("POST", path, json.dumps(body))
+        return json.loads(connection.getresponse().read())
+    finally:
+        connection.close()
+
+
 def until(condition, limit=LIMIT):
     deadline = time.monotonic() + limit
     while True:

@@ -1,13 +1,13 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The third outcome: do a worker's jobs use its GPU and CPU, and do its game files grow? Pure."""
+"""The third outcome: do a worker's jobs use its GPU and CPU? Pure."""
 
 from __future__ import annotations
 
 import typing as t
 
-from ....module_utils._observation.schema import Observation, ProbeName
+from ....module_utils._observation.schema import JobTime, Observation, ProbeName
 from ..._base import _text
 from ..._findings import _findings
 from ..._findings._findings import Finding
@@ -21,43 +21,53 @@ from ._workers import Work, takes_work, work_of
 
 #: An empty queue and CPU jobs are no faults, unless GPUs stay unused for this multiple of `p2p_idle_limit`.
 LONG_IDLE_FACTOR = 6
-#: Self-play may write no games for this multiple of `p2p_idle_limit`, because a batch of games takes long.
-NO_GAMES_FACTOR = 1.5
 SHOWN_JOBS = 3
 # Without these probes, it is unknown whether a node has ready GPUs that are idle.
 _GPU_PROBES: frozenset[ProbeName] = frozenset(("jobs", "gpus", "orchestrator", "torch"))
 
 
 def check_progress(view: ClusterView) -> t.Iterator[Finding]:
-    """Report jobs that use no CPU time, write no games, or leave the GPUs unused."""
+    """Report jobs that use no CPU time."""
     work = work_of(view)
     for name, node in work.nodes.items():
-        states, show_log = view.activity["job_states"].get(name, {}), _commands.log_command(node)
-        still = {job["pid"]: _activity.length(states.get(_activity.job_state(job))) for job in node["job_times"]}
-        hung = [job for job in node["job_times"] if still[job["pid"]] >= work.limit]
-        # RingRift ends a single self-play job that hangs, while the others keep the GPU busy.
-        if hung and (len(hung) == len(still) or any(job["kind"] != "selfplay" for job in hung)):
+        if hung := _hung_jobs(view, work, name):
             evidence = [
-                f"its {job['kind']} job with PID {job['pid']} has used no CPU time for "
-                f"{_text.format_duration(still[job['pid']])}"
-                for job in hung[:SHOWN_JOBS]
+                f"its {job['kind']} job with PID {job['pid']} has used no CPU time for {_text.format_duration(seconds)}"
+                for job, seconds in hung[:SHOWN_JOBS]
             ]
-            command = _commands.traceback_command(node, hung[0]["pid"]) or show_log
+            command = _commands.traceback_command(node, hung[0][0]["pid"]) or _commands.log_command(node)
             yield _findings.make("NO_WORK.hung_job", name, evidence, first=command)
-            continue
-        without_games = node["time"] - (node["games_unchanged_since"] or node["time"])
-        if without_games >= NO_GAMES_FACTOR * work.limit:
-            evidence = [f"self-play has run for {_text.format_duration(without_games)} without writing a game file"]
-            yield _findings.make("NO_WORK.no_games", name, evidence + _logs.current_error(node), first=show_log)
+
+
+def _hung_jobs(view: ClusterView, work: Work, name: str) -> list[tuple[JobTime, float]]:
+    """Return the jobs that hang, each with the seconds for which it has."""
+    states, jobs = view.activity["job_states"].get(name, {}), work.nodes[name]["job_times"]
+    still = ((job, _activity.length(states.get(_activity.job_state(job)))) for job in jobs)
+    hung = [(job, seconds) for job, seconds in still if seconds >= work.limit]
+    # RingRift ends a single self-play job that hangs, while the others keep the GPU busy.
+    return hung if len(hung) == len(jobs) or any(job["kind"] != "selfplay" for job, _seconds in hung) else []
+
+
+def unused_gpus(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
+    """Yield each node whose jobs leave its GPUs unused."""
+    for name, node in work.nodes.items():
         unused = _activity.length(view.activity["unused"].get(name))
-        if unused >= LONG_IDLE_FACTOR * work.limit and _activity.length(view.activity["idle"].get(name)) < work.limit:
+        is_explained = _activity.length(view.activity["idle"].get(name)) >= work.limit or _hung_jobs(view, work, name)
+        if unused >= LONG_IDLE_FACTOR * work.limit and not is_explained:
             evidence = [f"jobs have run, but no GPU computed at any check in the last {_text.format_duration(unused)}"]
-            yield _findings.make("NO_WORK.gpu_unused", name, evidence + _logs.current_error(node), first=show_log)
+            evidence += _logs.current_error(node)
+            yield name, _findings.make("NO_WORK.gpu_unused", name, evidence, first=_commands.log_command(node))
 
 
-def check_idle(view: ClusterView) -> t.Iterator[Finding]:
-    """Report ready GPUs without a job, unless an earlier rule has reported why the node gets none."""
-    work = work_of(view)
+def computes(view: ClusterView, work: Work, name: str, _since: float = 0.0) -> bool:
+    """Return whether a GPU of the node is known to compute, or the node has none any more."""
+    node, host = work.nodes[name], view.cluster["hosts"][name]
+    gpus = _gpus.count(node, host)
+    return gpus is None or (gpus["ready"] > 0 and not _gpus.are_unused(node, host))
+
+
+def idle_gpus(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
+    """Yield each node whose ready GPUs have no job, unless another rule reports why it gets none."""
     for name, node in work.nodes.items():
         seconds = _activity.length(view.activity["idle"].get(name))
         is_unserved = work.queue and _activity.length(view.activity["unserved"].get(name)) >= work.limit
@@ -66,14 +76,24 @@ def check_idle(view: ClusterView) -> t.Iterator[Finding]:
         evidence = [f"no job lasted on it at any check in the last {_text.format_duration(seconds)}"]
         waiting = sum(items["waiting"] for items in work.types.values())
         if held := _held_memory(node):
-            yield _findings.make("NO_WORK.held_memory", name, [*evidence, f"{held} MiB of GPU memory are in use"])
+            evidence.append(f"{held} MiB of GPU memory are in use")
+            yield name, _findings.make("NO_WORK.held_memory", name, evidence)
         elif is_unserved:
             continue
         elif work.queue and not waiting and seconds < LONG_IDLE_FACTOR * work.limit:
-            yield _findings.make("NO_WORK.nothing_waits", name, evidence)
+            yield name, _findings.make("NO_WORK.nothing_waits", name, evidence)
         else:
             evidence += [f"{_text.pluralize(waiting, 'item')} waiting on the leader"] if work.queue else []
-            yield _requests.explained(view, work, name, "NO_WORK.idle_gpu", evidence)
+            yield name, _requests.explained(view, work, name, "NO_WORK.idle_gpu", evidence)
+
+
+def has_job(view: ClusterView, work: Work, name: str, _since: float) -> bool:
+    """Return whether a node is known to work. A job that has only just started may be about to fail."""
+    node = work.nodes[name]
+    if None in node["jobs"].values():
+        return False
+    is_used_by_others = not any(node["jobs"].values()) and computes(view, work, name)
+    return is_used_by_others or work.has_internal_work(name) or not _gpus.has_no_lasting_job(node)
 
 
 def _held_memory(node: Observation) -> int:

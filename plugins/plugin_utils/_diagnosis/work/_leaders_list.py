@@ -30,8 +30,8 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
     for name in view.active:
         if change := pending_change(view, name):
             evidence = [f"{leader} read the hosts file before {change}"]
-            if _has_other_file(view, leader, name):
-                evidence.append(f"its own hosts file still differs from that of {name}")
+            if _has_other_file(view, leader):
+                evidence.append(f"its own hosts file still differs from {view.cluster['source']}")
             yield _findings.make("NO_WORK.refused", name, evidence, {"leader": leader}, first=command)
 
 
@@ -79,21 +79,32 @@ def _from_checks(view: ClusterView, work: Work) -> LeadersList | None:
         disabled = _without_accepted(earlier["disabled"], current, work, uptime)
         new_processes = earlier["new_processes"] if is_young else 0
         return {**earlier, "started_at": started_at, "disabled": disabled, "new_processes": new_processes}
-    # A restart changes nothing for a node whose entry has not reached the leader's own file.
-    for name in (name for name in view.observed if _has_other_file(view, work.leader, name)):
-        current.pop(name)
-        if name in earlier["disabled"]:
-            current[name] = earlier["disabled"][name]
+    if _has_other_file(view, work.leader):
+        # A restart changes nothing while the change has not reached the leader's own file.
+        known["disabled"] = _without_accepted(earlier["disabled"], current, work, uptime)
+    elif _has_newer_file(view, work, uptime):
+        # It has read the file before the last edit. The last check has seen that version, unless there were two edits.
+        before_edit = view.earlier["disabled_work"] or earlier["disabled"]
+        known["disabled"] = _without_accepted(before_edit, current, work, uptime)
     if is_young and is_new:
         known["new_processes"] = earlier["new_processes"] + 1
     # A restart soon after the takeover has left the old items no time either.
     return {**known, "took_over_at": started_at if _queue.has_just_taken_over(earlier, work.now) else None}
 
 
-def _has_other_file(view: ClusterView, leader: str, name: str) -> bool:
-    """Return whether the leader's file is outdated. If it is the same as the operator's, the node's copy is."""
-    leaders, nodes = (report["hosts_digest"] if (report := view.report_of(node)) else None for node in (leader, name))
-    return None not in (leaders, nodes) and leaders not in (nodes, view.cluster["digest"])
+def _has_other_file(view: ClusterView, leader: str) -> bool:
+    """Return whether the leader's hosts file is known to differ from the operator's."""
+    report = view.report_of(leader)
+    return report is not None and not view.cluster["digest"].startswith(report["hosts_digest"] or "")
+
+
+def _has_newer_file(view: ClusterView, work: Work, uptime: float) -> bool:
+    """Return whether the leader's hosts file was written after its process had started, by its own clock."""
+    report = view.report_of(work.leader)
+    if report is None or report["hosts_modified"] is None:
+        return False
+    started_at = (report["reported_at"] or work.now) - (report["uptime_seconds"] or uptime)
+    return report["hosts_modified"] > started_at
 
 
 def _without_accepted(

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Report work that waits, keeps failing or has no result in the queue of RingRift's leader. Pure."""
+"""Report work that waits or keeps failing in the queue of RingRift's leader. Pure."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ DELAYED_SECONDS = 3600.0
 MIN_DELAYED_SECONDS = 300.0
 # A worker with room for a job asks every 10 s, so this many seconds are a long wait for an item.
 LONG_WAIT_SECONDS = 900.0
-#: A type of work alerts once this many items in a row have failed, or have completed without a result.
+#: A type of work alerts once this many items in a row have failed.
 MIN_FAILURES = 3
 # A node has fetched the data for a training, and started its process, within this many seconds.
 PREPARATION_SECONDS = 1800.0
@@ -39,7 +39,7 @@ _SKIPPED_TOURNAMENT = ("tournament", "execution_failed")
 
 
 def check_queue(view: ClusterView) -> t.Iterator[Finding]:
-    """Report a queue that is locked, unreadable, full, or not being filled."""
+    """Report a queue that is locked, unreadable or full."""
     work = work_of(view)
     report, names = view.report_of(work.leader), {"leader": work.leader or "the leader"}
     if work.is_halted or not (work.leader and (report or work.queue)):
@@ -58,12 +58,29 @@ def check_queue(view: ClusterView) -> t.Iterator[Finding]:
         counts = sorted(((items["waiting"], kind) for kind, items in work.types.items()), reverse=True)
         waiting = ", ".join(f"{count} {kind}" for count, kind in counts[:3])
         yield _findings.make(cause, None, [f"waiting items: {waiting}", *_rejections(view, work)], names)
-    elif report and report["unmet_targets"] and work.queue and not any(one["waiting"] for one in work.types.values()):
-        ages = (items["last_created_age"] for items in work.types.values())
-        seconds = min([work.queue["leader_uptime"] or 0.0, *(age for age in ages if age is not None)])
-        if seconds >= max(work.limit, MIN_DELAYED_SECONDS):
-            evidence = f"its queue is empty, and it has added no item in the last {_text.format_duration(seconds)}"
-            yield _findings.make("WORK_STUCK.not_filled", None, [evidence], names)
+
+
+def unfilled_queue(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
+    """Yield a finding if the leader has targets to reach, but has stopped creating work for them."""
+    report = view.report_of(work.leader)
+    if not (report and report["unmet_targets"] and work.queue) or work.is_halted or any(check_queue(view)):
+        return
+    seconds = min(work.queue["leader_uptime"] or 0.0, _last_created_age(work))
+    if seconds >= max(work.limit, MIN_DELAYED_SECONDS) and not any(one["waiting"] for one in work.types.values()):
+        evidence = f"its queue is empty, and it has added no item in the last {_text.format_duration(seconds)}"
+        yield "queue", _findings.make("WORK_STUCK.not_filled", None, [evidence], {"leader": str(work.leader)})
+
+
+def was_filled(view: ClusterView, work: Work, _subject: str, since: float) -> bool:
+    """Return whether the leader has created work since then, or its running loops have no target left."""
+    report = view.report_of(work.leader)
+    has_loops = report is not None and report["loops"] is not None and not report["loops"]["failing"]
+    return _last_created_age(work) < work.now - since or bool(report and has_loops and not report["unmet_targets"])
+
+
+def _last_created_age(work: Work) -> float:
+    ages = (items["last_created_age"] for items in work.types.values())
+    return min((age for age in ages if age is not None), default=float("inf"))
 
 
 def lock_errors(view: ClusterView, work: Work) -> list[str]:
@@ -86,28 +103,64 @@ def full_period(view: ClusterView, work: Work) -> Period | None:
     return _activity.extended(view.earlier["queue_full"], work.now, _delay(work)) if is_full else None
 
 
-def check_items(view: ClusterView) -> t.Iterator[Finding]:
-    """Report each type of work that keeps failing, has no results, or waits while none of it is done."""
-    work = work_of(view)
+def failing_types(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
+    """Yield each type of work that keeps failing."""
     for kind, items in work.types.items() if not work.is_halted else ():
-        error = [f"last error of {kind}: {items['last_error']}"] if items["last_error"] else []
-        waited = _activity.length(view.activity["waiting"].get(kind))
         if _keeps_failing(view, work, kind):
-            evidence = [f"the last {items['failed']} {kind} items have failed", *error, *_job_error(work, kind)]
-            yield _findings.make("WORK_STUCK.failing", None, evidence, first=_history_command(view, work, "failed"))
-        elif items["completed_empty"] >= MIN_FAILURES and (items["last_completed_age"] or 0.0) <= STUCK_SECONDS:
-            evidence = [f"the last {items['completed_empty']} {kind} items completed at once, or with empty results"]
-            command = _history_command(view, work, "completed")
-            yield _findings.make("WORK_STUCK.no_results", None, evidence, first=command)
+            evidence = [f"the last {items['failed']} {kind} items have failed", *_last_error(work, kind)]
+            evidence += _job_error(work, kind)
+            command = _history_command(view, work, "failed")
+            yield kind, _findings.make("WORK_STUCK.failing", None, evidence, first=command)
+
+
+def has_completed(view: ClusterView, work: Work, kind: str, since: float) -> bool:
+    """Return whether an item has completed after the failures. A long training does so without its item."""
+    items = work.types.get(kind)
+    if items and items["last_completed_age"] is not None and items["failed"] < MIN_FAILURES:
+        return True
+    return kind == "training" and _last_finished_training(view) > since
+
+
+def waiting_types(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
+    """Yield each type of work that waits while none of it is done."""
+    for kind, items in work.types.items() if not work.is_halted else ():
+        waited = _activity.length(view.activity["waiting"].get(kind))
         if waited >= _delay(work):
             count, duration = _text.pluralize(items["waiting"], f"{kind} item"), _text.format_duration(waited)
-            evidence = [f"{count} waiting; none has run or completed for {duration}", *error]
-            evidence += [f"{number} of them are reserved for {name}" for name, number in items["reserved_for"].items()][
-                :1
-            ]
+            reserved = [f"{number} of them are reserved for {name}" for name, number in items["reserved_for"].items()]
+            evidence = [f"{count} waiting; none has run or completed for {duration}", *_last_error(work, kind)]
+            evidence += [*reserved[:1], *_leaders_reasons(view, work)]
             cause: Cause = "WORK_STUCK.waiting" if waited >= STUCK_SECONDS else "WORK_STUCK.delayed"
-            command = _history_command(view, work, "pending")
-            yield _findings.make(cause, None, evidence + _leaders_reasons(view, work), first=command)
+            yield kind, _findings.make(cause, None, evidence, first=_history_command(view, work, "pending"))
+
+
+def has_started(view: ClusterView, work: Work, kind: str, since: float) -> bool:
+    """Return whether an item has run or completed since then, or the leader has long stopped asking for one."""
+    items, seconds = work.types.get(kind), work.now - since
+    if kind == "training" and max(view.activity["trained_at"] or 0.0, _last_finished_training(view)) > since:
+        return True
+    completed_age = items["last_completed_age"] if items else None
+    if (items and _is_running(work, kind, items)) or (completed_age is not None and completed_age < STUCK_SECONDS):
+        return True
+    return seconds >= STUCK_SECONDS and not (items and items["waiting"])
+
+
+def has_training_for(work: Work, name: str) -> bool:
+    """Return whether trainings that this node may claim have been waiting for long."""
+    items = work.types.get("training")
+    if items is None:
+        return False
+    reserved = sum(count for target, count in items["reserved_for"].items() if target != name)
+    return items["waiting"] > reserved and (items["oldest_waiting_age"] or 0.0) >= LONG_WAIT_SECONDS
+
+
+def _last_finished_training(view: ClusterView) -> float:
+    return max((known["finished_at"] or 0.0 for known in view.activity["trainings"].values()), default=0.0)
+
+
+def _last_error(work: Work, kind: str) -> list[str]:
+    error = work.types[kind]["last_error"]
+    return [f"last error of {kind}: {error}"] if error else []
 
 
 def _delay(work: Work) -> float:

@@ -15,18 +15,22 @@ from ..._base import _text
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
-from ..._observation._facts import has_only_selfplay
+from ..._observation._facts import process_age
 from .. import _activity, _commands
 from .._activity import Period
 from .._view import ClusterView
 from ..node import _gpus
 from . import _leaders_list, _logs, _queue
-from ._workers import Work, disabled_work, takes_work, work_of
+from ._workers import Work, disabled_work, takes_work
 
 #: From this GPU utilization, RingRift's worker asks for no work.
 BUSY_PERCENT = 90.0
 # From these percentages, it reports itself as unhealthy, and the leader sends it no jobs.
 DISK_PERCENT, MEMORY_PERCENT = 70.0, 75.0
+# A worker counts the time without an accepted request from a point within this many seconds after its start.
+START_SECONDS = 180.0
+# It logs that time after five minutes, so the log of a younger process than this proves nothing.
+SILENT_SECONDS = 600.0
 
 
 class Obstacle(t.NamedTuple):
@@ -36,57 +40,69 @@ class Obstacle(t.NamedTuple):
     evidence: str
 
 
-def find(view: ClusterView) -> t.Iterator[Finding]:
-    """Report each worker with room for a job whose requests the leader does not accept."""
-    work = work_of(view)
+def failures(view: ClusterView, work: Work) -> t.Iterator[tuple[str, Finding]]:
+    """Yield each worker with room for a job whose requests the leader does not accept."""
     for name, period in view.activity["unserved"].items():
         if not (work.queue and name in work.nodes) or _leaders_list.pending_change(view, name):
             continue
-        reason = _why_unserved(view, work, name)
+        reason = _why_unserved(view, work, name) if _asks_for_work(view, work, name) else None
         if reason and _activity.length(period) >= work.limit:
             evidence = f"it has had room for a job for {_text.format_duration(_activity.length(period))}"
-            yield explained(view, work, name, "NO_WORK.not_accepted", [evidence, reason])
+            yield name, explained(view, work, name, "NO_WORK.not_accepted", [evidence, reason])
         elif reason and (work.nodes[name]["journal"]["unaccepted_seconds"] or 0.0) >= work.limit:
-            yield _findings.make("NO_WORK.not_accepted_recently", name, [reason])
+            yield name, _findings.make("NO_WORK.not_accepted_recently", name, [reason])
+
+
+def has_ended(view: ClusterView, work: Work, name: str, since: float) -> bool:
+    """Return whether the leader has accepted a request of the node since then."""
+    node = work.nodes[name]
+    has_usable_log = "journal" not in node["errors"] and (process_age(node) or 0.0) >= SILENT_SECONDS
+    is_served = has_usable_log and work.queue is not None and _why_unserved(view, work, name) is None
+    return is_served or _accepted_at(work, name) > since
+
+
+def _accepted_at(work: Work, name: str) -> float:
+    """Return when the leader last accepted a request of the node, or 0. A restart only resets the node's own count."""
+    node = work.nodes[name]
+    ages = [items["claimed_by"][name] for items in work.types.values() if name in items["claimed_by"]]
+    logged = node["journal"]["unaccepted_seconds"]
+    if logged is not None and logged < (process_age(node) or 0.0) - START_SECONDS:
+        ages.append(logged)
+    return work.now - min(ages) if ages else 0.0
 
 
 def periods(view: ClusterView, work: Work) -> dict[str, Period]:
-    """Return since when each worker has been without an accepted request, although it had room for a job."""
+    """Return for how long each worker has been without an accepted request, although it had room for a job."""
     result = {name: period for name, period in view.earlier["unserved"].items() if name in view.members}
-    for name, node in work.nodes.items() if work.queue else ():
+    for name in work.nodes if work.queue else ():
         earlier = result.pop(name, None)
-        if _why_unserved(view, work, name):
-            ages = [items["claimed_by"].get(name) for items in work.types.values()]
-            accepted = [work.now - age for age in (*ages, node["journal"]["unaccepted_seconds"]) if age is not None]
+        if _asks_for_work(view, work, name) and _why_unserved(view, work, name):
             since = _activity.extended(earlier, work.now, work.limit)["since"]
-            result[name] = Period(since=max([since, *accepted]), seen=work.now)
+            result[name] = Period(since=max(since, _accepted_at(work, name)), seen=work.now)
+        elif earlier and not has_ended(view, work, name, earlier["seen"]):
+            result[name] = _activity.paused(earlier, work.now)
     return {} if work.is_halted else result
 
 
-def _why_unserved(view: ClusterView, work: Work, name: str) -> str | None:
-    """Return what shows that the leader accepts no request of a node, or None if it does or the node needs no work."""
-    node, host = work.nodes[name], view.cluster["hosts"][name]
+def _asks_for_work(view: ClusterView, work: Work, name: str) -> bool:
+    node, host, report = work.nodes[name], view.cluster["hosts"][name], view.report_of(name)
     gpus = _gpus.count(node, host)
-    if not (gpus and gpus["ready"] and takes_work(node, host)) or _is_busy(view, work, name):
-        return None
+    is_loaded = report is not None and (report["gpu_percent"] or 0.0) >= BUSY_PERCENT
+    is_computing = is_loaded and not _gpus.are_unused(node, host)
+    return bool(gpus and gpus["ready"]) and takes_work(node, host) and work.has_room(name) and not is_computing
+
+
+def _why_unserved(view: ClusterView, work: Work, name: str) -> str | None:
+    """Return what shows that the leader accepts no request of a node, if anything does."""
+    node = work.nodes[name]
     if seconds := node["journal"]["unaccepted_seconds"]:
         return f"the leader last accepted its request for work {_text.format_duration(seconds)} ago"
     # A worker only logs that while it knows the leader.
     if _other_leaders(node, work) is not None:
         return "it does not know whom to ask for work"
-    items = work.types.get("training")
-    if items and "training" not in disabled_work(host):
-        reserved = sum(count for target, count in items["reserved_for"].items() if target != name)
-        if items["waiting"] > reserved and (items["oldest_waiting_age"] or 0.0) >= _queue.LONG_WAIT_SECONDS:
-            return "trainings are waiting, but the leader hands it no work"
+    if "training" not in disabled_work(view.cluster["hosts"][name]) and _queue.has_training_for(work, name):
+        return "trainings are waiting, but the leader hands it no work"
     return None
-
-
-def _is_busy(view: ClusterView, work: Work, name: str) -> bool:
-    node, report = work.nodes[name], view.report_of(name)
-    is_loaded = report is not None and (report["gpu_percent"] or 0.0) >= BUSY_PERCENT
-    is_computing = is_loaded and not _gpus.are_unused(node, view.cluster["hosts"][name])
-    return is_computing or not has_only_selfplay(node) or work.has_internal_work(name)
 
 
 def _other_leaders(node: Observation, work: Work) -> list[str] | None:

@@ -11,8 +11,8 @@ from ....module_utils._observation.schema import Observation
 from .._activity import Activity
 from .._view import ClusterView
 from ..node import _gpus
-from . import _deliveries, _jobs, _leaders_list, _queue, _requests
-from ._workers import work_of
+from . import _jobs, _leaders_list, _models, _outcomes, _queue, _requests, _trainings
+from ._workers import disabled_work, work_of
 
 
 def with_activity(view: ClusterView) -> ClusterView:
@@ -28,13 +28,16 @@ def with_activity(view: ClusterView) -> ClusterView:
         "leaders_list": _leaders_list.updated(view, work),
         "job_states": _jobs.job_states(view, work),
         "trained_at": _queue.last_training(view, work),
-        "deliveries": _deliveries.updated(view, work),
+        "disabled_work": {name: disabled_work(host) for name, host in view.cluster["hosts"].items()},
+        "models": _models.updated(view, work),
         "unserved": _requests.periods(view, work),
         "idle": _jobs.idle_periods(view, work),
         "unused": _jobs.unused_periods(view, work),
         "queue_full": _queue.full_period(view, work),
     }
     activity["waiting"] = _queue.waiting_periods(view._replace(activity=activity), work)
+    activity["trainings"] = _trainings.updated(view._replace(activity=activity), work)
+    activity["failures"] = _outcomes.updated(view._replace(activity=activity), work)
     return view._replace(activity=activity)
 
 

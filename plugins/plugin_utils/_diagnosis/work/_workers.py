@@ -8,10 +8,10 @@ from __future__ import annotations
 import statistics
 import typing as t
 
-from ....module_utils._cluster.work_queue import WorkQueue, WorkType
+from ....module_utils._cluster.work_queue import FinishedTraining, WorkQueue, WorkType
 from ....module_utils._observation.schema import Observation
 from ..._base._host import Host
-from ..._observation._facts import Observations, is_upstream, process_age
+from ..._observation._facts import Observations, has_only_selfplay, is_upstream, process_age
 from .._view import ClusterView
 
 # Other types of work, such as a gauntlet, may run inside the orchestrator's own process.
@@ -25,6 +25,8 @@ class Work(t.NamedTuple):
     leader: str | None
     # This is None if no node could read it. The queue of any node but the leader means nothing.
     queue: WorkQueue | None
+    # When each of the leader's models was written, by its file name. This is None if it has not listed them.
+    models: t.Mapping[str, float] | None
     # The connected nodes with RingRift's orchestrator, without those that are halted.
     nodes: Observations
     is_halted: bool
@@ -35,6 +37,14 @@ class Work(t.NamedTuple):
     def types(self) -> t.Mapping[str, WorkType]:
         """The leader's items by their type."""
         return self.queue["types"] if self.queue else {}
+
+    def trainings_of(self, name: str) -> list[FinishedTraining]:
+        """Return the finished trainings of a node that the leader still lists."""
+        return [item for item in self.queue["trainings"] if item["node"] == name] if self.queue else []
+
+    def has_room(self, name: str) -> bool:
+        """Return whether a node is known to do nothing but self-play."""
+        return has_only_selfplay(self.nodes[name]) and not self.has_internal_work(name)
 
     def has_internal_work(self, name: str) -> bool:
         """Return whether a node's running orchestrator holds an item that needs no process of its own."""
@@ -48,6 +58,7 @@ def work_of(view: ClusterView) -> Work:
     named = view.state["leaders_seen"]
     leader = view.state["leader"] or (named[0] if len(named) == 1 else None)
     queue = next(filter(None, (node["work_queues"].get(leader or "") for node in view.observed.values())), None)
+    lists = [node["leader_models"][leader] for node in view.observed.values() if leader in node["leader_models"]]
     connected = {
         name: node for name, node in view.active.items() if view.state["nodes"][name]["connected"] and is_upstream(node)
     }
@@ -60,6 +71,7 @@ def work_of(view: ClusterView) -> Work:
         now=statistics.median_low([node["time"] for node in view.observed.values()] or [0.0]),
         leader=leader or view.leader,
         queue=queue,
+        models=lists[0] if lists else None,
         nodes={name: node for name, node in connected.items() if not (is_halted or name in halted)},
         is_halted=is_halted,
         limit=view.settings["p2p_idle_limit"] or float("inf"),

@@ -138,6 +138,7 @@ def with_heartbeat_wait(
         stalls = {**observation["stalls"], **stalls}
         observation = {**observation, "others": others, "unexpected": unexpected, "stalls": stalls}
         observation["work_queues"] = {**later["work_queues"], **observation["work_queues"]}
+        observation["leader_models"] = {**later["leader_models"], **observation["leader_models"]}
         failed = {name: report for name, report in later["self_reports"].items() if report["queue_error"]}
         observation["self_reports"] = {**observation["self_reports"], **failed}
         merged[querying_node] = {**merged[querying_node], "observation": observation}

@@ -215,28 +215,6 @@ def test_the_queue_is_read_only_through_its_history():
 
 
 @pytest.mark.parametrize(
-    ("inventory", "deliveries"),
-    [
-        (
-            {"models": [{"path": "/r/models/c.pth", "modified": 1.7e9 + 5}]},
-            {"a": {"received": 1.7e9 + 9, "missing": []}},
-        ),
-        ({"models": [None, {"path": 3, "modified": "x"}]}, {"a": {"received": None, "missing": [1.7e9 + 9]}}),
-        (404, {}),
-        (500, None),
-    ],
-    ids=["arrived", "missing", "older leader", "unknown"],
-)
-def test_the_leaders_models_are_listed_after_a_training(inventory, deliveries):
-    item = {"work_type": "training", "status": "completed", "claimed_by": "a", "result": {"model_path": "models/c.pth"}}
-    history = {"history": [{**item, "claimed_at": 1.7e9, "completed_at": 1.7e9 + 9}]}
-    with answering(lambda path, _headers: inventory if path == "/models/inventory" else history) as address:
-        queue, error = work_queue.read(address, {"timestamp": 1.7e9 + 4000}, 5.0)
-    assert (queue and queue["deliveries"]) == deliveries
-    assert bool(error) is (deliveries is None)
-
-
-@pytest.mark.parametrize(
     ("exec_start", "differs"),
     [
         ("python p2p_orchestrator.py --advertise-host 100.64.0.12 --kill-duplicates", False),

@@ -6,14 +6,11 @@
 from __future__ import annotations
 
 import os
-import subprocess
-import sys
 import time
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.module_utils._cluster import self_report
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
-from ansible_collections.ringrift.p2p.plugins.module_utils._observation import job_times, journal, logged_errors
+from ansible_collections.ringrift.p2p.plugins.module_utils._observation import journal, logged_errors
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed_node import ObservedNode
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis._leader_log import LocalLog
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis.test_outcomes import (
@@ -154,31 +151,3 @@ def test_the_worker_s_log_shows_when_a_request_was_last_accepted(tmp_path, ago, 
     node.path = node.folder = str(tmp_path)
     node.main = {"pid": os.getpid(), "started_at": 0.0}
     assert journal.journal(node)["unaccepted_seconds"] == (seconds and pytest.approx(seconds, abs=5))
-
-
-@pytest.mark.parametrize(
-    ("options", "written", "since"),
-    [
-        (["--db", "out/games.db"], "games.db", 5000),
-        (["--db=out/games.db"], "games.db-wal", 5000),
-        (["--output-dir", "out"], "games.jsonl", 5000),
-        (["--output-dir", "out"], "gpu_run.log", 1000),
-        (["--db", "out/games.db"], "other.db", 1000),
-        ([], "games.db", None),
-    ],
-)
-def test_only_the_game_files_of_running_selfplay_count(tmp_path, options, written, since):
-    (tmp_path / "out").mkdir()
-    (tmp_path / "out" / written).touch()
-    os.utime(tmp_path / "out" / written, (5000, 5000))
-    command = [sys.executable, "-c", "print(flush=True); input()", *options]
-    with subprocess.Popen(command, cwd=tmp_path, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as job:
-        job.stdout.readline()
-        node = ObservedNode({"node_id": "a"}, Files())
-        node.observation["job_times"] = [{"pid": job.pid, "kind": "selfplay", "started_at": 1000.0}]
-        assert job_times.games_unchanged_since(node) == since
-        job.communicate(b"\n")
-
-
-def test_the_digest_of_the_hosts_file_is_read_from_the_status():
-    assert self_report.summarize({}, {"config_version": {"hash": "8277f73d"}}, None)["hosts_digest"] == "8277f73d"

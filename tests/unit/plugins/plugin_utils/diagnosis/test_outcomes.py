@@ -23,7 +23,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_f
     report_of,
 )
 
-HOUR = 3600.0
+HOUR, MODEL = 3600.0, "candidate_hex8_2p.pth"
 CODES = ("NO_WORK", "WORK_STUCK", "RECURRING_ERROR", "TRAINING_KILLED")
 
 
@@ -38,7 +38,9 @@ class WorkingCluster(Cluster):
         self.worker["orchestrator"]["torch"] = {"version": "2.7.1", "cuda": "12.8"}
         self.said = {name: self_report.summarize({}, {}, None) for name in (WORKER, MAC)}
         self.worker["self_reports"] = self.said
-        self.hung = set()
+        self.hung, self.leader = set(), MAC
+        self.worker["models"] = []
+        self.worker["processes"][0]["started_at"] = self.now - 10 * HOUR
         self.run("selfplay")
 
     @property
@@ -50,6 +52,9 @@ class WorkingCluster(Cluster):
         return self.worker["time"]
 
     def run(self, *kinds, age=HOUR):
+        """Replace the worker's jobs. A training that ends has written its model."""
+        if self.worker["jobs"].get("training") and "training" not in kinds:
+            self.write_model()
         self.worker["jobs"] = {"training": 0, "selfplay": 0, **{kind: kinds.count(kind) for kind in kinds}}
         self.worker["job_times"] = [
             {"pid": pid, "start_ticks": int(self.now), "started_at": self.now - age, "kind": kind, "cpu_ticks": 1}
@@ -66,9 +71,15 @@ class WorkingCluster(Cluster):
         finished = {"created_at": end - took, "claimed_at": end - took, "completed_at": end}
         self.items += [{"work_type": work_type, "status": status, **times.get(status, finished), **fields}] * count
 
-    def train(self, age, arrives, name="candidate_hex8_2p.pth"):
-        result = {"model_path": f"models/{name}", "training_samples": 9}
+    def write_model(self, age=0.0, name=MODEL, is_finished=True, node=WORKER):
+        file = {"path": f"/r/models/{name}", "modified": self.now - age, "is_finished": is_finished}
+        self[node]["models"] = [*(other for other in self[node]["models"] or () if other["path"] != file["path"]), file]
+
+    def train(self, age, arrives, name=MODEL):
+        """Complete a training. As in RingRift, its result has no samples, and the leader's copy keeps the date."""
+        result = {"model_path": f"models/{name}", "training_samples": 0}
         self.add("training", "completed", age, claimed_by=WORKER, result=result)
+        self.write_model(age + 5, name)
         if arrives:
             self.models[name] = self.now - age - 5
 
@@ -76,16 +87,16 @@ class WorkingCluster(Cluster):
         entry = {**empty_record(LoggedError), "level": "error", "message": message, "count": 9, **fields}
         self[name]["journal"]["errors"].append({**entry, "first": self.now - ago - 300, "last": self.now - ago})
 
-    def check(self, after=0.0, has_queue=True, **arguments):
+    def check(self, after=0.0, has_queue=True, has_models=True, **arguments):
         now = self.now + after
-        models = [{"path": f"/r/models/{name}", "modified": moment} for name, moment in self.models.items()]
         queue = {
             "leader_uptime": now - self.leader_started,
             "types": work_queue.summarize(self.items, now),
-            "deliveries": work_queue.deliveries(self.items, models, now),
+            "trainings": work_queue.trainings(self.items),
         }
         for seen in self.all():
-            seen.update(time=now, work_queues={MAC: queue} if has_queue else {})
+            seen.update(time=now, work_queues={self.leader: queue} if has_queue else {})
+            seen["leader_models"] = {self.leader: dict(self.models)} if has_models else {}
         for job in self.worker["job_times"]:
             job["cpu_ticks"] += job["pid"] not in self.hung
         activity = _history.parse(json.loads(json.dumps(self.report)))["activity"]
@@ -226,9 +237,25 @@ def test_a_restart_with_the_old_hosts_file_does_not_resolve_the_refusal(cluster,
 def test_a_node_with_an_old_copy_does_not_make_the_leader_s_file_outdated(cluster, monkeypatch):
     enable_worker(cluster, monkeypatch)
     digest = hashlib.sha256(test_failover.hosts(MAC).encode()).hexdigest()
-    cluster.said[MAC]["hosts_digest"], cluster.said[WORKER]["hosts_digest"] = digest, "old"
+    cluster.said[MAC]["hosts_digest"], cluster.said[WORKER]["hosts_digest"] = digest[:16], "old"
     cluster.leader_started = cluster.now
     assert cluster.check(60) == []
+
+
+@pytest.mark.parametrize(("edited_after", "causes"), [(300, []), (900, ["NO_WORK.refused"])])
+def test_a_restarted_leader_only_knows_an_edit_from_before_its_start(cluster, monkeypatch, edited_after, causes):
+    with monkeypatch.context() as patch:
+        entry = f"  {WORKER}:\n"
+        patch.setattr(test_failover, "HOSTS", test_failover.HOSTS.replace(entry, f"{entry}    training_enabled: no\n"))
+        cluster.check()
+    cluster.leader_started, cluster.said[MAC]["hosts_modified"] = cluster.now + 600, cluster.now + edited_after
+    assert [cluster.check(1200), cluster.check(1200)] == [causes, causes]
+
+
+def test_an_unrelated_edit_after_the_restart_does_not_bring_the_refusal_back(cluster, monkeypatch):
+    assert enable_worker(cluster, monkeypatch) == ["NO_WORK.refused"]
+    cluster.leader_started, cluster.said[MAC]["hosts_modified"] = cluster.now + 600, cluster.now + 900
+    assert cluster.check(1200) == []
 
 
 def test_the_refusal_is_resolved_for_each_type_that_the_leader_hands_out(cluster, monkeypatch):
@@ -246,50 +273,7 @@ def test_a_node_that_was_added_is_reported(cluster):
     assert cluster.check(60) == ["NO_WORK.refused"]
 
 
-# The second outcome: delivered models.
-
-
-def test_missing_models_alert_after_three_in_a_row_although_the_leader_forgets_them(cluster):
-    found = []
-    for _number in range(3):
-        cluster.items = []
-        cluster.train(0, arrives=False)
-        found += cluster.check(HOUR)
-    assert found == ["NO_WORK.model_missing", "NO_WORK.model_missing", "NO_WORK.models_missing"]
-    assert cluster.findings[0]["severity"] == "high"
-    assert cluster.check(60, has_queue=False) == ["NO_WORK.models_missing"]
-    cluster.train(0, arrives=True, name="candidate_hex8_3p.pth")
-    assert cluster.check(60) == []
-
-
-def test_an_older_file_of_the_same_name_is_no_delivery(cluster):
-    cluster.train(3 * HOUR, arrives=True)
-    cluster.train(600, arrives=False)
-    assert cluster.check() == ["NO_WORK.model_missing"]
-    assert "the last one arrived 3 h 0 min ago" in cluster.evidence
-
-
-def test_a_model_has_time_to_arrive_and_may_arrive_late(cluster):
-    cluster.train(30, arrives=False)
-    assert cluster.check() == []
-    assert cluster.check(600) == ["NO_WORK.model_missing"]
-    cluster.models["candidate_hex8_2p.pth"] = cluster.now
-    assert cluster.check(60) == []
-
-
-def test_a_missing_model_is_forgotten_after_two_days(cluster):
-    cluster.train(600, arrives=False)
-    assert cluster.check()
-    assert cluster.check(49 * HOUR) == []
-
-
 # The third outcome: jobs that make progress.
-
-
-@pytest.mark.parametrize(("hours", "causes"), [(1, []), (2, ["NO_WORK.no_games"])])
-def test_selfplay_that_writes_no_games_alerts(cluster, hours, causes):
-    cluster.worker["games_unchanged_since"] = cluster.now - hours * HOUR
-    assert cluster.check() == causes
 
 
 @pytest.mark.parametrize(
@@ -338,6 +322,11 @@ def test_jobs_that_never_use_the_gpu_alert_after_hours(cluster):
     cluster.gpu["utilization"] = 0
     assert cluster.watch(5) == []
     assert cluster.check(HOUR) == ["NO_WORK.gpu_unused"]
+
+
+def test_a_hung_job_explains_an_unused_gpu(cluster):
+    cluster.gpu["utilization"], cluster.hung = 0, {100}
+    assert cluster.watch(7) == ["NO_WORK.hung_job"]
 
 
 def test_checks_that_are_days_apart_say_nothing_about_the_time_between(cluster):
@@ -403,8 +392,8 @@ def test_a_new_leader_gets_time_for_its_old_items(cluster):
 def test_failures_alert_until_an_item_completes(cluster):
     cluster.add("training", "failed", 29 * 60, count=3, error="subprocess_failed:rc=1")
     cluster.log("Training failed: hex8_2p", ago=29 * 60, exception="KeyError: 'x'")
-    assert cluster.check() == ["WORK_STUCK.failing"]
-    assert "KeyError: 'x'" in cluster.evidence
+    assert cluster.check() == ["WORK_STUCK.failing", "NO_WORK.trainings_fail"]
+    assert "KeyError: 'x'" in cluster.findings[0]["evidence"][-1]
     cluster.train(10, arrives=True)
     assert cluster.check() == []
 
@@ -415,15 +404,6 @@ def test_failures_alert_until_an_item_completes(cluster):
 def test_a_few_failures_and_skipped_tournaments_are_no_finding(cluster, work_type, count, error):
     cluster.add(work_type, "failed", count=count, error=error)
     assert cluster.check() == []
-
-
-@pytest.mark.parametrize(
-    ("work_type", "fields", "is_reported"),
-    [("gauntlet", {"took": 1}, True), ("training", {"result": {}}, True), ("selfplay", {"took": 1}, False)],
-)
-def test_work_without_results_alerts(cluster, work_type, fields, is_reported):
-    cluster.add(work_type, "completed", count=3, **fields)
-    assert cluster.check() == ["WORK_STUCK.no_results"] * is_reported
 
 
 def test_a_full_queue_is_named_and_alerts_if_that_lasts(cluster):

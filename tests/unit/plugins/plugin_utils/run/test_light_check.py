@@ -58,9 +58,10 @@ def test_another_node_reads_the_queue_if_the_first_cannot_be_checked(cluster):
     wait = wait_for(cluster, [])
     assert (wait["asked"], wait["read_queue"]) == (VOTERS[1], True)
     assert MAC in wait["others"]
-    later = {**copy.deepcopy(cluster[VOTERS[1]]), "work_queues": {MAC: QUEUE}}
+    later = {**copy.deepcopy(cluster[VOTERS[1]]), "work_queues": {MAC: QUEUE}, "leader_models": {MAC: {}}}
     merged = _probe_plan.with_heartbeat_wait(cluster.observed, {"observation": later})
     assert merged[VOTERS[1]]["observation"]["work_queues"] == {MAC: QUEUE}
+    assert merged[VOTERS[1]]["observation"]["leader_models"] == {MAC: {}}
 
 
 @pytest.mark.parametrize("has_failed", [False, True])

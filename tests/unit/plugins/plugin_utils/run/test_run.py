@@ -1136,7 +1136,7 @@ def test_later_heartbeats_are_merged_into_the_first_check(observed):
     later[late].update(window=30.0, peers={"lambda-7": {"moved": True, "silent": False}})
     later[deaf].update(answers=False, failures=3)
     result = {"observation": {"node_id": asked, "view": later[asked], "others": later, "unexpected": {"new": "x:1"}}}
-    result["observation"].update(stalls={late: [12.0]}, work_queues={}, self_reports={})
+    result["observation"].update(stalls={late: [12.0]}, work_queues={}, leader_models={}, self_reports={})
     found = {name: item["observation"] for name, item in _probe_plan.with_heartbeat_wait(observed, result).items()}
     seen = found[late]["view"]
     assert seen["peers"]["lambda-7"]["moved"] and seen["peers"]["nebius-6"]["moved"] and seen["window"] == 30.0
@@ -1159,7 +1159,7 @@ def test_a_heartbeat_between_two_checks_counts(observed, first_age, later_age, i
     first.update(window=10.0, peers={"lambda-7": {**peer, "quiet_for": first_age}})
     later = {**first, "window": 2.0, "peers": {"lambda-7": {**peer, "quiet_for": later_age}}}
     result = {"observation": {"node_id": asked, "view": later, "others": {}, "unexpected": {}, "stalls": {}}}
-    result["observation"].update(work_queues={}, self_reports={})
+    result["observation"].update(work_queues={}, leader_models={}, self_reports={})
     merged = _probe_plan.with_heartbeat_wait(observed, result)[asked]["observation"]["view"]
     assert merged["peers"]["lambda-7"]["moved"] is is_new
 

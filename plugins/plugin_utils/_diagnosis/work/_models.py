@@ -1,0 +1,166 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The second outcome: does the leader have the models that the workers have finished? Pure.
+
+The files on both ends are compared, because the leader drops a claim after an hour, and a restart loses the report.
+"""
+
+from __future__ import annotations
+
+import os
+import typing as t
+
+from ....module_utils._cluster.work_queue import FETCH_SECONDS, FinishedTraining
+from ....module_utils._observation.models import CANDIDATE
+from ....module_utils._observation.schema import ModelFile
+from ..._base import _text
+from ..._findings import _findings
+from ..._findings._catalogue import Cause
+from ..._findings._findings import Finding
+from .._activity import Model, ModelState
+from .._view import ClusterView
+from . import _logs, _model_recovery
+from ._workers import Work, work_of
+
+#: RingRift loses some models by itself. This many of one node in a row alert.
+MIN_MISSING = 3
+#: A model is missing if the leader lacks it this many seconds after the end of its training.
+TRANSFER_SECONDS = 600.0
+# The leader deletes a candidate that it has evaluated after this many seconds.
+KEPT_SECONDS = 2 * 86400.0
+# rsync keeps a file's date, but some versions round it to whole seconds.
+SAME_DATE = 1.0
+MAX_REMEMBERED, SHOWN_MODELS = 80, 3
+_LOST: tuple[ModelState, ...] = ("missing", "replaced")
+
+
+def find(view: ClusterView) -> t.Iterator[Finding]:
+    """Report each node with finished models that have not reached the leader."""
+    work = work_of(view)
+    names, unchecked = {"leader": work.leader or "the leader"}, []
+    for name, models in view.activity["models"].items():
+        if name in view.not_expected:
+            continue
+        if any(model["state"] == "in_transit" and _is_due(model, work) for model in models):
+            unchecked.append(name)
+        missing = [model for model in reversed(models) if model["state"] == "missing"]
+        in_a_row = _lost_in_a_row(models)
+        if not missing and len(in_a_row) < MIN_MISSING:
+            continue
+        stranded = [model for model in missing if _is_on_node(model, view, name)]
+        evidence = [f"{model['path']}, finished {_age(model, work)} ago" for model in stranded[:SHOWN_MODELS]]
+        if len(in_a_row) > 1 or not stranded:
+            last = f"{len(in_a_row)} trainings" if len(in_a_row) > 1 else "training"
+            evidence.insert(0, f"{names['leader']} has no model from its last {last}")
+        evidence += _logs.quote_matching(_logs.of_leader(view, work), rf"\[ModelFetch\].* from {name}\b")
+        cause: Cause = "NO_WORK.models_missing" if len(in_a_row) >= MIN_MISSING else "NO_WORK.model_missing"
+        command = _model_recovery.command(view, work, name, stranded[0]) if stranded else None
+        yield _findings.make(cause, name, evidence, names, first=command)
+    if unchecked and work.queue:
+        evidence = [f"it is unknown whether {work.leader} has the last models of {_text.join_names(unchecked, 3)}"]
+        yield _findings.make("NO_WORK.models_unknown", None, evidence, names)
+
+
+def _age(model: Model, work: Work) -> str:
+    return _text.format_duration(max(0.0, work.now - model["ended_at"]))
+
+
+def _is_due(model: Model, work: Work) -> bool:
+    return work.now - model["ended_at"] >= TRANSFER_SECONDS
+
+
+def _is_on_node(model: Model, view: ClusterView, name: str) -> bool:
+    """Return whether the node may still have the file. Its next training of that board overwrites it."""
+    files = view.observed[name]["models"] if name in view.observed else None
+    return files is None or any(_is_file_of(model, file) for file in files)
+
+
+def _is_file_of(model: Model, file: ModelFile) -> bool:
+    return (model["path"], model["modified"]) == (file["path"], file["modified"])
+
+
+def _lost_in_a_row(models: t.Sequence[Model]) -> list[Model]:
+    """Return the models that were lost since the last one that arrived."""
+    last = max((model["ended_at"] for model in models if model["state"] == "arrived"), default=0.0)
+    return [model for model in models if model["state"] in _LOST and model["ended_at"] > last]
+
+
+def updated(view: ClusterView, work: Work) -> dict[str, list[Model]]:
+    """Return each node's models, oldest first. If one end can't be read, they keep their state."""
+    result = {}
+    for name in view.members:
+        models = view.earlier["models"].get(name, [])
+        files = view.observed[name]["models"] if name in view.observed else None
+        if files is not None:
+            models = _with_files(models, files, work, name)
+        models = [{**model, "state": _state(model, view, work, name)} for model in models]
+        # Of the files that are gone, only those count that show how many were lost in a row.
+        needed = [*_lost_in_a_row(models), *[model for model in models if model["state"] == "arrived"][-1:]]
+        kept = [
+            model
+            for model in models
+            if model in needed or model["state"] == "in_transit" or _is_on_node(model, view, name)
+        ]
+        if kept:
+            result[name] = kept[-MAX_REMEMBERED:]
+    return result
+
+
+def _with_files(earlier: t.Sequence[Model], files: t.Sequence[ModelFile], work: Work, name: str) -> list[Model]:
+    """Add the node's new files to its models. A file's date is that of the best epoch, which may be hours ago."""
+    models = [model for model in earlier if model["state"] != "training"]
+    for file in files:
+        path, modified = file["path"], file["modified"]
+        if modified is None or any(_is_file_of(model, file) for model in models):
+            continue
+        if not file["is_finished"]:
+            models.append(Model(path=path, modified=modified, ended_at=work.now, state="training"))
+            continue
+        ends = [model["ended_at"] for model in earlier if (model["path"], model["state"]) == (path, "training")]
+        ends += [item["completed_at"] for item in work.trainings_of(name) if _has_written(item, path, modified)]
+        ended_at = min(work.now, max([modified, *ends]))
+        models.append(Model(path=path, modified=modified, ended_at=ended_at, state="in_transit"))
+    return sorted(models, key=lambda model: model["ended_at"])
+
+
+def _has_written(item: FinishedTraining, path: str, modified: float) -> bool:
+    is_during = item["claimed_at"] <= modified <= item["completed_at"] + FETCH_SECONDS
+    return item["model"] == os.path.basename(path) and is_during
+
+
+def _state(model: Model, view: ClusterView, work: Work, name: str) -> ModelState:
+    """Compare a model with the leader's files."""
+    state, file_name = model["state"], os.path.basename(model["path"])
+    match = CANDIDATE.fullmatch(file_name)
+    if work.models is None or match is None or state in ("training", "arrived"):
+        return state
+    # The operator's copy has another name, but the same date.
+    dates = (date for other, date in work.models.items() if match["config"] in other)
+    if any(abs(date - model["modified"]) <= SAME_DATE for date in dates):
+        return "arrived"
+    if state in ("replaced", "unknown"):
+        return state
+    leaders_date = work.models.get(file_name)
+    if leaders_date is not None and leaders_date > model["modified"]:
+        # A model that arrives through S3 has the date of its upload.
+        if not _is_from_other_node(model, leaders_date, view, work, name):
+            return "arrived"
+        return "replaced" if state == "missing" else "unknown"
+    if state == "in_transit" and leaders_date is None and work.now - model["modified"] > KEPT_SECONDS:
+        return "unknown"
+    return "missing" if _is_due(model, work) else state
+
+
+def _is_from_other_node(model: Model, date: float, view: ClusterView, work: Work, name: str) -> bool:
+    """Return whether the leader's file is a later model of another node, whose success says nothing about this one."""
+    file_name = os.path.basename(model["path"])
+    for other in set(view.members) - {name, work.leader}:
+        files = (view.observed[other]["models"] if other in view.observed else None) or ()
+        remembered = (known for known in view.earlier["models"].get(other, ()) if known["state"] != "training")
+        finished: list[ModelFile | Model] = [*(file for file in files if file["is_finished"]), *remembered]
+        dates = (file["modified"] or 0.0 for file in finished if os.path.basename(file["path"]) == file_name)
+        if any(model["modified"] < moment <= date + SAME_DATE for moment in dates):
+            return True
+    items = work.queue["trainings"] if work.queue else ()
+    return any(item["node"] != name and _has_written(item, file_name, date) for item in items)
