@@ -12,7 +12,14 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "playbooks" / "collections"))
 
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _types
-from ansible_collections.ringrift.p2p.tools.pages import findings, sample_report, schemas, settings, terminal
+from ansible_collections.ringrift.p2p.tools.pages import (
+    findings,
+    observation_parts,
+    sample_report,
+    schemas,
+    settings,
+    terminal,
+)
 
 PAGES = {
     "reference/findings.md": findings.page,
@@ -26,3 +33,5 @@ PAGES = {
 if __name__ == "__main__":
     for name, made in PAGES.items():
         (ROOT / "docs" / name).write_text(made(), encoding="utf-8")
+    module = ROOT / observation_parts.MODULE
+    module.write_text(observation_parts.updated(module.read_text(encoding="utf-8")), encoding="utf-8")

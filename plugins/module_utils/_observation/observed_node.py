@@ -64,6 +64,8 @@ class Probe(t.NamedTuple):
     name: ProbeName
     run: t.Callable[[ObservedNode], object]
     timeout: float = PROBE_TIMEOUT
+    # It runs when this other probe is requested. Without that, the option `probes` of `node_info` needs a new choice.
+    part_of: ProbeName | None = None
 
 
 class ObservedNode:

@@ -37,58 +37,42 @@ from .schema import Observation, ProbeName
 PROBES = (
     Probe("addresses", host.addresses),
     Probe("pause", host.pause),
-    Probe("maintenance", lambda node: maintenance.read(node.files.real(maintenance.PATH))),
+    Probe("maintenance", lambda node: maintenance.read(node.files.real(maintenance.PATH)), part_of="pause"),
     Probe("tools", host.tools),
     Probe("firewall", lambda _node: firewall.is_active()),
-    Probe("closed_by", lambda _node: firewall.default_drop_chains()),
+    Probe("closed_by", lambda _node: firewall.default_drop_chains(), part_of="firewall"),
     Probe("overlay", host.tailscale_status),
     Probe("files", software.file_states),
-    Probe("written", software.written_files),
+    Probe("written", software.written_files, part_of="files"),
     Probe("rivals", startup_probes.detected_watchdogs),
-    Probe("disabled_watchdogs", startup_probes.disabled_watchdogs),
-    Probe("running", process.running),
+    Probe("disabled_watchdogs", startup_probes.disabled_watchdogs, part_of="rivals"),
+    Probe("running", process.running, part_of="processes"),
     Probe("mapped_port", host.mapped_port),
     Probe("resources", host.resources),
     Probe("disk", storage.disk, storage.TIMEOUT),
-    Probe("halted", storage.halted),
+    Probe("halted", storage.halted, part_of="disk"),
     Probe("locks", startup_probes.locks),
     Probe("start_mechanisms", startup_probes.mechanisms),
-    Probe("next_start", lambda node: node.next_start),
+    Probe("next_start", lambda node: node.next_start, part_of="start_mechanisms"),
     Probe("coordinator_environment", startup_probes.coordinator_environment),
     Probe("orchestrator", software.orchestrator, INTERPRETER_TIMEOUT + PROBE_TIMEOUT),
-    Probe("offered", software.remote_revision, REMOTE_TIMEOUT + PROBE_TIMEOUT),
+    Probe("offered", software.remote_revision, REMOTE_TIMEOUT + PROBE_TIMEOUT, part_of="orchestrator"),
     Probe("seeds", software.seeds),
     Probe("hosts_file", software.hosts_file),
-    Probe("protection", protection.protection),
-    Probe("journal", journal.journal),
+    Probe("protection", protection.protection, part_of="service"),
+    Probe("journal", journal.journal, part_of="service"),
 )
 LAST_PROBES = (
     Probe("token", process.token),
-    Probe("jobs", network.jobs),
+    Probe("jobs", network.jobs, part_of="view"),
     Probe("service", startup_probes.service),
     Probe("processes", process.reported_processes),
     Probe("identity", process.identity),
 )
-# This maps a part to the probe name under which it is requested.
-_REQUESTED_AS: dict[ProbeName, ProbeName] = {
-    "closed_by": "firewall",
-    "disabled_watchdogs": "rivals",
-    "halted": "disk",
-    "jobs": "view",
-    "maintenance": "pause",
-    "next_start": "start_mechanisms",
-    "running": "processes",
-    "protection": "service",
-    "journal": "service",
-    "offered": "orchestrator",
-    "written": "files",
-}
 # `gpus`, `view` and `candidates` run in the background. `imports` is part of `orchestrator`, but has its own name
 # because it needs the service's log.
 _OTHER_PROBE_NAMES: set[ProbeName] = {"gpus", "view", "candidates", "imports"}
-PROBE_NAMES = tuple(
-    sorted({_REQUESTED_AS.get(probe.name, probe.name) for probe in PROBES + LAST_PROBES} | _OTHER_PROBE_NAMES)
-)
+PROBE_NAMES = tuple(sorted({probe.part_of or probe.name for probe in PROBES + LAST_PROBES} | _OTHER_PROBE_NAMES))
 
 
 def run(parameters: t.Mapping[str, t.Any], _check_mode: bool) -> dict[str, object]:
@@ -129,8 +113,8 @@ def observe(parameters: t.Mapping[str, t.Any], files: Files | None = None) -> Ob
 
 def _run_probes(selection: t.Iterable[Probe], node: ObservedNode) -> None:
     parts = t.cast("dict[ProbeName, object]", node.observation)
-    for name, probe, timeout in selection:
-        if _REQUESTED_AS.get(name, name) in node.requested_probes:
+    for name, probe, timeout, part_of in selection:
+        if (part_of or name) in node.requested_probes:
             parts[name] = node.run_with_timeout(name, functools.partial(probe, node), parts[name], timeout)
 
 

@@ -297,4 +297,4 @@ def test_rarely_needed_modules_are_imported_on_demand() -> None:
 
 def test_the_documentation_names_each_part_of_an_observation() -> None:
     returned = yaml.safe_load(node_info.RETURN)["observation"]["description"]
-    assert re.findall(r"C\((\w+)\)", returned[1]) == list(_validation.OBSERVATION_FIELDS)
+    assert re.findall(r"C\((\w+)\)", returned[1]) == list(_validation.OBSERVATION_FIELDS), "run make docs"
