@@ -182,6 +182,22 @@
             tasks_from: ended
             rolespec_validate: false
 
+- name: Set up the controller
+  hosts: p2p
+  strategy: linear
+  gather_facts: false
+  tasks:
+    - name: End here if this is no set-up
+      tags: *repairs
+      ansible.builtin.meta: end_play
+      when: __p2p_task | default('') != 'setup'
+    - name: Create the settings file
+      tags: *repairs
+      ringrift.p2p.controller_setup:
+      run_once: true
+      ignore_errors: true  # the report has the reason
+      register: __p2p_controller_setup
+
 - name: Report
   hosts: p2p
   strategy: linear

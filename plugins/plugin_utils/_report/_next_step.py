@@ -14,7 +14,7 @@ from .._base._settings import TASKS
 from .._findings import _catalogue
 from .._findings._catalogue import Trait
 from . import _request, _result, _verdict
-from ._report import CLUSTER, FindingGroup, grouped
+from ._report import CLUSTER, FindingGroup, grouped, has_work
 from ._snapshot import checked_none, missing_nodes, quorum_status
 from ._types import Goal, Report, ReportedRun, SetupStep
 from ._webhook import URL_FILE
@@ -329,7 +329,7 @@ class _OpenFindings:
         self.protected_by_run = [group for group in unprotected if group not in self.protected_in_place]
         # The nodes that a run would have to repair may be unreachable.
         without_restart = any(group["repair"] in REPAIRS_WITHOUT_RESTART for group in self.repairable)
-        self.has_work = without_restart or any(report["work"].values())
+        self.has_work = without_restart or has_work(report)
 
     def has(self, code: _catalogue.Code) -> bool:
         return any(group["code"] == code for group in self.groups)

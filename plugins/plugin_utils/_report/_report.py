@@ -245,6 +245,11 @@ def with_history(report: Report, earlier: object = None, mutes: t.Sequence[MuteS
     return report
 
 
+def has_work(report: Report) -> bool:
+    """Return whether the run has found nodes to configure, restart or start."""
+    return bool(report["work"]["configure"] or report["work"]["restart"] or report["work"]["down"])
+
+
 def counted_findings(snapshot: ClusterSnapshot) -> list[ReportedFinding]:
     """Return the findings that every count is about: all except muted and informational ones."""
     return [finding for finding in snapshot["findings"] if not finding.get("muted") and finding["severity"] != "info"]

@@ -79,7 +79,7 @@ def report_lines(
         remaining = _causes.remaining_lines(blocks, after, _headline.findings_lines(report), width)
         blocks, minor = [], []
     # A preview has printed its causes above its plan.
-    shows_causes = run["diagnose_only"] or not (run["check_mode"] and any(report["work"].values()))
+    shows_causes = run["diagnose_only"] or not (run["check_mode"] and _report.has_work(report))
     causes = [line for group in blocks * shows_causes for line in _causes.block_lines(group, after, width)]
     has_table = run["diagnose_only"] and not _snapshot.checked_none(after)
     table = _node_table.lines(after, _verdict.coverage_of(report), width) if has_table else []

@@ -2,13 +2,6 @@
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Create the settings file
-  ringrift.p2p.controller_setup:
-  run_once: true
-  ignore_errors: true  # the report has the reason
-  register: __p2p_controller_setup
-  when: __p2p_task | default('') == 'setup'
-
 - name: Write the report
   ringrift.p2p.run_report:
     diagnose_only: "{{ p2p_diagnose_only | default(false) }}"

@@ -60,7 +60,7 @@ def test_a_run_in_the_background_outlives_its_shell(tmp_path):
     *_lines, summary, status = log.read_text().splitlines()
     assert status == "exit status 0", log.read_text()
     report = json.loads((tmp_path / "reports" / "latest" / "report.json").read_text())
-    assert summary.endswith(f" verdict={report['verdict']}")
+    assert summary.endswith(f" verdict={report['verdict']} result={report['result']['status']}")
     assert report["run"]["unfinished"] == []
     assert not list(tmp_path.glob(f"reports/{_unfinished_runs.PREFIX}*"))
 

@@ -198,7 +198,8 @@ def test_a_paused_cluster_is_diagnosed_but_not_changed(tmp_path):
 
     nodes.says("run_pause", {"done": [], "pause": PAUSE}, 1)
     done = nodes.play("stabilize")
-    assert done["status"] != 0 and f"runs are paused by {SAID} (on vultr-1). Nothing was changed" in done["output"]
+    assert done["status"] != 0 and f"runs are paused by {SAID} (on vultr-1)." in done["output"]
+    assert "Nothing was changed." in done["output"]
     assert {module for _host, module in nodes.remote()} == {"node_info", "run_pause"}
     report = json.loads((tmp_path / "reports" / "latest" / "report.json").read_text())
     assert report["changes"] == {} and any(SAID in line for line in report["stopped"])

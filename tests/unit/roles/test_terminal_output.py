@@ -48,7 +48,8 @@ def test_each_finding_is_printed_once_and_nothing_is_cut_off(nodes, command):
     assert [line for line in lines if len(line) > 80 and not line.startswith(UNWRAPPED)] == []
     assert not [line for line in lines if line.endswith("…")]
     blocks = re.findall(r"^[A-Z][A-Z ]{7} (\S.*?)  +([A-Z_]+)$", output, re.MULTILINE)
-    expected = {"STALE_LOCK": LOCKED, "SEEDS_OVERLAY_ONLY": WITHOUT_SEEDS, "CLOCK_SKEW": ["nebius-6"]}
+    expected = {"STALE_LOCK": LOCKED, "SEEDS_OVERLAY_ONLY": WITHOUT_SEEDS}
+    assert output.count("minor    CLOCK_SKEW (nebius-6)") == 1
     assert len(blocks) == len(set(blocks))
     assert {(_text.compact_names(names), code) for code, names in expected.items()} <= {*blocks}, output
 
@@ -56,7 +57,7 @@ def test_each_finding_is_printed_once_and_nothing_is_cut_off(nodes, command):
 def test_a_refused_removal_shows_the_cluster_as_it_is(tmp_path):
     nodes = fake_nodes.Nodes(tmp_path, 5)
     done = nodes.run("playbook", "ringrift.p2p.stabilize", "-e", "p2p_gone=vultr-1,nebius-2,lambda-3,hetzner-4")
-    assert done["status"] != 0 and "receives its heartbeats" in done["output"], done["output"]
+    assert done["status"] != 0 and "has a recent heartbeat" in done["output"], done["output"]
     assert "p2p: connected=5/5 quorum=5/5 " in done["output"]
 
 
