@@ -130,11 +130,15 @@ def test_protect_does_not_take_away_an_earlier_keepers_protection_of_jobs():
 
 
 def test_trainings_survive_the_first_restart_after_the_upgrade():
-    """A node whose restart would kill its training is skipped. Under the keeper of any release, it is restarted."""
+    """A planned restart skips a node that trains. Under the keeper of any release, a forced one spares the process."""
     for node in WITH_TRAINING:
         inventory.set_variables(node, orchestrator_extra_args=["--training-only", "--no-zombie-check", "--supervised"])
     _playbook("stabilize.yml", f"--limit={','.join(WITH_TRAINING)}", "--extra-vars=p2p_busy=leave")
-    before, after = _snapshot("upgraded"), _snapshot("restarted")
+    before, skipped = _snapshot("upgraded"), _snapshot("skipped")
+    assert all(_running(skipped[node]) == _running(before[node]) for node in WITH_TRAINING)
+    output = _playbook("stabilize.yml", f"--limit={','.join(WITH_KEEPER)}", "--extra-vars=p2p_busy=restart")
+    assert "at risk  " in output and "no training is at risk" not in output, output
+    after = _snapshot("restarted")
     assert _trainings(after) == _trainings(_snapshot("set-up"))
     for node in WITH_KEEPER:
         assert _running(after[node]).isdisjoint(_running(before[node])) and "--supervised" in _command_line(node), node

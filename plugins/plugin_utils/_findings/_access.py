@@ -127,7 +127,7 @@ CAUSES: dict[Cause, Entry] = {
     ),
     "BUSY": Entry(
         "medium",
-        "The run skipped the node because a restart would kill its jobs",
+        "The run skipped the node because a restart would harm its jobs",
         f"Run again when the jobs have finished. To restart now and lose them, run `{STABILIZE_NODE} -e "
         "p2p_busy=restart` with the same settings.",
         "By default, each run waits up to `p2p_busy_wait` seconds. Most new settings only take effect when a run "

@@ -104,17 +104,20 @@ argument_specs:
         version_added: 1.5.0
       p2p_busy:
         description:
-          - What to do if a restart would kill training or self-play jobs on a node. V(wait) waits up to
-            O(p2p_busy_wait) for them, and then skips the node. V(leave) skips it at once. V(restart) restarts it
-            anyway.
+          - What to do if a restart would kill jobs on a node, or lose the result of a training or a gauntlet. V(wait)
+            waits up to O(p2p_busy_wait) for them, and then skips the node. V(leave) skips it at once. V(restart)
+            restarts it anyway.
           - V(keep_trainings) gives up the self-play games in progress, and treats all other jobs like V(wait). GPU
             workers run self-play nearly all the time, so repairs and updates need it.
+          - A failover, a rollback, and the repair of a node that is down, hung or cut off only wait for processes that
+            they would kill. The plan lists the results that they give up.
         type: str
         choices: [wait, keep_trainings, leave, restart]
         default: wait
       p2p_busy_wait:
         description:
           - How many seconds a run waits for jobs to finish. The nodes that were busy at its start share this time.
+            With V(0), it skips a busy node at once.
         type: float
         default: 600
       p2p_lost_after:

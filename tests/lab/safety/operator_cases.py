@@ -232,10 +232,14 @@ def untested_files():
 
 
 def preview():
-    """Check mode predicts whether a training survives."""
+    """Check mode predicts whether a training delays a restart. After a crash, it only has to survive."""
     cluster = Cluster("nohup")
     (node,) = cluster.workers
     cluster.play("stabilize", **CHANGED)
+    job, before = start_training(node), pid(node)
+    cluster.play("stabilize", p2p_busy="leave")
+    cluster.check("a planned restart skips a node that trains", (pid(node), training(node)) == (before, job))
+    cluster.expect_new_process("the keeper restarts it after a crash", crash([node]))
     runs = (
         ("stabilize", {}, True),
         ("stabilize", {"orchestrator_sandbox": True}, False),
@@ -303,6 +307,8 @@ def earlier_keepers():
     cluster.check("the old keepers are reported", outdated() == {node.name for node in kept})
     control(watched, "stop")
     cluster.expect_down("stop with a replaced watcher", watched)
+    # The trainings' results are given up, but their processes have to survive.
+    settings["p2p_busy"] = "restart"
     cluster.play("stabilize", second, p2p_protect_by_restart=True, **settings)
     settings["orchestrator_environment"] = {"RINGRIFT_LOG_LEVEL": "info"}
     cluster.play("stabilize", first, **settings)

@@ -136,3 +136,19 @@ def test_a_training_that_a_crash_has_stranded_delays_nothing(play):
     play.update(is_bad=False, busy="leave")
     assert is_updated(play, WORKER)
     assert play.cluster.jobs(play.cluster.machines[WORKER])
+
+
+@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["down", "hung"])
+def test_without_a_wait_a_run_does_not_wait_for_the_broken_node_that_it_skips(play, fault):
+    play.run("rollback", {"p2p_run": "0"})
+    start(play, "training")
+    machine = play.cluster.machines[WORKER]
+    with play.cluster.simulating():
+        machine.service.main = None
+        play.cluster.listener(WORKER).receive(fault)
+        play.cluster.sleep(900)
+        began = play.cluster.now
+        run = Run(play.cluster, Command("stabilize", {**steps.NEVER_WAIT, "p2p_timeout": 3000})).execute()
+    assert run.report["work"]["delayed"][WORKER]["outcome"] == "skipped"
+    assert play.cluster.jobs(machine)
+    assert play.cluster.now - began < 600, [call[:2] for call in run.calls]

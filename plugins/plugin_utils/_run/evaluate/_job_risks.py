@@ -17,7 +17,7 @@ from ..._diagnosis._types import Diagnosis
 from ..._observation import _running_work
 from ..._report._job_types import JobAtRisk, TrainingRisk
 from ..._report._run_types import JobsPart, NodeWork
-from . import _node_work
+from . import _leader_forecast, _node_work
 from ._leader_change import Effects
 from ._node_work import Nodes
 from ._survey import Survey
@@ -91,7 +91,9 @@ def plan(
     changes_leader = bool(effects.stepping_down & survey.leaders) or bool(
         new_leaders and (settings["p2p_leader"] or survey.is_leader_edited or survey.is_rollback)
     )
-    always_urgent = {*new_leaders, *effects.stepping_down} if changes_leader else set()
+    # A failover includes the restarts without which a second leader would remain, as that of Raft.
+    needed = _leader_forecast.needed_restarts(diagnosis, effects.leader)
+    always_urgent = {*new_leaders, *effects.stepping_down, *needed} if changes_leader else set()
     if survey.is_rollback or survey.inputs.recovering:
         always_urgent.update(restarted)
     node_work, later, at_risk = dict(node_work), {}, {}

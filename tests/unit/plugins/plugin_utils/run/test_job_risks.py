@@ -104,6 +104,12 @@ def test_a_failover_goes_ahead_and_names_the_results_on_all_nodes(cluster):
     assert harms == {NEW: ["result_lost"], WORKER: ["new_leader"]}
 
 
+def test_the_restarts_that_end_a_second_leader_are_part_of_a_failover(cluster):
+    plan = cluster.mac_died().with_raft().judge(leader=NEW)
+    assert len(plan["leader_needs"]) > 1
+    assert all(plan["nodes"][name]["urgent"] for name in plan["leader_needs"])
+
+
 def test_the_restart_of_a_managed_leader_puts_the_reports_of_workers_at_risk(cluster):
     runs(cluster[WORKER], "training")
     plan = cluster.mac_died().taken_over_by(NEW).spread(NEW).judge(NEW, settings=FORCED)
