@@ -15,3 +15,4 @@ bugfixes:
   - A job in tmux or screen counts as at risk if a start of the orchestrator would kill its session. Other jobs of users delay nothing.
   - If the first node of an update may be skipped for its jobs, the next one also restarts alone.
   - A test or another program with ``p2p_orchestrator`` in its command line no longer counts as the Mac's orchestrator, or blocks a failover.
+  - A gauntlet that runs for over an hour, and a job in tmux, count as work in the diagnosis.

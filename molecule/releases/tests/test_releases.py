@@ -30,11 +30,11 @@ NODES = os.environ["LAB_NODES"].split()
 CRON = "/etc/cron.d/ringrift-watchdog"
 
 
-def _playbook(name, *words):
-    """What a run said that ended well."""
+def _playbook(name, *words, status=0):
+    """Return the output of a run that exits with this status."""
     command = ["ansible-playbook", f"{PROJECT}/playbooks/{name}", f"--inventory={inventory.FOLDER}/p2p.yml", *words]
     done = subprocess.run(command, cwd=PROJECT, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout[-6000:]
+    assert done.returncode == status, done.stdout[-6000:]
     return done.stdout
 
 
@@ -133,7 +133,8 @@ def test_trainings_survive_the_first_restart_after_the_upgrade():
     """A planned restart skips a node that trains. Under the keeper of any release, a forced one spares the process."""
     for node in WITH_TRAINING:
         inventory.set_variables(node, orchestrator_extra_args=["--training-only", "--no-zombie-check", "--supervised"])
-    _playbook("stabilize.yml", f"--limit={','.join(WITH_TRAINING)}", "--extra-vars=p2p_busy=leave")
+    # A run fails if it has to skip all of its nodes.
+    _playbook("stabilize.yml", f"--limit={','.join(WITH_TRAINING)}", "--extra-vars=p2p_busy=leave", status=2)
     before, skipped = _snapshot("upgraded"), _snapshot("skipped")
     assert all(_running(skipped[node]) == _running(before[node]) for node in WITH_TRAINING)
     output = _playbook("stabilize.yml", f"--limit={','.join(WITH_KEEPER)}", "--extra-vars=p2p_busy=restart")

@@ -21,7 +21,7 @@ from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import 
 from ansible_collections.ringrift.p2p.tests.simulation.sequences.controller import Command, Run
 
 (WORKER,) = WORKERS
-FIRST = VOTERS[0]
+FIRST, SECOND = VOTERS[:2]
 pytestmark = pytest.mark.slow
 
 
@@ -62,6 +62,12 @@ def test_an_update_waits_until_the_result_is_delivered(play, kind, monkeypatch):
     assert (work["delayed"][WORKER]["outcome"], work["lost"]) == ("waited", {})
 
 
+def test_an_update_promises_nothing_about_a_training_that_a_revert_would_find(play):
+    assert play.last_run.plan_lines[0].endswith("; no training is at risk unless it starts during the run")
+    play.run("stabilize", {"p2p_force_restart": True})
+    assert play.last_run.plan_lines[0].endswith("; no training is at risk")
+
+
 def test_a_node_is_busy_until_its_model_is_handed_over(play):
     play.new_job(WORKER, "run_gpu_selfplay.py")
     play.new_job_in_tmux(WORKER)
@@ -82,14 +88,14 @@ def test_without_a_wait_self_play_is_given_up_and_other_work_skips_its_node_at_o
         play.run("rollback", {"p2p_run": "0"})
     for name in NODES:
         play.new_job(name, "run_gpu_selfplay.py")
-    items = [start(play, "training"), start(play, "gauntlet", FIRST)]
+    items = [start(play, "training", SECOND), start(play, "gauntlet", FIRST)]
     play.update(is_bad=False, busy="never wait")
     run = play.last_run
-    assert [name for name in NODES if not is_updated(play, name)] == [FIRST, WORKER]
+    assert [name for name in NODES if not is_updated(play, name)] == [FIRST, SECOND]
     assert all(item.is_open for item in items)
-    assert [name for name, module, _result in run.calls if module == "orchestrator_service"].count(WORKER) == 1
+    assert [name for name, module, _result in run.calls if module == "orchestrator_service"].count(SECOND) == 1
     delayed = {name: (node["outcome"], node["waited"]) for name, node in run.report["work"]["delayed"].items()}
-    assert delayed == {FIRST: ("skipped", 0), WORKER: ("skipped", 0)}
+    assert delayed == {FIRST: ("skipped", 0), SECOND: ("skipped", 0)}
     assert run.plan_lines[0].startswith("plan     restart 2 nodes, ")
     assert "waits" not in "".join(run.plan_lines)
     assert all(result["reached"] for _name, module, result in run.calls if module == "cluster_health")

@@ -93,7 +93,7 @@ def has_job(view: ClusterView, work: Work, name: str, _since: float) -> bool:
     if None in node["jobs"].values():
         return False
     is_used_by_others = not any(node["jobs"].values()) and computes(view, work, name)
-    return is_used_by_others or work.has_internal_work(name) or not _gpus.has_no_lasting_job(node)
+    return is_used_by_others or work.has_uncounted_work(name) or not _gpus.has_no_lasting_job(node)
 
 
 def _held_memory(node: Observation) -> int:
@@ -135,7 +135,7 @@ def _periods(
         host = view.cluster["hosts"][name]
         if _GPU_PROBES.isdisjoint(_status.failed_probes(node)) and None not in node["jobs"].values():
             period = result.pop(name, None)
-            is_unused = _gpus.are_unused(node, host) and not work.has_internal_work(name)
+            is_unused = _gpus.are_unused(node, host) and not work.has_uncounted_work(name)
             if is_unused and takes_work(node, host) and applies(node):
                 result[name] = _activity.extended(period, work.now, work.limit)
     return result

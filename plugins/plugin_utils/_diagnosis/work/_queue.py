@@ -242,6 +242,8 @@ def waiting_periods(view: ClusterView, work: Work) -> dict[str, Period]:
 
 def _is_running(work: Work, kind: str, items: WorkType) -> bool:
     """Return whether an item runs. The leader keeps waiting for a training that has ended without a report."""
+    if kind == "gauntlet" and work.runs_gauntlet():
+        return True
     return any(
         kind != "training"
         or age < PREPARATION_SECONDS

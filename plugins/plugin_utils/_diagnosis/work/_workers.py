@@ -11,11 +11,10 @@ import typing as t
 from ....module_utils._cluster.work_queue import FinishedTraining, WorkQueue, WorkType
 from ....module_utils._observation.schema import Observation
 from ..._base._host import Host
-from ..._observation._facts import Observations, has_only_selfplay, is_upstream, process_age
+from ..._observation import _running_work
+from ..._observation._facts import Observations, has_no_job, has_only_selfplay, is_upstream
 from .._view import ClusterView
-
-# Other types of work, such as a gauntlet, may run inside the orchestrator's own process.
-RUN_AS_PROCESS = ("selfplay", "training")
+from ..node import _gpus
 
 
 class Work(t.NamedTuple):
@@ -44,12 +43,20 @@ class Work(t.NamedTuple):
 
     def has_room(self, name: str) -> bool:
         """Return whether a node is known to do nothing but self-play."""
-        return has_only_selfplay(self.nodes[name]) and not self.has_internal_work(name)
+        node = self.nodes[name]
+        gpus = node["gpus"]["found"] if node["gpus"] else []
+        # A GPU that computes without any job of the orchestrator runs a user's program, whatever its name.
+        is_used_by_others = has_no_job(node) and any(not _gpus.is_unused(gpu) and gpu["utilization"] for gpu in gpus)
+        return has_only_selfplay(node) and not (self.has_uncounted_work(name) or is_used_by_others)
 
-    def has_internal_work(self, name: str) -> bool:
-        """Return whether a node's running orchestrator holds an item that needs no process of its own."""
-        ages = (items["running_on"].get(name) for kind, items in self.types.items() if kind not in RUN_AS_PROCESS)
-        return any(age is not None and age < (process_age(self.nodes[name]) or 0.0) for age in ages)
+    def has_uncounted_work(self, name: str) -> bool:
+        """Return whether a node does work that its job counts lack, such as a gauntlet or a job in tmux."""
+        return _running_work.has_uncounted_work(self.nodes[name], [self.queue] if self.queue else [])
+
+    def runs_gauntlet(self) -> bool:
+        """Return whether a node reports a gauntlet. After an hour, the leader lists the item of one as waiting."""
+        running = (work for node in self.nodes.values() for work in node["running_work"])
+        return any((work["kind"], work["holder"]) == ("gauntlet", "internal") for work in running)
 
 
 def work_of(view: ClusterView) -> Work:

@@ -110,7 +110,7 @@ def plan(
     risk: TrainingRisk = "none"
     if any(at_risk.values()) or (affects_leader and _has_unchecked_workers(survey)):
         risk = "possible"
-    elif affects_leader or (restarted and policy == "restart") or not always_urgent.isdisjoint(restarted):
+    elif affects_leader or any(policy == "restart" or _may_be_urgent(node_work[name]) for name in restarted):
         risk = "if_started"
     # The text lists self-play unless the operator has chosen to give it up.
     listed = {
@@ -126,6 +126,11 @@ def plan(
         "training_risk": risk,
     }
     return part, node_work
+
+
+def _may_be_urgent(work: NodeWork) -> bool:
+    """Return whether a node's restart is urgent, or may be followed by a revert of its new code or settings."""
+    return work["urgent"] or bool(work["changes"])
 
 
 def _is_restarted(name: str, work: NodeWork, survey: Survey) -> bool:
