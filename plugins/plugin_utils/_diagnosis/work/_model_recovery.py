@@ -14,6 +14,7 @@ import shlex
 
 from ....module_utils._node.address import join_host_port
 from ....module_utils._observation.models import CANDIDATE
+from ..._base._ssh import NOT_INTERACTIVE
 from ..._findings import _findings
 from .. import _mac_commands
 from .._activity import Model
@@ -37,7 +38,9 @@ def command(view: ClusterView, work: Work, name: str, model: Model) -> str | Non
         return None
     copy = f"models/recovered_{match['config']}_{model['modified']:.0f}.pth"
     # These are the settings and defaults with which the leader itself fetches a model.
-    ssh = shlex.join(["ssh", "-p", str(host["ssh_port"]), "-i", host["ssh_key"] or "~/.ssh/id_cluster"])
+    ssh = shlex.join(
+        ["ssh", "-p", str(host["ssh_port"]), "-i", host["ssh_key"] or "~/.ssh/id_cluster", *NOT_INTERACTIVE]
+    )
     source = f"{host['ssh_user'] or 'root'}@{join_host_port(address, 0).rpartition(':')[0]}:{model['path']}"
     request = f'{_QUEUE}; print("queued:", queue().add_request("{copy}", "{match["board"]}", {match["players"]}))'
     steps = [

@@ -123,7 +123,8 @@ class _LastCheck:
     def runs_commit(self, name: str, observation: Observation) -> bool:
         """Return whether the node has the requested code, and a process that was started with it."""
         commit, software = self.plan.get("commits", {}).get(name), observation["orchestrator"]
-        has_commit = commit is None or {software["revision"], software["running_revision"] or commit} == {commit}
+        revisions = {software["revision"], software["running_revision"] or commit}
+        has_commit = commit is None or (revisions == {commit} and not software["stale_files"])
         has_obstacle = commit is None and self.obstacle(name) is not None
         return has_commit and _runs(observation) and name not in self.needs_work and not has_obstacle
 

@@ -5,10 +5,13 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 import yaml
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _settings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _checkout_update, _paths, _role_options
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _fulfilment
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
 OLD, NEW, NEWER = "a" * 40, "b" * 40, "c" * 40
@@ -160,3 +163,11 @@ def test_a_short_commit_id_that_one_node_has_resolved_counts_for_all(observed):
     updates = _checkout_update.agreed_revisions(observed)
     run_plan = judge(observed, updates, orchestrator_update=True, orchestrator_revision=NEW[:7])
     assert [work["fetches"]["revision"] for work in run_plan["nodes"].values()] == [NEW] * len(observed)
+
+
+@pytest.mark.parametrize("stale_files", [[], ["ai-service/app/main.py"]])
+def test_an_update_is_not_fulfilled_on_a_node_with_files_of_another_commit(observed, stale_files):
+    observation = observed["lambda-3"]["observation"]
+    observation["orchestrator"].update(stale_files=stale_files)
+    check = SimpleNamespace(plan={"commits": {"lambda-3": OLD}}, needs_work=set())
+    assert _fulfilment._LastCheck.runs_commit(check, "lambda-3", observation) == (not stale_files)
