@@ -151,7 +151,8 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The node's trained models keep failing to reach the leader",
         "Check that <leader> can log in to the node over SSH with the `ssh_key` of its entry. If trainings take over "
-        "an hour, check the upload to S3, because the leader only fetches the models of shorter ones. "
+        "five minutes, check the worker's log for `[worker_pull] _run_once() timed out`: RingRift then never reports "
+        "them, which only a change of its code fixes. "
         f"{_RECOVER_MODEL}",
         "It is resolved when the leader has the model of the node's last training.",
         first=DIAGNOSE,

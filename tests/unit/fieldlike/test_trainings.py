@@ -20,8 +20,8 @@ pytestmark = pytest.mark.slow
 
 lab = test_fieldlike.lab
 MODEL = "candidate_hex8_2p.pth"
-# An epoch takes 1.2 s, and a claim lasts for 7.2 s.
-WORK = {"RINGRIFT_FIELDLIKE_WORK": "1", "RINGRIFT_FIELDLIKE_SCALE": "0.002"}
+# An epoch takes 1.2 s, and a worker waits for a training for 6 s.
+WORK = {"RINGRIFT_FIELDLIKE_WORK": "1", "RINGRIFT_FIELDLIKE_SCALE": "0.02"}
 
 
 class Pair:
@@ -40,9 +40,9 @@ class Pair:
     def health(self):
         return ask(self.lab.ports["leader"], "/health")
 
-    def submit(self, epochs):
+    def submit(self, epochs, **fields):
         body = {"work_type": "training", "config": {"board_type": "hex8", "num_players": 2, "epochs": epochs}}
-        assert test_fieldlike.send(self.lab.ports["leader"], "/work/add", body)["status"] == "added"
+        assert test_fieldlike.send(self.lab.ports["leader"], "/work/add", {**body, **fields})["status"] == "added"
 
     def read(self, timeout=10.0):
         result, leaders = work_queue.read_with_models(self.address, self.health(), timeout)
@@ -68,14 +68,19 @@ def test_a_short_training_arrives_with_its_date_and_without_samples(lab):
 
 def test_a_training_that_outlasts_its_claim_leaves_its_model_on_the_worker(lab):
     pair = Pair(lab)
-    pair.submit(epochs=10)
-    until(lambda: pair.read()[0]["types"]["training"]["running_on"])
-    until(lambda: pair.read()[0]["types"].get("training", {}).get("waiting"))
-    assert not pair.files()[0]["is_finished"]
+    pair.submit(epochs=2, timeout_seconds=30)
+    until(lambda: pair.read()[0]["types"]["training"]["last_error"] == "timeout")
+    pair.finished_file()
+    assert pair.read()[1] == {}
+
+
+def test_a_training_of_over_five_minutes_is_never_reported(lab):
+    pair = Pair(lab)
+    pair.submit(epochs=6)
     pair.finished_file()
     time.sleep(1)
     queue, leaders = pair.read()
-    assert (queue["types"], leaders) == ({}, {})
+    assert (list(queue["types"]["training"]["running_on"]), leaders) == (["worker"], {})
 
 
 def test_nobody_reports_a_training_whose_orchestrator_has_crashed(lab):
@@ -102,7 +107,7 @@ def test_the_queue_only_names_the_last_of_three_failures_but_the_log_has_each(la
 
 
 def test_a_slow_inventory_costs_only_the_models(lab):
-    pair = Pair(lab, RINGRIFT_FIELDLIKE_INVENTORY_SECONDS="15000")
+    pair = Pair(lab, RINGRIFT_FIELDLIKE_INVENTORY_SECONDS="1500")
     queue, leaders = pair.read(timeout=3.0)
     assert queue is not None
     assert leaders is None
