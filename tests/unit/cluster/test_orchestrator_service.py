@@ -502,14 +502,16 @@ class TestKeeper:
     def write(self, node, generation):
         node.cluster.set("node.conf", f"export RINGRIFT_P2P_GENERATION={generation}\n")
 
-    def test_a_job_goes_on_through_restarts_and_nobody_waits_for_it(self, kept):
+    def test_a_job_goes_on_through_urgent_restarts_and_delays_a_planned_one(self, kept):
         job, parent = int(kept.cluster.read("job.pid")), kept.pid
-        for generation in ("two", "three"):
+        assert kept(state="restarted", busy="leave")["awaited_jobs"][0]["harm"] == "result_lost"
+        # After the first restart, the job has no orchestrator that a second one could take from it.
+        for generation, urgent in (("two", True), ("three", False)):
             self.write(kept, generation)
-            foreseen = kept(state="started", expected_generation=generation, check_mode=True)
+            foreseen = kept(state="started", expected_generation=generation, urgent=urgent, check_mode=True)
             (done,) = foreseen["done"]
             assert done.startswith("restarted the orchestrator, without killing 1 training job")
-            answer = kept(state="started", expected_generation=generation)
+            answer = kept(state="started", expected_generation=generation, urgent=urgent)
             assert not answer.get("failed"), answer
             assert answer["changed"] and not answer["left"] and answer["guard"]["allowed"]
             assert (answer["jobs"], answer["jobs_ended"]) == ({"training": 1}, 0)
@@ -524,7 +526,7 @@ class TestKeeper:
         # The start of a process is known to a second.
         time.sleep(1.5)
         kept.cluster.set("unit", "[Service]\nLimitNOFILE=9\n")
-        answer = kept(state="started", expected_generation="two", busy="leave")
+        answer = kept(state="started", expected_generation="two", busy="leave", urgent=True)
         assert answer["left"] and not answer["changed"] and kept.pid == before
 
     def test_what_the_software_ends_later_is_waited_for(self, kept, monkeypatch):
@@ -535,7 +537,7 @@ class TestKeeper:
 
     def test_a_refused_start_is_noticed_below_it(self, kept):
         kept.cluster.set("refuse-a")
-        answer = kept(state="restarted")
+        answer = kept(state="restarted", urgent=True)
         assert answer["failed_at"] == "start" and "crash loop" in answer["msg"]
         kept.cluster.unset("refuse-a")
         assert kept(state="restarted")["after"]["pid"]

@@ -135,7 +135,8 @@ class NodeRestart(NodeSteps):
             awaited = result.get("awaited_jobs") or awaited or []
             if not (is_busy and busy.waits(self.options["busy"], limit - waited)):
                 break
-            self.show_wait(awaited)
+            if awaited:
+                self.show_wait(awaited)
         if awaited:
             result["awaited_jobs"] = awaited
         if is_busy and busy.waits(self.options["busy"], limit):
