@@ -31,6 +31,8 @@ NODES = [*CHECKOUTS, RELEASED, CONTAINER]
 PATHS = {name: node.path for name, node in topology.nodes(topology.load()).items()}
 REPOSITORY = os.path.join(os.environ["MOLECULE_EPHEMERAL_DIRECTORY"], "repository")
 SCRIPT = "scripts/p2p_orchestrator.py"
+# With a soak, a voter only gets a commit that a worker has tried.
+VOTERS_FIRST = "--extra-vars=p2p_soak=0"
 
 
 def _playbook(name, *words, **variables):
@@ -151,6 +153,7 @@ def test_what_speaks_against_a_revision_is_told_before_any_restart():
     done = _playbook(
         "stabilize.yml",
         "--limit=" + ",".join(asked),
+        VOTERS_FIRST,
         orchestrator_update=True,
         orchestrator_revision=f"{{{{ {revisions}[inventory_hostname] }}}}",
     )
@@ -171,9 +174,14 @@ def test_what_speaks_against_a_revision_is_told_before_any_restart():
 def test_a_revision_that_does_not_start_is_taken_back():
     name = VOTERS[0]
     done = _playbook(
-        "stabilize.yml", f"--limit={name}", orchestrator_update=True, orchestrator_revision="missing-import"
+        "stabilize.yml",
+        f"--limit={name}",
+        VOTERS_FIRST,
+        orchestrator_update=True,
+        orchestrator_revision="missing-import",
     )
     assert done.returncode != 0
+    assert "not_installed_here" in done.stdout, done.stdout[-6000:]
     assert _checked_out(name) == (_revision("one"), "main") and _running(name)[1] == PATHS[name]
 
 
