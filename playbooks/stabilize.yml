@@ -182,21 +182,21 @@
             tasks_from: ended
             rolespec_validate: false
 
-- name: Set up the controller
+- name: Finish the task
   hosts: p2p
   strategy: linear
   gather_facts: false
   tasks:
-    - name: End here if this is no set-up
+    - name: End here unless the collection is set up or uninstalled
       tags: *repairs
       ansible.builtin.meta: end_play
-      when: __p2p_task | default('') != 'setup'
-    - name: Create the settings file
+      when: __p2p_task | default('') not in ['setup', 'uninstall']
+    - name: Finish the task
       tags: *repairs
-      ringrift.p2p.controller_setup:
-      run_once: true
-      ignore_errors: true  # the report has the reason
-      register: __p2p_controller_setup
+      ansible.builtin.import_role:
+        name: ringrift.p2p.p2p
+        tasks_from: finish_task
+        rolespec_validate: false
 
 - name: Report
   hosts: p2p

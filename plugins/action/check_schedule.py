@@ -22,8 +22,10 @@ class ActionModule(_task_context.RunAction):
     """Builds, tries and installs the check, from the way in which this run was started."""
 
     def compute_result(self, task_vars: Variables) -> ActionResult:
-        self.validate_argument_spec({})
-        interval = _task_context.validated_settings(self, task_vars)["p2p_check_interval"]
+        _validation, arguments = self.validate_argument_spec({"remove": {"type": "bool", "default": False}})
+        interval = (
+            0.0 if arguments["remove"] else _task_context.validated_settings(self, task_vars)["p2p_check_interval"]
+        )
         controller = _schedule.Controller(
             is_mac=sys.platform == "darwin",
             uid=os.getuid(),

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Do the controller's part of the set-up. Documented in the module of the same name."""
+"""Do the controller's part of `setup` and `uninstall`. Documented in the module of the same name."""
 
 from __future__ import annotations
 
@@ -11,17 +11,21 @@ from ansible.errors import AnsibleActionFail
 
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._run._state import RunState
-from ..plugin_utils._run.execute import _finalize, _setup
+from ..plugin_utils._run.execute import _finalize, _fulfilment, _setup
+from ..plugin_utils._run.execute._node_action import module_caller
 from ..plugin_utils._run.inputs import _command_line, _task_context
 
 
 class ActionModule(_task_context.RunAction):
-    """Creates the settings file, unless the run was refused."""
+    """Creates the settings file or removes the scheduled check, unless the run was refused."""
 
     def compute_result(self, task_vars: Variables) -> ActionResult:
         self.validate_argument_spec({})
-        if _finalize.refusal(RunState.load(task_vars)):
+        state = RunState.load(task_vars)
+        if _finalize.refusal(state):
             return {"changed": False}
+        if state.setup["settings"].get("task") == "uninstall":
+            return self._unschedule(state, task_vars)
         chosen = _task_context.chosen_settings(self, task_vars)
         folder = task_vars.get("inventory_dir") or os.path.dirname(_task_context.hosts_file_path(self, task_vars))
         file = _setup.plan_settings_file(str(folder), chosen.difference(_command_line.typed_variables()))
@@ -38,3 +42,13 @@ class ActionModule(_task_context.RunAction):
         if self._task.diff:
             result["diff"] = {"before": "", "after": file.content, "after_header": str(file.path)}
         return result
+
+    def _unschedule(self, state: RunState, task_vars: Variables) -> ActionResult:
+        """Remove the scheduled check, once no node of the cluster has the collection any more."""
+        gone = _fulfilment.uninstalled_nodes(state)
+        if not set(task_vars["groups"]["p2p"]) <= set(gone):
+            return {"changed": False, "notes": ["The scheduled check stays while other nodes have the collection."]}
+        result = module_caller(self, task_vars)("check_schedule", {"remove": True}, self._task.check_mode)
+        if result.get("failed"):
+            raise AnsibleActionFail(f"The scheduled check could not be removed: {result.get('msg')}")
+        return {"changed": result["changed"], "done": ["removed the scheduled check"] if result["changed"] else []}

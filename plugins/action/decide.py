@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import hashlib
+import os
 import time
 import typing as t
 
@@ -12,13 +14,14 @@ from ..module_utils._cluster.view import View
 from ..plugin_utils._base import _changes, _regular_file
 from ..plugin_utils._base._module_action import ActionResult, Variables
 from ..plugin_utils._base._task_results import ObserveResult
+from ..plugin_utils._base._template_safety import as_data
 from ..plugin_utils._diagnosis import _cluster_state
 from ..plugin_utils._observation import _rare_heartbeats
 from ..plugin_utils._report._run_types import RunSetup
 from ..plugin_utils._run._state import RunState
 from ..plugin_utils._run._types import FollowUpChecks, HeartbeatWait
 from ..plugin_utils._run.evaluate import _early_start
-from ..plugin_utils._run.execute import _finalize, _soak, _waves
+from ..plugin_utils._run.execute import _finalize, _fulfilment, _hosts_file_sharing, _soak, _waves
 from ..plugin_utils._run.inputs import (
     _heartbeat_wait,
     _inputs,
@@ -45,6 +48,8 @@ class ActionModule(_task_context.RunAction):
             "processes": lambda: _soak.at_end(state, time.time()),
             "revert": lambda: {"waves": _soak.reverting_waves(state)},
             "end": lambda: self._end(state),
+            "sharing": lambda: self._sharing(state, task_vars),
+            "purge": lambda: {"nodes": _fulfilment.uninstalled_nodes(state)},
             "paused": lambda: self._count_voters(state, "paused", task_vars["hostvars"]),
             "resumed": lambda: self._count_voters(state, "resumed", task_vars["hostvars"]),
         }
@@ -161,6 +166,15 @@ class ActionModule(_task_context.RunAction):
             "_ansible_verbose_always": bool(refusal),
         }
 
+    def _sharing(self, state: RunState, task_vars: Variables) -> ActionResult:
+        """Decide which nodes get which hosts file."""
+        path = _task_context.hosts_file_path(self, task_vars)
+        modified, content = os.stat(path).st_mtime, _regular_file.read(path)
+        digest = hashlib.sha256(content).hexdigest()
+        # In check mode, the edit has only been predicted.
+        text = state.hosts_edit.get("content") if state.is_check_mode else None
+        return {"files": as_data(_hosts_file_sharing.requests(state, text or content.decode(), digest, modified))}
+
     def _end(self, state: RunState) -> ActionResult:
         """Decide what to wait for, verify and clean up at the end of the run."""
         not_restarted = {**_waves.not_started(state), **_waves.skipped_for_jobs(state)}
@@ -179,6 +193,6 @@ class ActionModule(_task_context.RunAction):
             "followers": followers,
             "candidates": _finalize.raft_candidates(state, followers),
             "sampler": [state.plan["asked"]] if followers else [],
-            "hosts_file": _finalize.nodes_to_get_hosts_file(state),
+            "leader": _hosts_file_sharing.final_leader(state) or "",
             "roll_back": _finalize.files_to_roll_back(state),
         }

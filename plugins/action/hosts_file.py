@@ -30,6 +30,7 @@ OPTIONS = {
     "preferred_leader": {"type": "str"},
     "spelling": {"type": "bool", "default": False},
     "backup": {"type": "bool", "default": True},
+    "force_backup": {"type": "bool", "default": False},
     "digest": {"type": "str"},
     "return_content": {"type": "bool", "default": False},
 }
@@ -189,7 +190,9 @@ class ActionModule(ControllerAction):
                 "before_header": path,
                 "after_header": path,
             }
-        if result["changed"] and not self._task.check_mode:
+        if (result["changed"] or arguments["force_backup"]) and not self._task.check_mode:
+            # An unchanged file keeps its date, because gossip spreads the newest copy.
+            modified = modified if result["changed"] else os.stat(path).st_mtime
             try:
                 result["backup_file"] = replace(path, before, edited.content, arguments["backup"], modified)
             except OSError as exc:

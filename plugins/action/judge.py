@@ -33,6 +33,7 @@ from ..plugin_utils._run.evaluate import (
     _rollback_text,
     _run_plan,
     _unfinished_rollback,
+    _uninstall_text,
 )
 from ..plugin_utils._run.evaluate._survey import EvaluationInputs
 from ..plugin_utils._run.execute import _finalize, _long_wait, _soak, _waves
@@ -190,7 +191,7 @@ class _Check:
             raise AnsibleActionFail("a rollback cannot follow a saved plan: run it without p2p_plan")
         directory, run_id = _report_files.directory_of(settings), self.setup["run"]["id"]
         past_runs = _report_files.runs_with_changes(directory, run_id, requested_run)
-        hosts_path = os.path.realpath(self.source)
+        hosts_path, is_uninstall = os.path.realpath(self.source), settings.get("task") == "uninstall"
         past_runs = _rollback.without_other_clusters(past_runs, hosts_path, self.digest, _regular_file.digest)
         previews = {name: node.rollback_preview for name, node in self.state.nodes.items()}
         limited = bool(self.task_vars.get("ansible_limit"))
@@ -202,6 +203,7 @@ class _Check:
         rollback = _rollback.plan_rollback(
             previews, past_runs, requested_run, limited, self.digest, _regular_file.digest, watchdogs, started
         )
+        rollback = rollback._replace(hosts_file=None) if is_uninstall else rollback
         backup = None if rollback.edited_since else rollback.hosts_file
         inputs = self._common_inputs()._replace(
             previews=rollback.previews,
@@ -213,7 +215,10 @@ class _Check:
             run_plan["undoes"] = rollback.run
         if (run_plan["act"] or started) and not self.action._task.check_mode:
             _unfinished_rollback.record(directory, run_id, rollback, observations)
-        return run_plan, _rollback_text.lines(run_plan, rollback, past_runs, watchdogs)
+        lines = _rollback_text.lines(run_plan, rollback, past_runs, watchdogs, observations)
+        if is_uninstall and not run_plan.get("refusals"):
+            lines = _uninstall_text.lines(run_plan, past_runs, observations) + lines[1:]
+        return run_plan, lines
 
     def result(self) -> RunPlan:
         """Return the evaluation of the cluster at the end of the run."""
@@ -290,13 +295,15 @@ class _Check:
         if saved_plan and differences:
             return _run_plan.with_outdated_plan(run_plan, saved_plan, differences), []
         lines = [f"follows  the plan {saved_plan['id']}: its preconditions still hold"] if saved_plan else []
+        is_brief = not (self.action._task.check_mode or self.state.only_diagnoses)
         lines += [
-            *_plan_text.lines(plan, is_brief=not (self.action._task.check_mode or self.state.only_diagnoses)),
+            *_plan_text.lines(plan, is_brief, shares_file=bool(run_plan.get("hosts_paths"))),
             *_plan_text.costs(run_plan, self.setup["settings"]["p2p_busy"]),
             *(
                 f"remains  {problem}. This run cannot fix that and will not wait for it."
                 for problem in run_plan["unsolvable_problems"]
             ),
+            *_plan_text.commit_changes(run_plan, _inputs.observations(self.observed)),
             *_plan_text.held_nodes(run_plan),
             *_plan_text.unprotectable_nodes(run_plan),
             *_plan_text.dropped_settings(run_plan),

@@ -113,8 +113,10 @@ class ActionModule(_task_context.ControllerAction):
 
     def _run(self, state: RunState, task_vars: Variables, diagnose_only: bool, rollback: bool) -> ReportedRun:
         """What kind of run it was, and with which options."""
-        judgement, setup, edited = state.plan, state.setup, state.hosts_edit
-        backup = edited.get("backup_file")
+        judgement, setup = state.plan, state.setup
+        digest = state.leader_edit.get("digest") or state.hosts_edit.get("digest", "")
+        is_edited = state.hosts_edit.get("changed") or state.leader_edit.get("changed")
+        backup = state.hosts_edit.get("backup_file") if is_edited else None
         recovers = judgement.get("recovering") or state.recovers
         # Once a new list of voters is in the hosts file, all on it are survivors.
         survivors = judgement["voters"] if backup else setup["settings"]["p2p_survivors"]
@@ -146,7 +148,7 @@ class ActionModule(_task_context.ControllerAction):
             "busy": setup["settings"]["p2p_busy"],
             "selfplay": judgement["selfplay"],
             "tag_options": _task_context.tag_options(task_vars),
-            "hosts_file": {"backup": backup, "digest": edited["digest"]} if backup else None,
+            "hosts_file": {"backup": backup, "digest": digest} if backup else None,
             "kind": "rollback" if rollback else _rollback.kind_of_run(judgement),
             "undoes": "" if state.stopped else judgement.get("undoes", ""),
             "required_step": judgement.get("required_step", []),
@@ -193,6 +195,8 @@ class ActionModule(_task_context.ControllerAction):
             run["required_step"] = run["required_step"] or _soak.required_step(state, run["lasting"])
             if state.recovers and final_plan:
                 run["required_step"] = final_plan.get("required_step") or run["required_step"]
+        elif not run["required_step"]:
+            run["required_step"] = _fulfilment.rest_of_update(state)
         final_digest = final_plan.get("digest") if final_plan else None
         report = _report.build(
             judgement["before"],

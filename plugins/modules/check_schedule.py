@@ -20,7 +20,12 @@ extends_documentation_fragment:
 notes:
   - When to use it. Never directly; the playbooks call it.
   - What it may destroy. The previous agent or cron line. Your own cron line for the same check is commented out.
-options: {}
+options:
+  remove:
+    description: Remove the check, whatever C(p2p_check_interval) is.
+    type: bool
+    default: false
+    version_added: 1.7.0
 """
 
 EXAMPLES = r"""

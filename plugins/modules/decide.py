@@ -34,10 +34,12 @@ options:
         and how long to wait before that.
       - V(revert) returns the waves that roll back a change with which a node has not stayed up.
       - V(end) returns whether the run waits for the cluster, and which watchdogs are restored.
+      - V(sharing) returns the hosts file that each node gets as the last step.
+      - V(purge) returns the nodes from which the collection has been uninstalled.
       - V(paused) and V(resumed) fail if M(ringrift.p2p.run_pause) has paused or resumed runs on less than a quorum of
         the voters.
     type: str
-    choices: [unheard, leaders, pause, leases, wave, soak, processes, revert, end, paused, resumed]
+    choices: [unheard, leaders, pause, leases, wave, soak, processes, revert, end, sharing, purge, paused, resumed]
     required: true
 """
 

@@ -64,6 +64,11 @@ options:
     description: Whether to keep a copy of the old file beside it, with the time in its name.
     type: bool
     default: true
+  force_backup:
+    description: Whether to keep that copy even if the file does not change, because an edit will follow.
+    type: bool
+    default: false
+    version_added: 1.7.0
   digest:
     description: The SHA-256 of the file when the edits were planned, in hexadecimal. If the file has changed since
       then, the task fails.

@@ -240,6 +240,17 @@ options:
       preferred_leader:
         description: The value of C(preferred_leader) in the file. Without this option, the key is removed.
         type: str
+      modified:
+        description: When the content was last edited, in epoch seconds. The default is now.
+        type: float
+        version_added: 1.7.0
+  retain:
+    description: What a rollback leaves as it is now. V(code) is the git checkout.
+    type: list
+    elements: str
+    choices: [code, hosts_file]
+    default: []
+    version_added: 1.7.0
   untested:
     description:
       - Keeps the files of O(state=present) from taking effect before somebody watches a start with them, as
@@ -357,7 +368,7 @@ first_written_at:
 restores:
   description: What the restored files mean for leadership. It has C(hosts_file) (whether one is among them), its
     C(preferred_leader), the managed C(variables) for the coordinator and Raft, and C(sets_coordinator) (whether one of
-    the node's own files sets the coordinator variable again).
+    the node's own files sets the coordinator variable again). C(revision) is the commit to which the checkout moves.
   returned: when a generation is rolled back
   type: dict
   version_added: 1.5.0
@@ -384,7 +395,10 @@ faults:
 """
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.ringrift.p2p.plugins.module_utils._generation.restored_state import HOSTS_FILE_OPTIONS
+from ansible_collections.ringrift.p2p.plugins.module_utils._generation.restored_state import (
+    HOSTS_FILE_OPTIONS,
+    RETAIN_OPTION,
+)
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import config_request
 
 # The options of each file.
@@ -435,6 +449,7 @@ ARGUMENTS = {
     "situation": {"type": "dict"},
     "run": {"type": "str"},
     "hosts_file": {"type": "dict", "options": HOSTS_FILE_OPTIONS},
+    "retain": RETAIN_OPTION,
     "untested": {
         "type": "dict",
         "options": {name: {"type": "bool", "default": False} for name in ("stage", "manual_restart")},

@@ -11,7 +11,7 @@ short_description: "Step of the playbooks: report the jobs that delay a restart"
 version_added: 1.7.0
 description:
   - This is a step of the role P(ringrift.p2p.p2p#role). It can't be used alone, and may change in any release.
-  - Runs the job check of M(ringrift.p2p.orchestrator_service) for a restart that is not urgent, and does not wait.
+  - Runs the job check of M(ringrift.p2p.orchestrator_service), and does not wait.
 author:
   - RingRift P2P contributors (@ringrift)
 extends_documentation_fragment:
@@ -45,6 +45,10 @@ options:
     type: str
     choices: [wait, keep_trainings, leave, restart]
     default: wait
+  urgent:
+    description: Whether the restart is urgent, so that only jobs that it would kill delay it.
+    type: bool
+    default: false
   spares_jobs:
     description: Whether the node runs the embedded orchestrator, whose restart harms no job.
     type: bool
@@ -79,7 +83,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import busy_
 
 ARGUMENTS = {
     name: options.ARGUMENTS[name]
-    for name in ("name", "manager", "supervisor_command", "port", "busy", "spares_jobs", "service_files")
+    for name in ("name", "manager", "supervisor_command", "port", "busy", "spares_jobs", "service_files", "urgent")
 }
 
 

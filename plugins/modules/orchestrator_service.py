@@ -335,6 +335,18 @@ options:
           preferred_leader:
             description: The value of C(preferred_leader) in the file. Without this option, the key is removed.
             type: str
+          modified:
+            description: When the content was last edited, in epoch seconds. The default is now.
+            type: float
+            version_added: 1.7.0
+      retain:
+        description: What a rollback leaves as it is now. V(code) is the git checkout. With it, an orchestrator
+          that runs is started again even if nothing else starts one.
+        type: list
+        elements: str
+        choices: [code, hosts_file]
+        default: []
+        version_added: 1.7.0
   on_failure:
     description:
       - What to do if the orchestrator does not start or does not rejoin the cluster. The task fails in any case.

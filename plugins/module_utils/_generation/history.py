@@ -316,6 +316,11 @@ def after_reapply(history: History, step: Transition, before: PathStates) -> His
         if record in step.records:
             record["status"] = "applied"
             del record["left"], record["found"]
+    # The rollback has revived the record that the reapplied one replaces.
+    replaced = {record.get("replaces") for record in step.records} - {record["sequence"] for record in step.records}
+    for record, successor in zip(records, records[1:]):
+        if record["sequence"] in replaced and record["status"] == "applied":
+            record.update({"status": "replaced", "left": successor["time"], "found": before})
     return {"records": records, "origin": {**before, **history["origin"]}, "pending": None}
 
 

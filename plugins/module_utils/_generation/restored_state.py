@@ -28,10 +28,19 @@ HOSTS_FILE_OPTIONS = {
     "path": {"type": "path", "required": True},
     "content": {"type": "str"},
     "preferred_leader": {"type": "str"},
+    "modified": {"type": "float"},
 }
+# What a rollback can leave as it is now.
+Retained = t.Literal["code", "hosts_file"]
+RETAIN_OPTION = {"type": "list", "elements": "str", "choices": ["code", "hosts_file"], "default": []}
 
 
-class HostsFileRequest(t.TypedDict):
+class _HostsFileDate(t.TypedDict, total=False):
+    # When `content` was last edited. The default is now.
+    modified: float | None
+
+
+class HostsFileRequest(_HostsFileDate):
     """The hosts file that a node should have."""
 
     path: str
@@ -50,6 +59,8 @@ class RestoredSettings(t.TypedDict):
     variables: dict[str, str] | None
     # This is true if one of the node's own files gets a line back that sets the coordinator variable.
     sets_coordinator: bool
+    # This is the commit to which the checkout is moved, or None if it stays.
+    revision: str | None
 
 
 def describe(restored: PathStates, storage: Storage) -> RestoredSettings:
@@ -61,6 +72,7 @@ def describe(restored: PathStates, storage: Storage) -> RestoredSettings:
     own_files = [text for path, text in texts.items() if not os.path.basename(path).startswith(".env")]
     return {
         "hosts_file": hosts_text is not None,
+        "revision": next((state["revision"] for state in restored.values() if state["kind"] == "checkout"), None),
         "preferred_leader": hosts_digest.preferred_leader(hosts_text or ""),
         "variables": None
         if settings is None
@@ -80,7 +92,18 @@ def requested_state(request: HostsFileRequest, own: PathState, storage: Storage)
         # It must also win against copies of its predecessor that a wrong clock has dated in the future.
         now, replaced_at = time.time(), own.get("modified", 0.0)
         state["modified"] = replaced_at + _GOSSIP_SECONDS if replaced_at > now else now
+        state["modified"] = request.get("modified") or state["modified"]
     return state
+
+
+def without(restored: PathStates, retained: t.Container[Retained]) -> PathStates:
+    """Return the states to restore, without those of the checkout or the hosts file if these are `retained`."""
+    return {
+        path: state
+        for path, state in restored.items()
+        if not (state["kind"] == "checkout" and "code" in retained)
+        and not (path.endswith(HOSTS_FILE_SUFFIX) and "hosts_file" in retained)
+    }
 
 
 def _text(state: PathState, storage: Storage) -> str | None:

@@ -118,14 +118,18 @@ class Store:
         check: bool = False,
         run: str | None = None,
         hosts_file: HostsFileRequest | None = None,
+        retain: t.Collection[restored_state.Retained] = (),
     ) -> GenerationResult:
         """Roll back to the last proved generation before the current one or before `run`, or to the original files.
 
-        The node gets `hosts_file` in the same transaction.
+        The node gets `hosts_file` in the same transaction, and keeps what `retain` lists.
         """
-        return self._apply_transition(
-            check, lambda old_history: history.plan_rollback(old_history, generation, False, run), hosts_file=hosts_file
-        )
+
+        def plan(old_history: History) -> Transition | None:
+            step = history.plan_rollback(old_history, generation, False, run)
+            return step._replace(states=restored_state.without(step.states, retain)) if step else None
+
+        return self._apply_transition(check, plan, hosts_file=hosts_file)
 
     def withdrawn(self, generation: str | None = None, check: bool = False) -> GenerationResult:
         """Roll back like `rolled_back`, but only if the current generation is not proved."""
@@ -144,7 +148,7 @@ class Store:
                 files.write(backup, self.storage.content(before[path]["sha256"]), 0o600)
                 self.storage.change(before, after, old_history, old_history)
             current = self._unchanged(old_history)["generation"]
-            return self._result(before, after, current, current, "restored the hosts file")
+            return self._result(before, after, current, current, "replaced the hosts file")
 
     def absent(self, check: bool = False) -> GenerationResult:
         """Restore the original files, as they were before the first generation."""

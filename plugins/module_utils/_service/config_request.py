@@ -41,7 +41,9 @@ def _apply(parameters: t.Mapping[str, t.Any], check_mode: bool) -> GenerationRes
             parameters["untested"],
         ),
         "proved": lambda: _proved(store, generation, check_mode),
-        "rolled_back": lambda: store.rolled_back(generation, check_mode, parameters["run"], hosts_file),
+        "rolled_back": lambda: store.rolled_back(
+            generation, check_mode, parameters["run"], hosts_file, parameters["retain"]
+        ),
         "withdrawn": lambda: store.withdrawn(generation, check_mode),
         "forward": lambda: store.forward(check_mode),
         "absent": lambda: store.absent(check_mode),

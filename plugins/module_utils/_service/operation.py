@@ -9,7 +9,7 @@ import typing as t
 
 from .._cluster import http
 from .._cluster.pause import Pause
-from .._generation.restored_state import HostsFileRequest
+from .._generation.restored_state import HostsFileRequest, Retained
 from .._node.records import empty_record
 from .._starts.mechanisms import WatchdogKind
 from .busy import BusyPolicy as BusyPolicy
@@ -32,6 +32,7 @@ class RestoreOptions(t.TypedDict):
     generation: str | None
     run: str | None
     hosts_file: HostsFileRequest | None
+    retain: list[Retained]
 
 
 class ServiceLocation(t.TypedDict):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._generation.restored_state import HOSTS_FILE_OPTIONS
+from .._generation.restored_state import HOSTS_FILE_OPTIONS, RETAIN_OPTION
 from .operation import ServiceParameters
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
@@ -63,6 +63,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
             "generation": {"type": "str"},
             "run": {"type": "str"},
             "hosts_file": {"type": "dict", "options": HOSTS_FILE_OPTIONS},
+            "retain": RETAIN_OPTION,
         },
     },
     "on_failure": {"type": "str", "choices": ["fail", "revert", "reapply"], "default": "fail"},

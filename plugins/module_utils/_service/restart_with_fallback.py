@@ -58,7 +58,11 @@ class RestartWithFallback:
         generations, options = local.store, parameters["restore"]
         if generations and options is not None:
             step = functools.partial(
-                generations.rolled_back, options["generation"], run=options["run"], hosts_file=options.get("hosts_file")
+                generations.rolled_back,
+                options["generation"],
+                run=options["run"],
+                hosts_file=options.get("hosts_file"),
+                retain=options.get("retain") or (),
             )
         self._restart = Restart(parameters, local, check_mode, step)
         self._node = self._restart.node

@@ -70,6 +70,10 @@ class RestoringStart(Start):
         except NODE_ERRORS as error:
             raise StepFailure("start", f"The files of {self.node.name} could not be restored: {error}.") from error
         self._report_files(files)
+        options = self.node.parameters["restore"]
+        if options and "code" in (options.get("retain") or ()) and self.node.progress.previous:
+            # Only the startup is taken away, so a node that has run must not end up stopped.
+            self._must_respond = True
         try:
             if files["generation"] is None:
                 self._start_original()

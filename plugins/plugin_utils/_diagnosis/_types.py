@@ -60,6 +60,7 @@ class DiagnosisContext(t.NamedTuple):
     older_hosts_file: t.Sequence[Finding] = ()
     # The digest of the hosts file on disk, without this run's edits.
     saved_digest: str = ""
+    saved_at: float = 0.0
     # {node that runs skip: the finding with the reason}
     left_alone: t.Mapping[str, Finding] = {}
     # At the end of a run: {node: why it could not be started}, and {node: the jobs for which it was skipped}.

@@ -40,7 +40,7 @@ class Stage(t.NamedTuple):
 StageName = t.Literal[
     "Check the inventory", "Observe and diagnose", "Observe", "Start workers during the heartbeat wait",
     "Identify the leader", "Preview the rollback", "Diagnose", "Repair", "Restart", "Reset the previous results",
-    "Prepare", "Roll back", "Plan", "Verify", "Set up the controller", "Report", "Wait for jobs",
+    "Prepare", "Roll back", "Plan", "Verify", "Finish the task", "Report", "Wait for jobs",
     "Pause or resume the runs",
     "Pack the files of a run for support", "Show the status", "Schedule the check", "Fetch the hosts file",
     # Users' copies of the playbooks of earlier releases have these names.
@@ -61,7 +61,7 @@ STAGES: dict[StageName, Stage] = {
     "Roll back": Stage("rolling back", "rolled back"),
     "Plan": Stage("planning", ""),
     "Verify": Stage("verifying", "verified", observes=True, verifies=True),
-    "Set up the controller": Stage("setting up", ""),
+    "Finish the task": Stage("finishing", ""),
     "Report": Stage("reporting", ""),
     "Wait for jobs": Stage("waiting", ""),
     "Pause or resume the runs": Stage("querying the voters", ""),

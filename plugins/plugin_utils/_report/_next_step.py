@@ -147,6 +147,8 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     if missing and (run["limit"] or not run["diagnose_only"]) and not _are_unmanaged(missing, report):
         return NextStep("Check the other nodes", _catalogue.DIAGNOSE)
     severe = [group for group in findings.manual if group["severity"] in _catalogue.SEVERE]
+    if run.get("task") == "uninstall" and not run["check_mode"]:
+        return NextStep("nothing")
     # After a rollback, the operator has just chosen what to take away.
     if not severe and findings.has("UNPROTECTED") and not run["rollback"]:
         return findings.protection_step()
@@ -231,7 +233,9 @@ def _choose_step(report: Report) -> NextStep:
         # This blocks every run, and only the person who has set it may end it.
         why = "Runs are paused. Ask whoever paused them to end the pause, then check again"
         return NextStep(why, _catalogue.DIAGNOSE, True)
-    older_file = findings.has("HOSTS_FILE_OLDER") and (findings.outage() or run.get("leader") or run.get("gone"))
+    older_file = findings.has("HOSTS_FILE_OLDER") and (
+        findings.outage() or run.get("leader") or run.get("gone") or run.get("refusal")
+    )
     if older_file:
         # A run that must edit the hosts file is refused until then.
         return findings.step_of("HOSTS_FILE_OLDER")

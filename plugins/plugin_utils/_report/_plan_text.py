@@ -12,9 +12,9 @@ from ...module_utils._service.busy import BusyPolicy
 from .._base import _text
 from .._base._task_results import ObserveResult
 from .._diagnosis.node import _config_drift
-from .._observation._facts import is_upstream
-from . import _console, _job_text, _plan_file
-from ._run_types import RunPlan, RunSetup, canaries
+from .._observation._facts import Observations, is_upstream
+from . import _console, _job_text, _plan_file, _request
+from ._run_types import RunPlan, RunSetup, canaries, skipped_at_once
 from ._types import PlannedWave, SavedPlan
 
 
@@ -103,6 +103,20 @@ def dropped_settings(run_plan: RunPlan) -> list[str]:
     return _console.shortened(setting_lines, "settings that are not kept")
 
 
+def commit_changes(run_plan: RunPlan, observations: Observations) -> list[str]:
+    """List each change of commit with its nodes."""
+    changes = []
+    for name, work in run_plan["nodes"].items():
+        is_updated = work.get("fetches") and name not in skipped_at_once(run_plan)
+        new = work["back"].get("revision") if work["back"] else run_plan["commits"][name] if is_updated else None
+        if new and new != (old := observations[name]["orchestrator"]["revision"]):
+            changes.append((name, f"from {_request.short(old or 'no commit')} to {_request.short(new)}"))
+    return [
+        f"code     {_text.compact_names(names)}: {_text.one_line(text)}"
+        for names, text in _console.group_by_text(changes)
+    ]
+
+
 def held_nodes(run_plan: RunPlan) -> list[str]:
     """List the nodes that don't get the commit of an update yet."""
     held = run_plan.get("trial", {}).get("held", {})
@@ -138,6 +152,8 @@ def _brief_lines(plan: SavedPlan) -> list[str]:
         restarted[wave["act"]] = restarted.get(wave["act"], 0) + len(wave_actions(plan, wave).get(wave["act"], ()))
     steps = [f"{action} {_text.pluralize(count, 'node')}" for action, count in restarted.items() if count]
     work = ", ".join(steps) or f"change {_text.pluralize(len(plan['nodes']), 'node')} without a restart"
+    if not plan["nodes"]:
+        work = "edit the hosts file"
     if not steps and plan["nodes"] and plan["nodes"].keys() <= plan.get("later", {}).keys():
         return ["plan     nothing can be done yet", *_job_lines(plan)]
     summary = [f"plan     {work}, in about {_text.format_duration(plan['time']['seconds'])}"]
@@ -151,11 +167,11 @@ def _brief_lines(plan: SavedPlan) -> list[str]:
     return summary + _job_lines(plan)
 
 
-def lines(plan: SavedPlan, is_brief: bool = False) -> list[str]:
+def lines(plan: SavedPlan, is_brief: bool = False, shares_file: bool = False) -> list[str]:
     """Summarize the plan. A preview lists each wave and each edit of the hosts file, and the run itself is brief."""
     skipped = [f"skipped  {name}: {_text.one_line('; '.join(reasons))}" for name, reasons in plan["left"].items()]
     if not plan["nodes"] and not plan["hosts_file"]:
-        return ["plan     nothing to do", *skipped]
+        return [f"plan     {'give the nodes the hosts file' if shares_file else 'nothing to do'}", *skipped]
     if is_brief:
         return _brief_lines(plan) + _console.shortened(skipped, "skipped nodes")
     restarting = _restarting_waves(plan)
@@ -166,6 +182,8 @@ def lines(plan: SavedPlan, is_brief: bool = False) -> list[str]:
     summary = [f"plan     {counts}: {describe_time(plan)}"]
     hosts = [f"hosts    {_text.one_line(edit)}" for edit in plan["hosts_file"]]
     summary += _console.shortened(hosts, "changes to the hosts file")
+    if shares_file:
+        summary.append("hosts    at the end, every node that can be reached gets the file, without a restart")
     waves = []
     for number, wave in enumerate(plan["waves"], 1):
         actions = [f"{action} {_text.compact_names(names)}" for action, names in wave_actions(plan, wave).items()]

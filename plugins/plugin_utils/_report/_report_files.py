@@ -16,8 +16,9 @@ import typing as t
 from ...module_utils._node import files, formats
 from .._base import _changes
 from .._base._settings import ReportSettings
+from .._findings._catalogue import Trait
 from . import _command_effect, _headline, _history, _last_day, _next_step, _page, _report, _result, _screen, _verdict
-from ._types import EarlierReport, HostsFileBackup, Report, ReportedRun, SavedPlan
+from ._types import EarlierReport, HostsFileBackup, Report, ReportedFinding, ReportedRun, SavedPlan
 
 # How many folders to try, because the newest ones may belong to unfinished runs.
 MAX_FOLDERS_TRIED = 10
@@ -104,6 +105,8 @@ class ChangingRun(t.TypedDict):
     reverted: list[str]
     # For a rollback, the run that it undid. It is empty if that is unknown.
     undoes: str
+    # The nodes and the summaries of the faults that its new files were to fix.
+    repairs: list[tuple[str, str]]
 
 
 def runs_with_changes(directory: str, before: str, run: str = "") -> list[ChangingRun]:
@@ -127,10 +130,21 @@ def runs_with_changes(directory: str, before: str, run: str = "") -> list[Changi
             "kind": _kind_of(info),
             "reverted": [name for name in info.get("written", written) if name not in nodes],
             "undoes": info.get("undoes", ""),
+            "repairs": [
+                (str(finding["node"]), finding["summary"])
+                for finding in (report.get("before") or {}).get("findings") or ()
+                if finding["node"] in nodes and _returns_without_files(finding)
+            ],
         }
         if nodes or past_run["hosts_file"] or past_run["reverted"] or past_run["undoes"]:
             runs.append(past_run)
     return runs
+
+
+def _returns_without_files(finding: ReportedFinding) -> bool:
+    """Return whether only the managed files keep a finding away. A stale lock, once cleared, is gone."""
+    is_fault = finding["severity"] != "info" and finding["code"] not in {"STALE_LOCK", *Trait.DRIFT.codes}
+    return is_fault and finding.get("repair") == "configure"
 
 
 def _kind_of(run: ReportedRun) -> str:

@@ -86,7 +86,9 @@ def remainder(run: ReportedRun) -> Request:
         request = request._replace(limit=",".join(names)) if names else request.without_restart()
     if "commit" in progress:
         request = request.with_options(orchestrator_revision=short(progress["commit"]))
-    return request.with_options(p2p_run=run["undoes"]) if run["rollback"] and run.get("undoes") else request
+    return (
+        request.with_options(p2p_run=run["undoes"]) if request.playbook == "rollback" and run.get("undoes") else request
+    )
 
 
 def as_task(request: Request, run: ReportedRun) -> Request:

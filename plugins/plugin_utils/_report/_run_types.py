@@ -9,7 +9,7 @@ import typing as t
 
 from ...module_utils._generation.entries import FileEntry
 from ...module_utils._generation.history import Situation
-from ...module_utils._generation.restored_state import HostsFileRequest
+from ...module_utils._generation.restored_state import HostsFileRequest, Retained
 from ...module_utils._generation.store import WritableBy
 from ...module_utils._generation.untested import UntestedOptions
 from ...module_utils._service.busy import HarmedWork, JobKind
@@ -92,6 +92,11 @@ class RollbackTarget(t.TypedDict):
     files_only: bool
     # RingRift's orchestrator gets this hosts file instead of its own old copy.
     hosts_file: t.NotRequired[HostsFileRequest]
+    # What stays as it is now, and the commit to which the checkout is moved.
+    retain: t.NotRequired[list[Retained]]
+    revision: t.NotRequired[str]
+    # The service is the collection's own, and goes with it.
+    removes_service: t.NotRequired[bool]
 
 
 class SecretVariables(t.TypedDict):
@@ -311,6 +316,10 @@ class OptionalPart(t.TypedDict, total=False):
     # In a rollback, each node gets the watchdogs back that this run and later ones have disabled.
     watchdogs_since: dict[str, str]
     handover: Handover
+    # The `preferred_leader` that the operator's file keeps until the new leader has taken over.
+    former_preference: str | None
+    # The path of the hosts file on each node that gets the operator's file at the end.
+    hosts_paths: dict[str, str]
     # RingRift's nodes still report a leader that is not connected, so it need not restart last.
     leader_is_missing: bool
     # The commit to which each node's checkout is to be updated. It is empty if no node could resolve the revision.

@@ -37,6 +37,7 @@ _FINAL_STEPS: dict[StepName, str] = {
     "withdrawn": "p2p_withdrawn",
     "rivals_put_back": "p2p_rivals_put_back",
     "firewall_kept": "p2p_firewall_kept",
+    "purged": "__p2p_purged",
 }
 
 
@@ -79,6 +80,9 @@ class RunState:
         self.voter_pauses: list[PauseResult] = self._loop_results("p2p_pauses")
         self.leases: HeldLeases = variables.get("p2p_lease") or {}
         self.hosts_edit: HostsFileResult = variables.get("p2p_hosts_edited") or {}
+        # The edit of `preferred_leader` after a new leader's restart. It is empty if its task was skipped.
+        leader_edit: HostsFileResult = variables.get("__p2p_leader_edited") or {}
+        self.leader_edit = HostsFileResult() if leader_edit.get("skipped") else leader_edit
         self.controller_setup: SetupResult = variables.get("__p2p_controller_setup") or {}
         # The nodes that a task waits for after its first report, and the run that this one continues.
         self.awaited: list[str] = (variables.get("p2p_report_written") or {}).get("awaited") or []
@@ -181,13 +185,16 @@ class RunState:
 
     def steps(self) -> list[Step]:
         """Return the steps that the report and the audit log show: those on the controller, then each node's."""
-        followers = [name for name, node in self.nodes.items() if node.final_steps["followed"].get("changed")]
+        others = [
+            name for name, node in self.nodes.items() if any(step.get("changed") for step in node.final_steps.values())
+        ]
         on_controller: dict[StepName, TaskResult] = {
             "hosts_edited": self.hosts_edit,
+            "leader_edited": self.leader_edit,
             "settings_created": self.controller_setup,
         }
         steps = _changes.steps_of_tasks(_changes.CONTROLLER, on_controller)
-        for name in dict.fromkeys([*self.outcomes, *followers]):
+        for name in dict.fromkeys([*self.outcomes, *others]):
             steps += [*self.node(name).outcome.steps, *_changes.steps_of_tasks(name, self.node(name).final_steps)]
         return list(filter(_changes.is_notable, steps))
 

@@ -20,7 +20,10 @@
         path: "{{ p2p_hosts_file }}"
         edits: "{{ __p2p_judged.edits }}"
         voters: "{{ __p2p_judged.listed | default(omit, true) }}"
-        preferred_leader: "{{ __p2p_judged.preferred_leader | default(omit, true) }}"
+        # The file only names a new leader once that has taken over.
+        preferred_leader: "{{ omit if 'former_preference' in __p2p_judged else __p2p_judged.preferred_leader | default(omit, true) }}"
+        force_backup: "{{ 'former_preference' in __p2p_judged }}"
+        return_content: "{{ ansible_check_mode }}"
         spelling: true
       run_once: true
       ignore_errors: true  # the last task of this block stops the run; a failure of a `run_once` task would end it for all hosts

@@ -5,7 +5,8 @@
 - name: Preview the rollback of each node
   ringrift.p2p.node_config:
     state: rolled_back
-    run: "{{ p2p_run | default(omit, true) }}"
+    run: "{{ p2p_begun.settings.p2p_run | default(omit, true) }}"
+    retain: "{{ ['code', 'hosts_file'] if __p2p_task | default('') == 'uninstall' else [] }}"
   become: true
   check_mode: true
   diff: false

@@ -8,17 +8,6 @@
   run_once: true
   register: p2p_end
 
-# Gossip has also spread the newer file to nodes that no run has changed.
-- name: Give all nodes the restored hosts file
-  ringrift.p2p.node_config:
-    state: synchronized
-    hosts_file: "{{ __p2p_judged.hosts_copies[inventory_hostname] }}"
-  become: true
-  ignore_unreachable: true
-  ignore_errors: true  # the report lists such a failure
-  register: __p2p_hosts_file_restored
-  when: inventory_hostname in p2p_end.hosts_file
-
 # One node already samples the cluster, because adopting a leader takes as long as the stable period.
 - name: Make the followers forget former leaders
   ringrift.p2p.follow_leader:
@@ -87,6 +76,10 @@
   ignore_errors: true  # the report lists such a failure, and those of the other nodes must be restored anyway
   register: p2p_rivals_put_back
   when: inventory_hostname in p2p_end.restore
+
+- name: Give the controller and the nodes one hosts file
+  ansible.builtin.include_tasks: share_hosts_file.yml
+  when: __p2p_judged.hosts_paths | default(__p2p_judged.hosts_copies) | default({}) | length > 0 or p2p_end.leader | length > 0
 
 - name: Observe again
   when:

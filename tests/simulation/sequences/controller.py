@@ -301,6 +301,9 @@ class Run:
             self.output += _as_list(arguments["msg"])
         elif name == "assert":
             return {"failed": not all(expression(text)(variables) for text in _as_list(arguments["that"]))}
+        elif name == "file":
+            with self.cluster.confined_to(self.cluster.machines[host]):
+                shutil.rmtree(arguments["path"], ignore_errors=True)
         elif name == "copy":
             if not self.command.check:
                 shutil.copyfile(arguments["src"], arguments["dest"])

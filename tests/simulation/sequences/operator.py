@@ -97,6 +97,20 @@ class Operator:
     def on(self, commit):
         return [name for name, commits in self.commits().items() if commits == {commit}]
 
+    def configuration(self):
+        """Return each node's commit, and the names of its files in /etc."""
+        folders = {name: self.cluster.folder / name for name in self.nodes}
+        return {
+            name: (
+                self.cluster.machines[name].reflog[-1][1],
+                {path.relative_to(folder) for path in folder.glob("etc/**/*") if path.is_file()},
+            )
+            for name, folder in folders.items()
+        }
+
+    def hosts_file(self, name):
+        return pathlib.Path(f"{self.cluster.folder}/{name}{simulated.HOSTS_FILE}").read_text()
+
     def processes(self):
         return {name: getattr(self.cluster.listener(name), "pid", None) for name in self.nodes}
 

@@ -18,8 +18,7 @@ from ansible_collections.ringrift.p2p.tests.simulation.sequences.cluster import 
 
 PLAY = "ansible-playbook playbooks/"
 TRAINING_SECONDS = 900
-# Ctrl-C, three seconds into the second restart.
-INTERRUPTION = ("orchestrator_service", 1, 3)
+FIRST_RESTART = ("orchestrator_service", 0, 3)
 
 
 class Task(t.NamedTuple):
@@ -29,6 +28,8 @@ class Task(t.NamedTuple):
     prepare: t.Callable
     is_fulfilled: t.Callable
     can_be_undone: bool = True
+    # Ctrl-C: a module, how many of its calls pass first, and the seconds into the next.
+    interruption: tuple = ("orchestrator_service", 1, 3)
 
 
 def has_keeper(operator, name):
@@ -57,6 +58,36 @@ def set_up_and_lose_the_mac(operator):
     operator.cluster.sleep(600)
 
 
+def set_up_and_update(operator):
+    set_up_and_push(operator)
+    operator.finish(f"{PLAY}update.yml")
+
+
+def set_up_and_lose_a_worker(operator):
+    set_up(operator)
+    operator.cluster.next_gossip = float("inf")
+    operator.cluster.machines["lambda-3"].power_off()
+    operator.cluster.sleep(600)
+
+
+def all_know_of_the_loss(operator, _before):
+    text = operator.cluster.hosts_file.read_text()
+    return "terminated" in text and all(
+        operator.hosts_file(name) == text for name in operator.nodes if name != "lambda-3"
+    )
+
+
+def has_only_lost_the_collection(operator, before):
+    folders = [operator.cluster.folder / name for name in operator.nodes]
+    remains = [
+        path
+        for folder in folders
+        for pattern in ("etc/ringrift/*", "var/lib/*", "etc/**/zz-*")
+        for path in folder.glob(pattern)
+    ]
+    return all_run_main(operator, before) and not remains
+
+
 def all_respond(operator, _before):
     return all(map(operator.cluster.responds, operator.nodes))
 
@@ -82,7 +113,7 @@ TASKS = {
     "repair": Task(f"{PLAY}stabilize.yml", stop_two_nodes, all_respond),
     "update": Task(f"{PLAY}update.yml", set_up_and_push, all_run_main),
     "update with a wait": Task(f"{PLAY}update.yml -e p2p_busy_wait=6h", set_up_and_push, all_run_main),
-    "update of one node": Task(f"{PLAY}update.yml -l lambda-3", set_up_and_push, all_run_main),
+    "update of one node": Task(f"{PLAY}update.yml -l lambda-3", set_up_and_push, all_run_main, True, FIRST_RESTART),
     "update by stabilize": Task(f"{PLAY}stabilize.yml -e orchestrator_update=true", set_up_and_push, all_run_main),
     "restart": Task(
         f"{PLAY}restart.yml -l vultr-1,lambda-3,hetzner-4", set_up, restarted("vultr-1", "lambda-3", "hetzner-4"), False
@@ -93,11 +124,20 @@ TASKS = {
         restarted("lambda-3", "hetzner-4"),
         False,
     ),
+    "uninstall": Task(f"{PLAY}uninstall.yml", set_up_and_update, has_only_lost_the_collection, False),
+    "retire": Task(
+        f"{PLAY}stabilize.yml -e p2p_gone=lambda-3",
+        set_up_and_lose_a_worker,
+        all_know_of_the_loss,
+        False,
+        ("node_config", 1, 0),
+    ),
     "failover": Task(
         f"{PLAY}stabilize.yml -e p2p_leader=vultr-1 -e p2p_switched_off={MAC}",
         set_up_and_lose_the_mac,
         lambda operator, _before: operator.cluster.leaders() == ["vultr-1"],
         False,
+        FIRST_RESTART,
     ),
 }
 
@@ -130,8 +170,8 @@ def has_ended(run):
 def test_a_task_finishes(operator, name, way):
     task = TASKS[name]
     task.prepare(operator)
-    before, training = operator.processes(), start_work(operator)
-    cancel_in = INTERRUPTION if name not in ("failover", "update of one node") else ("orchestrator_service", 0, 3)
+    before, training, origin = operator.processes(), start_work(operator), operator.configuration()
+    cancel_in = task.interruption
     start = len(operator.runs)
     last = operator.finish(task.line, way == "through its preview", cancel_in if way == "interrupted" else None)
     assert has_ended(last), operator.transcript()
@@ -141,3 +181,9 @@ def test_a_task_finishes(operator, name, way):
     commands = [run.report["next"]["command"] or "" for run in done] + [run.undo or "" for run in done]
     assert not any("ringrift.p2p." in command for command in commands), operator.transcript()
     assert not training.is_lost
+    if task.can_be_undone and (way != "interrupted" or "update" in name):
+        # The last `undo` of an update covers all its runs. A repair's covers its own.
+        undo = [run.undo for run in done if run.undo][-1 if "update" in name else 0]
+        operator.start_selfplay()
+        last = operator.finish(undo, way == "through its preview", task.interruption if way == "interrupted" else None)
+        assert has_ended(last) and operator.configuration() == origin, operator.transcript()

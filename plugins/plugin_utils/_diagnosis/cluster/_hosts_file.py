@@ -24,7 +24,9 @@ CLOCK_TOLERANCE = 60.0
 def find(view: ClusterView) -> list[Finding]:
     """Report what the parser has found in the hosts file, and whether the nodes have a newer one."""
     findings = [finding.copy() for finding in view.cluster["findings"] if not _is_refuted(finding, view)]
-    newer = view.context.older_hosts_file or _spreading_hosts_file(view.active, view.cluster, view.context.saved_digest)
+    newer = view.context.older_hosts_file or _spreading_hosts_file(
+        view.active, view.cluster, view.context.saved_digest, view.context.saved_at
+    )
     return [*findings, *newer]
 
 
@@ -73,15 +75,17 @@ def _gets_gossip(observation: Observation) -> bool:
     return is_upstream(observation) and bool(view and view["answers"] and view["leader_id"])
 
 
-def _spreading_hosts_file(observations: Observations, cluster: Cluster, saved_digest: str) -> list[Finding]:
+def _spreading_hosts_file(
+    observations: Observations, cluster: Cluster, saved_digest: str, saved_at: float
+) -> list[Finding]:
     """Return a finding for a node whose hosts file is the newest, so that RingRift will copy it to all other nodes.
 
-    A copy of the operator's file is harmless, with or without this run's edits.
+    A copy of the operator's file is harmless, with or without this run's edits. So is an older file.
     """
     copies = {name: observation["hosts_file"] for name, observation in observations.items() if is_upstream(observation)}
     modified = {name: copy["modified"] for name, copy in copies.items() if copy["modified"]}
     newest = max(modified, key=modified.__getitem__, default=None)
-    if newest is None or copies[newest]["sha256"] in (saved_digest, cluster["digest"]):
+    if newest is None or copies[newest]["sha256"] in (saved_digest, cluster["digest"]) or modified[newest] < saved_at:
         return []
     others = [name for name in modified if name != newest]
     cutoff, digest = modified[newest] - CLOCK_TOLERANCE, copies[newest]["sha256"]

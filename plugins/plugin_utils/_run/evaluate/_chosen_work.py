@@ -11,6 +11,7 @@ from ....module_utils._generation.restored_state import HostsFileRequest
 from ..._base import _changes
 from ..._base._task_results import ConfigResult
 from ..._diagnosis._types import Diagnosis
+from ..._findings import _catalogue
 from ..._node_files import _cluster_secrets
 from ..._observation import _facts
 from ..._report._run_types import LeaderPart
@@ -27,6 +28,8 @@ from . import (
 from ._desired_cluster import DesiredCluster
 from ._node_work import Nodes, SkippedNodes, WorkPlan
 from ._survey import Survey
+
+ROLLBACK_ALL = f"{_catalogue.ROLLBACK} -e p2p_run=0"
 
 
 class ChosenWork(t.NamedTuple):
@@ -74,7 +77,7 @@ def for_repair(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) ->
     # A node with other work is not skipped. Its finding UNPROTECTED remains.
     skipped = {**skipped, **{name: reasons for name, reasons in unprotectable.items() if name not in has_other_work}}
     unprotectable = {name: reasons for name, reasons in unprotectable.items() if name in has_other_work}
-    if survey.is_leader_edited and survey.leaders and desired.successor in work.restart:
+    if survey.is_leader_edited and desired.successor in work.restart:
         work = _only_with_restarts(work)
     rewritten = {
         name: desired.nodes[name].rewritten(desired.plan["nodes"][name]) for name in (*outdated, *work.protect)
@@ -263,6 +266,10 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     for name in sorted(previews.keys() & nodes.keys()):
         if previews[name].get("previous") and not nodes[name].settings["restart"]:
             failed[name] = ["it needs a restart, which `--skip-tags restart` or `orchestrator_restart=false` forbids"]
+    for name in sorted(previews.keys() & nodes.keys()) if survey.is_uninstall else ():
+        if previews[name].get("previous") and observations[name]["orchestrator"]["release"]:
+            failed[name] = [f"it runs code that the collection has deployed; to remove that too, run `{ROLLBACK_ALL}`"]
+            del previews[name]
     undone = _node_work.plan_rollback(nodes, previews).restart
     stopped = [
         name for name in undone if not _node_work.are_files_unused(previews[name], observations[name]["running"])
@@ -277,7 +284,9 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
         work, effects = _node_work.plan_rollback(nodes, previews), _leader_change.Effects(None)
         leadership = _leader_rollback.leader_part(effects, leaders, False)
         return ChosenWork(work, {**failed, **skipped}, nodes, diagnosis, effects, leadership, (), previews)
-    restored = _leader_rollback.restored_leadership(previews, observations, survey.cluster, leaders, backup)
+    restored = _leader_rollback.restored_leadership(
+        previews, observations, survey.cluster, leaders, backup, survey.is_uninstall
+    )
     if not survey.inputs.undoes_all_runs:
         skipped.update(_leader_rollback.blocked_nodes(restored, previews, survey.cluster))
         previews = {name: preview for name, preview in previews.items() if name not in skipped}
@@ -285,8 +294,10 @@ def for_rollback(survey: Survey, desired: DesiredCluster, diagnosis: Diagnosis) 
     effects = _leader_rollback.effects(restored, previews, work.restart, observations, leaders)
     second_leaders = {name: cause for name, cause in restored.second_leaders.items() if name in work.restart}
     # Another preferred leader must spread by gossip, so it goes into the current file and not into an old copy.
-    current = survey.text.decode() if effects.prepares_leader and not survey.older_file else None
-    files = _leader_rollback.hosts_file_requests(nodes, backup or current, restored.preferred)
+    current = survey.text.decode() if effects.prepares_leader else None
+    files = (
+        {} if survey.retained else _leader_rollback.hosts_file_requests(nodes, backup or current, restored.preferred)
+    )
     has_stale_copies = backup is not None and _leader_rollback.any_differs(files, observations)
     copies = has_stale_copies or bool(work.touched and (backup is not None or effects.prepares_leader))
     work = work._replace(touched=sorted({*work.touched, *files})) if copies else work

@@ -45,6 +45,7 @@ def diagnose(survey: Survey, desired: DesiredCluster, refusals: t.Sequence[str])
         bare=desired.not_installed,
         older_hosts_file=survey.older_file,
         saved_digest=survey.inputs.saved[0] if survey.inputs.saved else "",
+        saved_at=survey.inputs.saved[1] if survey.inputs.saved else 0.0,
         left_alone=survey.report_only,
         not_started=inputs.not_started,
         busy=inputs.busy,

@@ -72,7 +72,7 @@ def desired_cluster(survey: Survey, settings_of: SettingsReader, find_release: R
     if errors:
         raise _inputs.RunError("\n".join(errors))
     unprotected = _protect.needing_restart(desired.nodes)
-    keeps_voters = survey.is_rollback or inputs.recovering or survey.keeps_newer_files
+    keeps_voters = survey.is_rollback or inputs.recovering or bool(survey.older_file)
     return DesiredCluster(
         plan,
         successor,

@@ -43,6 +43,7 @@ def restored_leadership(
     cluster: Cluster,
     leaders: frozenset[str],
     backup: str | None,
+    keeps_hosts_file: bool = False,
 ) -> RestoredLeadership:
     """Return what the previews restore.
 
@@ -53,6 +54,8 @@ def restored_leadership(
     regaining = {name for name in with_variable if not _facts.coordinator_settings(observations[name])}
     losing = {name for name in previews.keys() - with_variable if _facts.coordinator_settings(observations[name])}
     sole_leaders = sorted(name for name in regaining if _was_healthy(previews[name]))
+    if keeps_hosts_file and _leader_change.preferred_by_nodes(observations):
+        sole_leaders = []
     # The old copy on any other node is merely stale, and must not decide who leads.
     own_copies = [copy for name in (*sole_leaders, *sorted(leaders)) for copy in _own_preference(previews.get(name))]
     if backup is None:

@@ -148,6 +148,7 @@ def work_by_node(
     successor: str | None,
     stepping_down: t.Collection[str],
     hosts_files: t.Mapping[str, HostsFileRequest],
+    edits_leader: bool = False,
 ) -> dict[str, NodeWork]:
     """Return the work for each node that the run changes. `previews` and `hosts_files` are for a rollback."""
     configure, restart, disable, protect = map(set, (work.configure, work.restart, work.disable, work.protect))
@@ -201,8 +202,8 @@ def work_by_node(
         }
         if name in configure:
             connected = diagnosis["state"]["nodes"][name]["connected"]
-            # A running leader is replaced. A hosts file that names the new one must not exist before the restart.
-            if successor is not None and stepping_down and name in restart:
+            # The leader is replaced. A hosts file that names the new one must not exist before the restart.
+            if successor is not None and (stepping_down or edits_leader) and name in restart:
                 by_node[name]["untested"] = {"stage": True, "manual_restart": False}
             else:
                 by_node[name]["untested"] = _restart_effects.untested(node, connected and name in needs_restart)
@@ -338,7 +339,7 @@ def _rollback_target(
     files_unused = are_files_unused(preview, running)
     # Without the managed service, the node's original unit, cron line or on-start script starts it, if at all.
     uses_original_startup = not preview.get("generation") and not managed_startup.isdisjoint(removed)
-    return {
+    target: RollbackTarget = {
         "generation": str(preview["previous"]),
         "expected": preview.get("generation"),
         "run": oldest,
@@ -349,3 +350,7 @@ def _rollback_target(
         "as_before": not was_running or uses_original_startup,
         "files_only": files_unused and not (running and running["generation"]),
     }
+    if uses_original_startup:
+        target["removes_service"] = True
+    revision = preview["restores"].get("revision") if "restores" in preview else None
+    return {**target, "revision": revision} if revision else target

@@ -167,15 +167,17 @@ def kind_of_run(run_plan: RunPlan) -> str:
 def _nodes_of(
     run: str, previews: t.Mapping[str, ConfigResult], past_runs: t.Sequence[ChangingRun], watchdogs: Watchdogs
 ) -> list[str]:
-    """Return the nodes on which the requested run is undone. Raises RunError if it is unknown."""
-    reported_run = next((past_run for past_run in past_runs if past_run["id"] == run), None)
-    if reported_run:
-        return reported_run["nodes"]
+    """Return the nodes on which the requested run and all later ones are undone. Raises RunError if it is unknown."""
+    if any(past_run["id"] == run for past_run in past_runs):
+        # An interrupted run has no report, and a node that can't be reached has no preview.
+        later = [past for past in past_runs if past["id"] >= run and not past["rollback"]]
+        with_files = [name for name, preview in previews.items() if preview.get("runs")]
+        return list(dict.fromkeys([*(name for past in later for name in past["nodes"]), *with_files]))
     has_watchdogs = any(watchdog["run"] == run for disabled in watchdogs.values() for watchdog in disabled)
     if not (run == ALL_RUNS or has_watchdogs or any(preview.get("runs") for preview in previews.values())):
         raise RunError(f"p2p_run: no report and no node has a record of changes by the run {run}")
     # Even on a node without managed files, disabled watchdogs may have to be restored.
-    return [name for name, preview in previews.items() if preview.get("runs") or preview.get("previous", "") is None]
+    return [name for name, preview in previews.items() if preview.get("runs") or not preview.get("previous")]
 
 
 def _run_at(run: str, past_runs: t.Sequence[ChangingRun]) -> str:

@@ -11,14 +11,19 @@ import typing as t
 
 from ..._base import _text
 from ..._base._task_results import ConfigResult
-from ..._report import _console, _job_text
+from ..._observation._facts import Observations
+from ..._report import _console, _job_text, _plan_text
 from ..._report._report_files import ChangingRun
-from ..._report._run_types import RunPlan
+from ..._report._run_types import NodeWork, RunPlan
 from ._rollback import ALL_RUNS, RollbackPlan, Watchdogs
 
 
 def lines(
-    run_plan: RunPlan, rollback: RollbackPlan, past_runs: t.Sequence[ChangingRun], watchdogs: Watchdogs
+    run_plan: RunPlan,
+    rollback: RollbackPlan,
+    past_runs: t.Sequence[ChangingRun],
+    watchdogs: Watchdogs,
+    observations: Observations,
 ) -> list[str]:
     """Return the plan as lines of text. `run_plan` is the result of `_rollback.with_rollback`."""
     if run_plan.get("refusals"):
@@ -30,14 +35,26 @@ def lines(
         text = [f"undo     {_describe_run(rollback.run, past_runs)}, {_text.pluralize(len(nodes), 'node')}"]
     else:
         text = _by_node("undo", ((name, _describe_run(rollback.since[name], past_runs)) for name in nodes))
+    later = [past["id"] for past in past_runs if past["id"] > rollback.run and past["nodes"] and not past["rollback"]]
+    if rollback.run not in ("", ALL_RUNS):
+        text += [f"         and the later {_describe_run(run, past_runs)}" for run in reversed(later)]
     reverted = [(name, _describe_run(runs[0], past_runs)) for name, runs in rollback.reverted.items()]
     text += _by_node("keep", ((name, f"{run} has already reverted itself there") for name, run in reverted))
     text += _leader_lines(run_plan) + _hosts_file_lines(run_plan, rollback)
     text += _by_node("restore", ((name, _describe_preview(preview)) for name, preview in previews.items()))
     text += _by_node("files", ((name, _describe_files(preview)) for name, preview in previews.items()))
+    text += _plan_text.commit_changes(run_plan, observations)
+    down = [name for name, work in run_plan["nodes"].items() if _may_stay_down(work)]
+    text += _by_node(
+        "stopped", ((name, "it did not run before that change, so it may end up stopped") for name in down)
+    )
     text += _by_node("enable", restored_watchdogs)
     text += [f"skipped  {name}: {line}" for name, reasons in run_plan["refused"].items() for line in reasons]
     return text + _job_text.lines(run_plan["later"], run_plan["job_wait"], run_plan["at_risk"])
+
+
+def _may_stay_down(work: NodeWork) -> bool:
+    return work["back"] is not None and not work["ran"] and "code" not in work["back"].get("retain", ())
 
 
 def _by_node(label: str, texts: t.Iterable[tuple[str, str]]) -> list[str]:

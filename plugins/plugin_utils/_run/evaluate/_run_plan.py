@@ -40,8 +40,12 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         leadership["successor"],
         chosen.effects.stepping_down,
         chosen.hosts_files,
+        survey.is_leader_edited,
     )
-    if survey.keeps_newer_files:
+    for work in node_work.values():
+        if work["back"] and survey.retained:
+            work["back"]["retain"] = survey.retained
+    if survey.older_file:
         node_work = {name: _node_work.without_hosts_file(work, nodes[name]) for name, work in node_work.items()}
     if survey.inputs.saved and survey.runs_upstream and not (any(file_changes.values()) or survey.inputs.recovering):
         for name, work in node_work.items():
@@ -77,7 +81,7 @@ def build(survey: Survey, desired: DesiredCluster, chosen: ChosenWork) -> RunPla
         "nodes": node_work,
         "expects_leader": restores_leader and not (leadership["moves_leader"] or chosen.second_leaders),
     }
-    return _with_housekeeping(_with_handover(run_plan, survey, chosen), survey)
+    return _with_housekeeping(_with_sharing(_with_handover(run_plan, survey, chosen), survey, chosen), survey)
 
 
 def _optional_part(survey: Survey, chosen: ChosenWork) -> OptionalPart:
@@ -198,6 +202,37 @@ def _with_handover(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> Run
         "handover": {"former": former, "hosts_file": None if survey.is_rollback else reverted.get(successor)},
         "waves": _leader_change.with_handover(run_plan["waves"], successor, former),
     }
+
+
+def _with_sharing(run_plan: RunPlan, survey: Survey, chosen: ChosenWork) -> RunPlan:
+    """Add the nodes that get the hosts file at the end, if the run edits it or starts a machine that is new in it."""
+    if run_plan["preferred_leader"] and run_plan["successor"] and not survey.inputs.check_mode:
+        run_plan = {**run_plan, "former_preference": survey.former_preference}
+    # A run that repeats an interrupted one finds the edit already made.
+    has_edits = any(run_plan[key] for key in ("edits", "misspelt", "listed", "preferred_leader"))
+    has_edits = has_edits or bool(survey.settings["p2p_gone"])
+    observations = (survey.observations[name] for name in chosen.work.configure)
+    adds_machine = any(
+        not (item["written"]["generation"] or item["service"]["installed"] or item["processes"])
+        for item in observations
+    )
+    is_due = (
+        has_edits or survey.inputs.recovering or run_plan["successor"] or (adds_machine and not survey.is_leader_edited)
+    )
+    if not is_due or survey.is_rollback or survey.older_file:
+        return run_plan
+    paths = {
+        name: path
+        for name, node in chosen.nodes.items()
+        if _facts.is_upstream(node.observation) and not node.settings["hosts_content"]
+        if name in survey.scope
+        and (path := node.observation["hosts_file"]["path"])
+        and node.observation["hosts_file"]["exists"]
+    }
+    if run_plan["act"]:
+        return {**run_plan, "hosts_paths": paths}
+    behind = [name for name in paths if survey.observations[name]["hosts_file"]["sha256"] != run_plan["digest"]]
+    return {**run_plan, "hosts_paths": {name: paths[name] for name in behind}, "act": True} if behind else run_plan
 
 
 def _with_housekeeping(run_plan: RunPlan, survey: Survey) -> RunPlan:

@@ -9,6 +9,7 @@ import typing as t
 
 from ....module_utils._cluster import view as _cluster_view
 from ....module_utils._cluster.view import StabilityResult, View
+from ....module_utils._generation.restored_state import Retained
 from ....module_utils._observation.schema import HostsFile, Observation, RemoteRevision
 from ..._base import _changes, _providers, _text
 from ..._base._settings import Settings
@@ -24,6 +25,8 @@ from ..._observation import _facts, _failure_detector
 from ..._report._run_types import HostsFilePart
 from ..inputs import _inputs, _pause, _tags
 from . import _housekeeping, _leader_change
+
+OLDER_FILE = "The nodes have a newer hosts file, whose edits this run would overwrite (HOSTS_FILE_OLDER)."
 
 
 class EvaluationInputs(t.NamedTuple):
@@ -109,14 +112,21 @@ class Survey(t.NamedTuple):
     # The nodes that lead RingRift's orchestrators now, and whether their hosts files prefer another leader.
     leaders: frozenset[str]
     is_leader_edited: bool
-    # Why `p2p_leader` can't be used in this run, and the validation errors of `p2p_maintenance`.
+    # The preferred leader in the operator's file, without `p2p_leader`.
+    former_preference: str | None
+    # Why the whole run is refused, and the validation errors of `p2p_maintenance`.
     refusals: list[str]
     errors: list[str]
 
     @property
-    def keeps_newer_files(self) -> bool:
-        """Whether the nodes' hosts files are newer, and the operator has not asked to remove nodes from them."""
-        return bool(self.older_file) and not (self.inputs.recovering or self.settings["p2p_gone"])
+    def is_uninstall(self) -> bool:
+        """Return whether the run takes the collection off the nodes."""
+        return self.settings.get("task") == "uninstall"
+
+    @property
+    def retained(self) -> list[Retained]:
+        """Return what a rollback leaves as it is. While the voters have a newer hosts file, nothing writes it."""
+        return ["code", "hosts_file"] if self.is_uninstall else ["hosts_file"] if self.older_file else []
 
     @property
     def is_rollback(self) -> bool:
@@ -135,7 +145,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     runs_upstream = _facts.runs_upstream(observations, {})
 
     text, misspelt = _spelling.correct_file(text)
-    gone = _inputs.remove_gone_hosts(text, source, settings)
+    unedited, gone = text, _inputs.remove_gone_hosts(text, source, settings)
     still_alive = _gone_machines.still_alive(settings["p2p_gone"], observations, views)
     if still_alive:
         error = _inputs.RunError("\n".join(still_alive))
@@ -147,11 +157,14 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     leaders = _leader_change.current_leaders(observations, cluster, requested) if runs_upstream else frozenset()
     refusals = _unusable_leader_option(requested, inputs, bool(observations) and not runs_upstream)
     new_leader = None if refusals or inputs.final or requested in ("", cluster["preferred_leader"]) else requested
+    former_preference = cluster["preferred_leader"]
     if new_leader:
         text = _inputs.set_preferred_leader(text, source, new_leader)
         cluster = _inputs.read_cluster(text, source, settings)
     saved = inputs.saved
     older_file = _hosts_file.older_hosts_file(observations, inputs.outside_files, cluster, *saved) if saved else []
+    if older_file and not inputs.final and (gone.text != unedited or inputs.recovering or inputs.hosts_backup):
+        refusals.append(OLDER_FILE)
     repairs = _tags.RepairSelection(settings.get("p2p_tags"))
     cluster["findings"] = repairs.file_findings(
         [*cluster["findings"], *_file_findings.misspelling_findings(misspelt, source)]
@@ -202,6 +215,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
         runs_upstream=runs_upstream,
         leaders=leaders,
         is_leader_edited=runs_upstream and _leader_change.changes_preference(cluster["preferred_leader"], observations),
+        former_preference=former_preference,
         refusals=refusals,
         errors=errors,
     )

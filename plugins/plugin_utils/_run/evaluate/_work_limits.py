@@ -101,7 +101,7 @@ def leader_refusals(
     obstacles = _leader_change.Obstacles(
         unchanged,
         jobs=blocking_jobs(survey.leaders & nodes.keys(), survey.leaders, survey, nodes),
-        outdated_file=bool(survey.older_file and is_edit and not survey.is_rollback),
+        outdated_file=bool(survey.older_file and (is_edit or effects.prepares_leader)),
         cut_off=_leader_change.cut_off_leader(survey.observations, survey.cluster, local_logs, switched_off),
         running_here=[name for name, log in local_logs.items() if log.is_running],
         excluded=excluded,

@@ -38,6 +38,7 @@ def step(
             "busy": t.cast(BusyPolicy, first["run"]["busy"]),
             "spares_jobs": work["spares_jobs"],
             "service_files": {},
+            "urgent": work["urgent"] and work["back"] is not None,
         }
     )
     result = t.cast(BusyResult, call(probe.module, probe.arguments, False))

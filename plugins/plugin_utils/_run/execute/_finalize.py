@@ -11,7 +11,7 @@ import typing as t
 from ....module_utils._cluster.view import StateSummary
 from ..._base import _changes
 from ..._base._outcome import OutcomeStatus, Step, StepName
-from ..._base._task_results import HealthResult, observation_of
+from ..._base._task_results import HealthResult, TaskResult, observation_of
 from ..._plan import _raft
 from ..._report._run_types import RunPlan
 from .._state import RunState
@@ -19,9 +19,10 @@ from . import _soak, _waves
 
 # What remains wrong if a step at the end of a run fails.
 CLEANUP_PROBLEMS: dict[StepName, str] = {
+    "purged": "the collection's records could not be deleted",
     "withdrawn": "its unused new files could not be rolled back",
     "rivals_put_back": "its paused watchdogs could not be resumed",
-    "hosts_file_restored": "its hosts file could not be restored",
+    "hosts_file_restored": "its hosts file could not be replaced",
 }
 
 
@@ -189,17 +190,6 @@ def shown_steps(state: RunState) -> list[Step]:
     return list(filter(has_effect, state.steps()))
 
 
-def nodes_to_get_hosts_file(state: RunState) -> list[str]:
-    """Return the nodes that get the restored hosts file at the end of a rollback.
-
-    None does if the file names a leader that has not taken over, because that node would do so at its next start.
-    """
-    successor = state.plan["successor"]
-    if state.stopped or (successor and not state.node(successor).outcome.stayed_rolled_back):
-        return []
-    return sorted(state.plan.get("hosts_copies", {}))
-
-
 def evaluation_error(run_plan: RunPlan) -> list[str]:
     """Return a list with the reason why the evaluation failed, or an empty list if it succeeded."""
     if not run_plan.get("failed"):
@@ -255,10 +245,10 @@ def failures(state: RunState) -> list[str]:
         for name, reason in _waves.failed_nodes(state).items()
         if name not in not_started and not _waves.stops_run(state, name)
     ]
-    for name in state.outcomes:
+    for name in dict.fromkeys([*state.outcomes, *state.plan.get("hosts_paths", ())]):
         messages += _problems_of_node(state, name, name in not_started)
-    if state.controller_setup.get("failed"):
-        messages.append(_changes.failure_reason(state.controller_setup))
+    on_controller: tuple[TaskResult, ...] = (state.leader_edit, state.controller_setup)
+    messages += [_changes.failure_reason(result) for result in on_controller if result.get("failed")]
     if state.health_wait.get("reached") is False:
         messages.append(f"the cluster did not become healthy in time: {state.health_wait.get('reason')}")
     return messages

@@ -12,7 +12,7 @@ from ..._base import _text
 from ..._base._outcome import OutcomeStatus
 from ..._findings._catalogue import Code
 from ..._observation import _facts
-from ..._report import _job_text
+from ..._report import _job_text, _request
 from ..._report._types import Goal, Progress, Remaining
 from .._state import RunState
 from ..inputs import _inputs
@@ -41,7 +41,7 @@ def progress(state: RunState) -> Progress:
         "restart": check.runs_new_process,
         "protect": check.is_protected,
         "rollback": check.is_rolled_back,
-        "uninstall": check.is_rolled_back,
+        "uninstall": check.is_uninstalled,
     }
     names, remaining = check.nodes_of(requested), {}
     for name in names:
@@ -58,6 +58,30 @@ def progress(state: RunState) -> Progress:
         result["commit"] = commits.pop()
         result["others"] = state.plan.get("trial", {}).get("others", [])
     return result
+
+
+def uninstalled_nodes(state: RunState) -> list[str]:
+    """Return the nodes from which the collection is gone, so that its records are no longer needed."""
+    result = progress(state)
+    return [] if state.stopped else [name for name in result["nodes"] if name not in result["remaining"]]
+
+
+def rest_of_update(state: RunState) -> list[str]:
+    """Return the step that undoes the earlier runs of an update whose last run a rollback has undone."""
+    check = _LastCheck(state)
+    if state.is_check_mode or state.setup["settings"]["p2p_run"] or progress(state)["remaining"]:
+        return []
+    moved = [name for name, work in state.plan["nodes"].items() if work["back"] and "revision" in work["back"]]
+    removed = {check.first[name]["orchestrator"]["revision"] for name in moved}
+    runs = {}
+    for name, observation in check.observations.items():
+        change = observation["written"]["last_change"]
+        if change and "code" in change["kinds"] and observation["orchestrator"]["revision"] in removed:
+            runs[name] = change["run"]
+    if not runs:
+        return []
+    command = _request.Request("rollback").with_options(p2p_run=min(runs.values())).command
+    return [f"An earlier run has given the same commit to {_text.join_names(list(runs), 3)}. Undo that too", command]
 
 
 def notes(state: RunState) -> list[str]:
@@ -91,12 +115,18 @@ class _LastCheck:
         plan = self.plan
         members = [name for name in plan.get("selected", self.state.nodes) if name in self.diagnosis["nodes"]]
         if self.state.rolls_back:
-            undone = {name for name, work in plan["nodes"].items() if work["back"]}
-            return [name for name in members if name in undone or name in plan["refused"]]
+            undone = {name for name, work in plan["nodes"].items() if work["back"]}.union(plan["refused"])
+            undone.update(filter(self._is_out_of_reach, plan.get("watchdogs_since", ())))
+            return [name for name in members if name in undone or "uninstall" in requested]
         if "update" in requested or "restart" in requested:
             return members
         active = [name for name in members if not self._has_finding(name, "MAINTENANCE")]
         return active if requested else [name for name in active if name in plan["nodes"] or name in plan["refused"]]
+
+    def _is_out_of_reach(self, name: str) -> bool:
+        """Return whether a node may have files to roll back, but the run could not plan that."""
+        has_files = bool(self.state.node(name).rollback_preview.get("previous"))
+        return name not in self.first or (has_files and self._has_finding(name, "MAINTENANCE"))
 
     def _has_finding(self, name: str, code: Code) -> bool:
         return code in self.diagnosis["nodes"][name]["findings"]
@@ -141,8 +171,19 @@ class _LastCheck:
     def is_rolled_back(self, name: str, observation: Observation) -> bool:
         """Return whether the node has the files to which the rollback leads."""
         target = self.plan["nodes"][name]["back"] if name in self.plan["nodes"] else None
-        has_files = target is not None and observation["written"]["generation"] == target["expected"]
-        return has_files and self.obstacle(name) is None
+        if target is None or observation["written"]["generation"] != target["expected"] or self.obstacle(name):
+            return False
+        software, commit = observation["orchestrator"], target.get("revision")
+        runs_commit = commit is None or {software["revision"], software["running_revision"] or commit} == {commit}
+        return runs_commit and (_runs(observation) or not self.plan["nodes"][name]["ran"])
+
+    def is_uninstalled(self, name: str, observation: Observation) -> bool:
+        """Return whether the node has no managed files and no keeper, and still runs the code that it ran."""
+        first = self.first.get(name, observation)
+        is_managed = observation["written"]["generation"] or observation["running"]["generation"]
+        is_clean = not (is_managed or observation["disabled_watchdogs"] or "written" in observation["errors"])
+        has_same_code = observation["orchestrator"]["revision"] == first["orchestrator"]["revision"]
+        return is_clean and has_same_code and (_runs(observation) or not _runs(first))
 
 
 def _runs(observation: Observation) -> bool:

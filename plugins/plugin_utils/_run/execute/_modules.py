@@ -10,7 +10,7 @@ import typing as t
 
 from ....module_utils._generation.entries import FileEntry
 from ....module_utils._generation.history import Situation
-from ....module_utils._generation.restored_state import HostsFileRequest
+from ....module_utils._generation.restored_state import HostsFileRequest, Retained
 from ....module_utils._generation.store import WritableBy
 from ....module_utils._generation.untested import UntestedOptions
 from ....module_utils._service import operation
@@ -73,6 +73,7 @@ class BusyArguments(operation.ServiceLocation):
     """The service, and how a run would restart it."""
 
     busy: BusyPolicy
+    urgent: bool
     spares_jobs: bool
     service_files: dict[str, str]
 
@@ -93,6 +94,7 @@ class ConfigArguments(t.TypedDict, total=False):
     untested: UntestedOptions | None
     run: str | None
     hosts_file: HostsFileRequest | None
+    retain: list[Retained]
 
 
 class WatchdogsArguments(t.TypedDict, total=False):

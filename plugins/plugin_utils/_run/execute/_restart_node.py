@@ -12,14 +12,16 @@ from ....module_utils._service import busy
 from ....module_utils._service.operation import STEPS_BEFORE_CHANGE, FailurePolicy, RestoreOptions, ServiceOptions
 from ..._base._outcome import OutcomeStatus
 from ..._base._task_results import ConfigResult, RestartResult, TaskResult
+from ..._report import _job_text
 from ..._report._run_types import NodeWork, RollbackTarget
 from .._state import RunState
 from .._types import Wave
-from ._modules import ServiceOperation, node_config, orchestrator_service
+from ._modules import ServiceOperation, node_config, orchestrator_busy, orchestrator_service
 from ._node_steps import ModuleCaller, NodeSteps, StepFailed, unless_failed
 
 # The controller waits for jobs in calls of at most this many seconds, so that no node goes on waiting without it.
 JOB_WAIT_PER_CALL = 30.0
+JOB_PROBE_INTERVAL = 10.0
 # A service manager with a shorter limit kills the process itself.
 MIN_STOP_TIMEOUT = 100.0
 
@@ -69,6 +71,9 @@ def service_options(state: RunState, name: str, wave: Wave) -> ServiceOptions:
 class NodeRestart(NodeSteps):
     """The restart of one node."""
 
+    # The plan has found jobs that delay it.
+    expects_jobs = False
+
     def __init__(self, work: NodeWork, call: ModuleCaller, check_mode: bool, options: ServiceOptions) -> None:
         super().__init__(work, call, check_mode)
         self.options = options
@@ -105,12 +110,27 @@ class NodeRestart(NodeSteps):
     def roll_back(self, rollback: RollbackTarget) -> None:
         """Start what ran before the last generation."""
         generation, run, hosts_file = rollback["generation"], rollback["run"], rollback.get("hosts_file")
+        target: RestoreOptions = {
+            "generation": generation,
+            "run": run,
+            "hosts_file": hosts_file,
+            "retain": rollback.get("retain", []),
+        }
         if rollback["as_before"] and not rollback["files_only"]:
             # The rollback may remove the service itself, so the files change between the stop and the start.
-            target: RestoreOptions = {"generation": generation, "run": run, "hosts_file": hosts_file}
             self.service({"state": "restarted", "restore": target, "on_failure": "reapply"})
             return
-        restore = node_config({"state": "rolled_back", "generation": generation, "run": run, "hosts_file": hosts_file})
+        restore = node_config(
+            {
+                "state": "rolled_back",
+                "generation": generation,
+                "run": run,
+                "hosts_file": hosts_file,
+                "retain": target["retain"],
+            }
+        )
+        if self.expects_jobs and not self.check_mode and not self._becomes_free(self.call(restore, preview=True)):
+            return
         files = self.run_step("rolled_back", restore)
         if rollback["files_only"]:
             self.outcome.restart = {"changed": False, "touched": False}
@@ -120,6 +140,34 @@ class NodeRestart(NodeSteps):
         self.service(
             {"state": rollback["state"], "expected_generation": rollback["expected"], "on_failure": on_failure}
         )
+
+    def _becomes_free(self, preview: ConfigResult) -> bool:
+        """Wait for the node's jobs before its files are touched, so that it stays as it is if it is skipped."""
+        options, deadline = self.options, time.time() + self.options["busy_wait"]
+        probe = orchestrator_busy(
+            {
+                **self.service_location(),
+                "busy": options["busy"],
+                "urgent": options["urgent"],
+                "spares_jobs": options["spares_jobs"],
+                "service_files": preview.get("service_files", {}),
+            }
+        )
+        while jobs := self.call(probe).get("jobs"):
+            if not busy.waits(options["busy"], deadline - time.time()):
+                cause = f"its restart would harm {_job_text.describe(jobs)}"
+                self.outcome.restart = {
+                    "changed": False,
+                    "left": True,
+                    "left_cause": cause,
+                    "left_reason": cause,
+                    "awaited_jobs": jobs,
+                }
+                return False
+            self.show_wait(jobs)
+            time.sleep(min(JOB_PROBE_INTERVAL, max(0.0, deadline - time.time())))
+        self.options = {**options, "busy_wait": max(0.0, deadline - time.time())}
+        return True
 
     def service(self, operation: ServiceOperation) -> None:
         """Call `orchestrator_service`. Guard, stop, start and fallback are one call, so nothing can separate them."""

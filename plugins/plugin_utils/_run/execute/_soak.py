@@ -168,10 +168,7 @@ def required_step(state: RunState, lasting: t.Collection[str]) -> list[str]:
 
     `lasting` lists the nodes that still have changes of this run.
     """
-    run_plan, former = state.plan, _handover.remaining_leaders(state)
-    if former and run_plan["preferred_leader"]:
-        advice = f"{_text.join_names(former)} still leads. Restore your hosts file before you try again"
-        return [advice, _catalogue.ROLLBACK]
+    run_plan = state.plan
     crashed = [name for name in (*crashed_nodes(state), *late_exits(state)) if _changes(run_plan, name)]
     if not crashed:
         return []

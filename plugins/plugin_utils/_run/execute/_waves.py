@@ -90,7 +90,7 @@ def held_voters(state: RunState) -> list[str]:
 def held_nodes(state: RunState) -> dict[str, Remaining]:
     """Return why nodes have not got the commit of an update, although nothing is wrong with them."""
     past = state.last_wave["past"] if state.last_wave and not state.last_wave["stopped"] else []
-    missed = [name for name in held_voters(state) if name in past and name not in _had_turn(state)]
+    missed = [name for name in held_voters(state) if name in past and name not in had_turn(state)]
     return {**state.plan.get("trial", {}).get("held", {}), **dict.fromkeys(missed, NO_WORKER)}
 
 
@@ -183,14 +183,15 @@ def restart_failure(outcome: NodeOutcome) -> str | None:
     return None if outcome.restart else "it became unreachable while it was being restarted"
 
 
-def _had_turn(state: RunState) -> list[str]:
+def had_turn(state: RunState) -> list[str]:
+    """Return the nodes of all waves so far."""
     return [name for nodes in state.last_wave["rolled"] for name in nodes] if state.last_wave else []
 
 
 def failed_nodes(state: RunState) -> dict[str, str]:
     """Return the reason for each node that could not be repaired, or has not come back from its restart."""
     unrepaired = [name for name, outcome in state.outcomes.items() if outcome.failure]
-    reasons = {name: restart_failure(state.outcome(name)) for name in (*_had_turn(state), *unrepaired)}
+    reasons = {name: restart_failure(state.outcome(name)) for name in (*had_turn(state), *unrepaired)}
     return {name: reason for name, reason in reasons.items() if reason}
 
 
@@ -205,7 +206,7 @@ def _kept_crashing(run_plan: RunPlan, name: str) -> bool:
 def stops_run(state: RunState, name: str) -> bool:
     """Return whether this node's failed restart prevents all further waves."""
     run_plan, step = state.plan, state.outcome(name).failure.get("failed_at")
-    if name not in _had_turn(state):
+    if name not in had_turn(state):
         return False
     # If the lease is lost, another run is active.
     if step == "lease":
@@ -253,7 +254,7 @@ def reported_jobs(state: RunState) -> ReportedJobs:
         name: {"jobs": list(jobs), "outcome": "planned", "waited": 0.0} for name, jobs in run_plan["later"].items()
     }
     lost = {}
-    for name in () if state.is_check_mode else _had_turn(state):
+    for name in () if state.is_check_mode else had_turn(state):
         outcome = state.outcome(name)
         result: RestartResult = {**outcome.restart, **outcome.failure}
         delayed.pop(name, None)

@@ -31,4 +31,7 @@ def with_task(settings: Settings, task: Task, chosen: t.Container[str], can_wait
         settings["p2p_protect"] = settings["p2p_protect_by_restart"] = True
     elif task == "restart":
         settings["p2p_force_restart"] = True
+    elif task == "uninstall":
+        # Every run's ID sorts after this one.
+        settings["p2p_run"] = "0"
     return settings

@@ -9,7 +9,12 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import NodeOutcome, OutcomeStatus
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _headline, _next_step
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _recovery
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize, _revert_node, _soak, _waves
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import (
+    _hosts_file_sharing,
+    _revert_node,
+    _soak,
+    _waves,
+)
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts, test_uncertain_states
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run.test_failover import (
@@ -151,9 +156,9 @@ def test_a_recovery_that_would_add_a_leader_changes_nothing():
     assert_refused(_recovery.with_new_voters(judgement, recovery), f"{MAC} still leads")
 
 
-def test_a_failover_that_stops_halfway_points_to_the_rollback_of_its_edit():
-    judgement = led_by(OLD).judge(OLD, leader=NEW)
-    assert _soak.required_step(acts.state(judgement), [])[1] == "ansible-playbook ringrift.p2p.rollback"
+def test_after_a_failover_that_stops_halfway_the_hosts_file_names_the_former_leader():
+    state = acts.state(led_by(OLD).judge(OLD, leader=NEW), p2p_hosts_edited={"backup_file": "hosts.bak"})
+    assert _hosts_file_sharing.final_leader(state) == OLD
 
 
 def test_the_former_leader_steps_down_before_any_other_node_restarts():
@@ -322,6 +327,10 @@ def test_raft_only_returns_with_a_nodes_original_startup(generation):
     assert judgement["touched"] == ([] if generation else [NEW])
 
 
+def restored_on(judgement, outcomes=None):
+    return sorted(_hosts_file_sharing.requests(acts.state(judgement, outcomes, p2p_rolling_back=True), "", "", 0.0))
+
+
 def test_all_nodes_get_the_restored_hosts_file_even_if_no_run_has_changed_them():
     cluster, backup = Cluster(), f"# restored\n{hosts(MAC)}"
     judgement = cluster.judge(previews={}, hosts_backup=backup)
@@ -329,15 +338,15 @@ def test_all_nodes_get_the_restored_hosts_file_even_if_no_run_has_changed_them()
     assert {name: request["content"] for name, request in judgement["hosts_copies"].items()} == dict.fromkeys(
         cluster.observed, backup
     )
-    assert _finalize.nodes_to_get_hosts_file(acts.state(judgement)) == sorted(cluster.observed)
+    assert restored_on(judgement) == sorted(cluster.observed)
 
 
 def test_the_restored_hosts_file_is_not_spread_if_its_leader_has_not_taken_over():
     judgement = led_by(NEW).judge(NEW, previews=FAILOVER, hosts_backup=hosts(OLD))
     done = NodeOutcome(steps=({"act": "rolled_back", "changed": True},))
-    assert WORKER in _finalize.nodes_to_get_hosts_file(acts.state(judgement, {OLD: done}))
+    assert WORKER in restored_on(judgement, {OLD: done})
     done.steps += ({"act": "gone_forward", "changed": True},)
-    assert _finalize.nodes_to_get_hosts_file(acts.state(judgement, {OLD: done})) == []
+    assert restored_on(judgement, {OLD: done}) == []
 
 
 def test_a_limit_does_not_hide_the_leader_that_a_following_mac_would_replace():

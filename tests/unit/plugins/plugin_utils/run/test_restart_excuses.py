@@ -18,7 +18,7 @@ from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.any_findin
     ids=["crash loop", "crash loop after a change", "restarts from outside", "another node's loop"],
 )
 def test_only_its_own_earlier_crashes_let_the_change_spread(monkeypatch, node, severity, stops):
-    monkeypatch.setattr(_waves, "_had_turn", lambda _state: ["worker"])
+    monkeypatch.setattr(_waves, "had_turn", lambda _state: ["worker"])
     monkeypatch.setattr(_waves, "_is_voter", lambda _plan, _name: False)
     before = {
         "findings": [any_finding("RESTART_LOOP", node, ["restarted 3 times"], severity=severity)],

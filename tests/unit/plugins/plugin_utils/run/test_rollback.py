@@ -174,11 +174,14 @@ def test_the_report_has_the_restored_hosts_file(final, check, reported):
 
 
 def described(found, past_runs, watchdogs=None):
-    nodes = {node: {"back": preview.get("previous")} for node, preview in found.previews.items()}
+    nodes = {
+        node: {"back": {"expected": preview["previous"]} if preview.get("previous") else None, "ran": True}
+        for node, preview in found.previews.items()
+    }
     run_plan = {"act": bool(nodes), "nodes": nodes, "refused": {}, "leader": None, "leader_needs": []}
     run_plan.update(later={}, job_wait=0.0, at_risk={})
     run_plan = _rollback.with_rollback(run_plan, found)
-    return run_plan, _rollback_text.lines(run_plan, found, past_runs, watchdogs or {})
+    return run_plan, _rollback_text.lines(run_plan, found, past_runs, watchdogs or {}, {})
 
 
 @pytest.mark.parametrize("limited", [False, True])

@@ -15,7 +15,7 @@ import typing as t
 import pytest
 import yaml
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._outcome import OUTCOME_VARIABLE, NodeOutcome
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize, _modules
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.execute import _finalize, _hosts_file_sharing, _modules
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.run import acts
 
@@ -96,8 +96,8 @@ def test_a_task_that_returns_no_outcome_fails_its_node(task):
 
 def test_a_stopped_run_neither_waits_nor_spreads_a_hosts_file_even_without_work_on_nodes():
     plan = partial.judgement({"expects_leader": True, "hosts_copies": {"a": {}}})
-    state = acts.state(plan, p2p_stopped={"msg": "paused"})
-    assert not _finalize.waits_for_cluster(state) and _finalize.nodes_to_get_hosts_file(state) == []
+    state = acts.state(plan, p2p_stopped={"msg": "paused"}, p2p_rolling_back=True)
+    assert not _finalize.waits_for_cluster(state) and sorted(_hosts_file_sharing.requests(state, "", "", 0.0)) == []
 
 
 def test_the_final_check_does_not_wait_for_nodes_that_stay_disconnected():

@@ -1,0 +1,10 @@
+# Copyright (c) 2026, RingRift P2P contributors
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Takes the collection off the nodes. Each keeps its code and its hosts file, and runs under its original startup.
+- name: Uninstall the collection
+  ansible.builtin.import_playbook: stabilize.yml
+  vars:
+    __p2p_task: uninstall
+    p2p_rolling_back: true
