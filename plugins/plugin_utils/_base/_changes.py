@@ -13,6 +13,7 @@ import typing as t
 
 from ...module_utils._service.operation import GuardResult
 from . import _failure_causes
+from ._command import Command
 from ._outcome import Step, StepName
 from ._task_results import ConfigResult, RestartResult, TaskResult
 
@@ -30,7 +31,7 @@ class TaskFailure(t.NamedTuple):
     message: str
     # The known cause, and the command that fixes it.
     cause: _failure_causes.FailureCause | None = None
-    command: str | None = None
+    command: Command | None = None
 
 
 class RunInfo(t.TypedDict):

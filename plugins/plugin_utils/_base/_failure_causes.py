@@ -12,6 +12,8 @@ import re
 import shlex
 import typing as t
 
+from ._command import Command
+
 
 class FailureCause(t.NamedTuple):
     """A known cause of a failure, with its explanation and its remedy."""
@@ -310,13 +312,13 @@ def all_causes() -> list[FailureCause]:
     return [*map(_for_jump_host, KNOWN_CAUSES), *KNOWN_CAUSES, _NO_SHELL]
 
 
-def host_key_command(output: str) -> str | None:
+def host_key_command(output: str) -> Command | None:
     """Return the command that removes a changed host key, if ssh's output reports one and includes the host."""
     host = re.search(r"host key for (\S+) has changed", output, re.IGNORECASE)
     file = re.search(r"offending \S+ key in (.+):\d+", output, re.IGNORECASE)
     if host is None:
         return None
-    return shlex.join(["ssh-keygen", *(["-f", file.group(1)] if file else []), "-R", host.group(1)])
+    return Command(shlex.join(["ssh-keygen", *(["-f", file.group(1)] if file else []), "-R", host.group(1)]), "changes")
 
 
 def launch_failure_message(stderr: str, status: object) -> str:

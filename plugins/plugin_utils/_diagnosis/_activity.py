@@ -73,7 +73,7 @@ class Failure(t.TypedDict):
     node: str | None
     seen: float
     evidence: list[str]
-    first: str | None
+    first: t.Annotated[str | None, "its command, which only reads"]
 
 
 class Activity(t.TypedDict):

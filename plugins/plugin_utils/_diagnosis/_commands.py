@@ -11,6 +11,7 @@ import typing as t
 from ...module_utils._node.command import SERVICE_NAME
 from ...module_utils._observation.schema import Observation
 from ...module_utils._release import pip_command, pytorch
+from .._base._command import Command
 from .._findings import _findings
 from .._observation import _facts
 
@@ -26,7 +27,7 @@ PY_SPY_FOLDER = "/var/lib/ringrift-p2p/py-spy"
 _SUMMARIZE = "grep MainThread | grep -o '[^;]*;[^;]*$' | sed -E 's/(.*) ([0-9]+)$/\\2 \\1/' | sort -rn | head"
 
 
-def pip_install(observation: Observation, arguments: t.Sequence[str], replaces_torch: bool = False) -> str:
+def pip_install(observation: Observation, arguments: t.Sequence[str], replaces_torch: bool = False) -> Command:
     """Return the Ansible command that installs on the node with these arguments of `pip install`."""
     software = observation["orchestrator"]
     torch = software["torch"]
@@ -38,10 +39,10 @@ def pip_install(observation: Observation, arguments: t.Sequence[str], replaces_t
         software["interpreter"] or "python3", software["installer"], arguments, user_packages
     )
     # The user may have no access to the directory in which Ansible starts.
-    return _findings.command_on_node(["chdir=/", *argv] if argv[0] == "runuser" else argv)
+    return _findings.command_on_node(["chdir=/", *argv] if argv[0] == "runuser" else argv, "changes")
 
 
-def log_command(observation: Observation | None, pattern: str | None = None) -> str | None:
+def log_command(observation: Observation | None, pattern: str | None = None) -> Command | None:
     """Return the command that shows the end of the orchestrator's log, or None if the node was not observed.
 
     `pattern` selects the lines. It must be in lower case, so that journalctl ignores case.
@@ -52,9 +53,9 @@ def log_command(observation: Observation | None, pattern: str | None = None) -> 
     path = service["log_file"] or (None if observation["init"] == "systemd" else CONTAINER_LOG)
     journal = ["journalctl", "-n", "50", "-u", str(service["name"] or SERVICE_NAME)]
     if path and pattern:
-        return _findings.script_on_node(search_command([path], pattern))
+        return _findings.script_on_node(search_command([path], pattern), "reads")
     journal += ["--grep", pattern] if pattern else []
-    return _findings.command_on_node(["tail", "-n", "50", path] if path else journal)
+    return _findings.command_on_node(["tail", "-n", "50", path] if path else journal, "reads")
 
 
 def search_command(paths: t.Sequence[str], pattern: str) -> str:
@@ -63,34 +64,36 @@ def search_command(paths: t.Sequence[str], pattern: str) -> str:
     return f"tail -q -n 20000 {shlex.join(paths)} | grep -ai {options} | tail -n 50"
 
 
-def install_package(observation: Observation, package: str) -> str:
+def install_package(observation: Observation, package: str) -> Command:
     """Return the command that installs a missing package."""
     has_gpu = observation["gpus"] is not None and observation["gpus"]["present"]
     options = pytorch.pip_options(observation["machine"] or "", has_gpu) if package.startswith("torch") else []
     return pip_install(observation, [*options, package])
 
 
-def install_command(observation: Observation, module: str) -> str:
+def install_command(observation: Observation, module: str) -> Command:
     """Return the command that installs the package of a missing top-level module."""
     return install_package(observation, PACKAGES.get(module, module))
 
 
-def profile_command(observation: Observation) -> str | None:
+def profile_command(observation: Observation) -> Command | None:
     """Return the command that shows where the main thread spends two minutes. It does not pause the process."""
     pid = observation["running"]["pid"]
     options = "--duration 120 --rate 5 --idle --threads --nonblocking --format raw --output /dev/stdout"
     return _py_spy_command(observation, f"record --pid {pid} {options} | {_SUMMARIZE}") if pid else None
 
 
-def traceback_command(observation: Observation, pid: int) -> str | None:
+def traceback_command(observation: Observation, pid: int) -> Command | None:
     """Return the command that shows where each thread of a Python process is. It does not pause the process."""
     return _py_spy_command(observation, f"dump --pid {pid} --nonblocking")
 
 
-def _py_spy_command(observation: Observation, rest: str) -> str | None:
+def _py_spy_command(observation: Observation, rest: str) -> Command | None:
     software = observation["orchestrator"]
     if not (software["interpreter"] and _facts.is_upstream(observation)):
         return None
     arguments = ["--quiet", "--upgrade", f"--target={PY_SPY_FOLDER}", "py-spy"]
     install = pip_command.install_argv(software["interpreter"], {**software["installer"], "owner": "root"}, arguments)
-    return _findings.command_on_node(["sh", "-c", f"{shlex.join(install)} && {PY_SPY_FOLDER}/bin/py-spy {rest}"])
+    return _findings.command_on_node(
+        ["sh", "-c", f"{shlex.join(install)} && {PY_SPY_FOLDER}/bin/py-spy {rest}"], "changes"
+    )

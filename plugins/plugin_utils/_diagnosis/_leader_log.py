@@ -13,6 +13,7 @@ from ...module_utils._cluster.self_report import SelfReport
 from ...module_utils._node import secrets
 from ...module_utils._observation import journal, logged_errors, orchestrator_log
 from ...module_utils._observation.schema import LoggedError, Stall
+from .._base._command import Command
 from .._findings._catalogue import DIAGNOSE
 from . import _access_log, _commands
 from ._commands import ERROR_LINES
@@ -71,9 +72,9 @@ class LeaderLog(t.NamedTuple):
         """The last exception before the last exit, if the log has one."""
         return [f"logged before it exited: {self.exit_reason}"] if self.exit_reason else []
 
-    def search_command(self, pattern: str = ERROR_LINES) -> str:
+    def search_command(self, pattern: str = ERROR_LINES) -> Command:
         """Return the command that shows the latest matching lines, or without a log the one that checks again."""
-        return _commands.search_command(self.paths, pattern) if self.paths else DIAGNOSE
+        return Command(_commands.search_command(self.paths, pattern), "reads") if self.paths else DIAGNOSE
 
 
 def summarize(logs: t.Mapping[str, LocalLog], leader: str | None, report: SelfReport | None) -> LeaderLog:

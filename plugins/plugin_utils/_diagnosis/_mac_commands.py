@@ -13,6 +13,7 @@ from ...module_utils._starts.invocation import DEFAULT_PORT
 from ...module_utils._starts.mechanisms import COORDINATOR_VARIABLE
 from ...module_utils._starts.tokens import VARIABLE as TOKEN_VARIABLE
 from .._base import _providers
+from .._base._command import Command
 from .._hosts_file._types import Cluster
 from .._observation import _tokens
 from .._observation._facts import Observations
@@ -20,12 +21,12 @@ from .._observation._facts import Observations
 # RingRift's two installers name the orchestrator's agent com.ringrift.p2p and com.ringrift.p2p-orchestrator. The agent
 # com.ringrift.resilience starts an orchestrator of its own when none responds. The paths end up in "$@".
 _SELECT_AGENTS = "cd ~/Library/LaunchAgents && set -- $(ls | grep -E '^com.ringrift.(p2p.*|resilience).plist$')"
-STOP = f'({_SELECT_AGENTS} && launchctl unload "$@")'
+STOP = Command(f'({_SELECT_AGENTS} && launchctl unload "$@")', "changes")
 # This leaves a running orchestrator alone.
-START = f'({_SELECT_AGENTS} && launchctl load "$@")'
+START = Command(f'({_SELECT_AGENTS} && launchctl load "$@")', "changes")
 # An agent that is not loaded can't be unloaded.
 _RELOAD_AGENTS = '{ launchctl unload "$@"; launchctl load "$@"; }'
-RESTART = f"({_SELECT_AGENTS} && {_RELOAD_AGENTS})"
+RESTART = Command(f"({_SELECT_AGENTS} && {_RELOAD_AGENTS})", "changes")
 
 
 def is_mac(name: str, cluster: Cluster) -> bool:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._command import Command
 from ._entry import DEPLOY, DIAGNOSE, PING, SHOW_LOG, STABILIZE, STABILIZE_NODE, Entry, node_command
 
 Cause = t.Literal[
@@ -25,7 +26,7 @@ _NOT_INSTALLED = Entry(
     "Check the node's `ringrift_path` in the hosts file. If it is set, runs search no other folder.",
     first=DEPLOY,
 )
-REMOVE_MAINTENANCE_FILE = node_command("rm /etc/ringrift/maintenance")
+REMOVE_MAINTENANCE_FILE = node_command("rm /etc/ringrift/maintenance", "changes")
 
 CAUSES: dict[Cause, Entry] = {
     "CONTROLLER_OFFLINE": Entry(
@@ -34,7 +35,7 @@ CAUSES: dict[Cause, Entry] = {
         "Check this machine's network and VPN, and any firewall on the way. The state of the cluster is unknown.",
         "Try from another machine. If that cannot reach the nodes either, check their addresses or contact the "
         "providers.",
-        first="ansible p2p -m ping",
+        first=Command("ansible p2p -m ping", "reads"),
     ),
     "UNREACHABLE.silent": Entry(
         "critical",
@@ -56,21 +57,21 @@ CAUSES: dict[Cause, Entry] = {
         "If it is terminated, confirm that with `p2p_gone`, which sets `status: terminated` in the hosts file.",
         "A run can refuse to retire a voter; see docs/routine.md#retire-a-machine. If the machine is still rented, "
         "see UNREACHABLE.",
-        first=f"{STABILIZE} -e p2p_gone=NODE",
+        first=STABILIZE.with_options("-e p2p_gone=NODE"),
     ),
     "OBSERVATION_INVALID.malformed": Entry(
         "high",
         "The node returned an invalid response, so its state is unknown",
         "Inspect the node, because the module's output was altered or too large. Compare its `python3` with the "
         "distribution's, or replace the node.",
-        first="ansible NODE -b -m ringrift.p2p.node_info -a node_id=NODE -vvv",
+        first=Command("ansible NODE -b -m ringrift.p2p.node_info -a node_id=NODE -vvv", "reads"),
     ),
     "OBSERVATION_INVALID.too_slow": Entry(
         "high",
         "The check of the node did not finish in time",
         "Find the processes that use its CPU or wait for a mount, and stop those that are not needed.",
         # This needs no Python on the node.
-        first="ansible NODE -m raw -a 'uptime; ps -eo pcpu,stat,args --sort=-pcpu | head -n 20'",
+        first=Command("ansible NODE -m raw -a 'uptime; ps -eo pcpu,stat,args --sort=-pcpu | head -n 20'", "reads"),
     ),
     "PROBE_FAILED.no_result": Entry(
         "high",
@@ -84,7 +85,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The orchestrator's storage does not respond",
         "Mount the folder in the evidence again, or repair its server. Until then, the orchestrator may hang.",
-        first=node_command("cat /proc/mounts"),
+        first=node_command("cat /proc/mounts", "reads"),
     ),
     "PROBE_FAILED.leader_log": Entry(
         "high",
@@ -109,14 +110,14 @@ CAUSES: dict[Cause, Entry] = {
         "Two entries in the hosts file point to the same machine",
         "Remove the entry or correct its address. Until then, runs skip it.",
         "The provider may have reassigned the address of a terminated machine.",
-        first=node_command("hostname"),
+        first=node_command("hostname", "reads"),
     ),
     "STARTED_ELSEWHERE": Entry(
         "low",
         "The orchestrator runs outside the node's process tree, for example in a container",
         "Manage it where it was started. Runs skip the node.",
         "To let runs manage it, stop it there and set `orchestrator_source` for the node.",
-        first=node_command("ss -ltnp"),
+        first=node_command("ss -ltnp", "reads"),
     ),
     "NOT_STARTED": Entry(
         "high",
@@ -138,7 +139,7 @@ CAUSES: dict[Cause, Entry] = {
         "Runs are paused and change nothing",
         "When the pause is no longer needed, resume the runs or remove `p2p_paused`.",
         "`p2p_paused` is set, or `resume` did not reach a voter. The evidence shows which.",
-        first="ansible-playbook ringrift.p2p.resume",
+        first=Command("ansible-playbook ringrift.p2p.resume", "has_preview"),
     ),
     "MAINTENANCE.by_setting": Entry(
         "info",

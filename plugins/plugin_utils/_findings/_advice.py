@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._command import Command
 from ._entry import DEPLOY, DIAGNOSE, PING, SHOW_LOG, STABILIZE, Severity, node_command
 
 ObstacleName = t.Literal[
@@ -27,7 +28,7 @@ class Obstacle(t.NamedTuple):
 
     remedy: str
     # None keeps the command of the cause.
-    first: str | None = None
+    first: Command | None = None
     fails_run: bool = True
     waits: bool = False
     # None keeps the severity of the cause.
@@ -63,13 +64,13 @@ OBSTACLES: dict[ObstacleName, Obstacle] = {
     ),
     "no_torch_build": Obstacle(
         "No published PyTorch build suits this driver and GPU. Upgrade NVIDIA's driver, or replace the machine.",
-        node_command("nvidia-smi"),
+        node_command("nvidia-smi", "reads"),
         fails_run=False,
     ),
     "unmanaged_stalls": Obstacle(
         "On NODE, check the load, and search the orchestrator's log for `Event loop blocked`. To see the code that "
         "blocks, install py-spy there, and run the command during a stall.",
-        """sudo py-spy dump --pid "$(pgrep -of '[Pp]ython.*[ /]p2p_orchestrator[.]py')\"""",
+        Command("""sudo py-spy dump --pid "$(pgrep -of '[Pp]ython.*[ /]p2p_orchestrator[.]py')\"""", "reads_elsewhere"),
         fails_run=False,
     ),
     "awaits_leader": Obstacle(

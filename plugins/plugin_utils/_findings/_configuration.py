@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._command import Command
 from ._entry import (
     DIAGNOSE,
     FETCH_HOSTS_FILE,
@@ -35,7 +36,7 @@ _OLD_LEADER = Entry(
     "low",
     "The unmanaged leader is not updated with the nodes",
     "Update and restart its orchestrator with this command on <leader>. The restart can kill its jobs.",
-    first="git -C <ai-service> pull --ff-only",
+    first=Command("git -C <ai-service> pull --ff-only", "changes"),
 )
 
 CAUSES: dict[Cause, Entry] = {
@@ -127,7 +128,7 @@ CAUSES: dict[Cause, Entry] = {
         "report this do not correct your file, and RingRift's orchestrators keep theirs unless you use `p2p_gone`, "
         "`recover` or `rollback`.",
         "Link the inventory to the file that RingRift edits, instead of keeping a copy.",
-        first=f"{FETCH_HOSTS_FILE} -l <voter>",
+        first=FETCH_HOSTS_FILE.with_options("-l <voter>"),
     ),
     "HOSTS_FILE_OLDER.than_workers": Entry(
         "high",
@@ -140,7 +141,7 @@ CAUSES: dict[Cause, Entry] = {
         "The node has a newer hosts file, which RingRift may copy to all other nodes",
         "Someone may have edited it on the node. Merge any changes into your file, then copy that over the node's.",
         "The node's file still differs from yours, or something keeps rewriting it.",
-        first=node_command("cat <path>"),
+        first=node_command("cat <path>", "reads"),
     ),
     "CONFIG_DRIFT.files": Entry(
         "medium",
@@ -148,7 +149,7 @@ CAUSES: dict[Cause, Entry] = {
         "`stabilize` rewrites the managed files as one generation.",
         "A connected node may only get the files when a run restarts it. Otherwise, something may revert them.",
         repair="configure",
-        first=f"{STABILIZE_NODE} --check --diff",
+        first=STABILIZE_NODE.previewed(),
     ),
     "CONFIG_DRIFT.update": Entry(
         "medium",
@@ -156,20 +157,20 @@ CAUSES: dict[Cause, Entry] = {
         "`stabilize` checks out the requested revision and restarts the orchestrator.",
         "See BUSY, and the `why` lines at the end of the run.",
         repair="configure",
-        first=f"{STABILIZE_NODE} --check --diff",
+        first=STABILIZE_NODE.previewed(),
     ),
     "CHECKOUT_DIFFERS.mixed": Entry(
         "high",
         "The node's code is a mix of two commits",
         "Update the node, even to the commit that it has. That replaces these files and restarts the orchestrator. "
         "Don't commit them, because that would revert newer work.",
-        first=f"{UPDATE} -e orchestrator_revision=<commit>",
+        first=UPDATE.with_options("-e orchestrator_revision=<commit>"),
     ),
     "CHECKOUT_DIFFERS.edited": Entry(
         "low",
         "The node's checkout has edited files, so updates skip it",
         "Set the edits aside with `git stash` on the node. If you need them, make them in your own working copy.",
-        first=f"{UPDATE} --check",
+        first=Command(f"{UPDATE} --check", "reads"),
     ),
     "RESTART_PENDING": Entry(
         "medium",
@@ -184,7 +185,7 @@ CAUSES: dict[Cause, Entry] = {
         "The nodes run different revisions of the orchestrator",
         f"Run `{UPDATE_ALL}` to bring all checkouts to `orchestrator_revision`.",
         "An update skips a node that would lose local changes other than seed lists, or that lacks a new package.",
-        first=f"{UPDATE_ALL} --check --diff",
+        first=UPDATE_ALL.previewed(),
     ),
     "REVISION_SKEW.leader_differs": _OLD_LEADER._replace(
         summary="The unmanaged leader runs another revision than the nodes",
@@ -198,7 +199,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The node's PySyncObj can overwrite committed data after a restart of all voters",
         "Upgrade it.",
-        first=node_command("<python> -m pip install pysyncobj>=0.3.16"),
+        first=node_command("<python> -m pip install pysyncobj>=0.3.16", "changes"),
     ),
     "ENGINE_UNSAFE.swim_over_tcp": Entry(
         "high",
@@ -211,7 +212,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "systemd keeps killing the orchestrator, because it never notifies the unit's watchdog",
         "Switch the watchdog off with `WatchdogSec=0`.",
-        first="ansible NODE -b -m shell -a '<drop-in>'",
+        first=Command("ansible NODE -b -m shell -a '<drop-in>'", "changes"),
     ),
     "ENGINE_UNSAFE.invalid_address": Entry(
         "medium",

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._command import Command, Effect
+
 # An `info` finding needs no repair, and never fails a run or a script.
 Severity = t.Literal["critical", "high", "medium", "low", "info"]
 SEVERITIES: tuple[Severity, ...] = t.get_args(Severity)
@@ -14,22 +16,22 @@ SEVERE: tuple[Severity, ...] = ("critical", "high")
 # The stages of a run that can repair a finding. `overlay` starts Tailscale.
 Stage = t.Literal["hosts file", "configure", "restart", "overlay", "leader"]
 
-STABILIZE = "ansible-playbook ringrift.p2p.stabilize"
-STABILIZE_NODE = f"{STABILIZE} -l NODE"
-RESTART_NODE = "ansible-playbook ringrift.p2p.restart -l NODE"
-SETUP = "ansible-playbook ringrift.p2p.setup"
-UNINSTALL = "ansible-playbook ringrift.p2p.uninstall"
-DIAGNOSE = "ansible-playbook ringrift.p2p.diagnose"
-PROTECT = "ansible-playbook ringrift.p2p.protect"
-FETCH_HOSTS_FILE = "ansible-playbook ringrift.p2p.fetch_hosts_file"
-RECOVER = "ansible-playbook ringrift.p2p.recover"
-ROLLBACK = "ansible-playbook ringrift.p2p.rollback"
-DEPLOY = f"{STABILIZE_NODE} -e orchestrator_source=git -e orchestrator_repository=<url>"
-PING = "ansible NODE -m ping -vvv"
-PREVIEW = f"{STABILIZE} --check --diff"
-PROTECT_BY_RESTART = f"{STABILIZE_NODE} -e p2p_protect_by_restart=true"
-UPDATE_ALL = "ansible-playbook ringrift.p2p.update"
-UPDATE = f"{UPDATE_ALL} -l NODE"
+STABILIZE = Command("ansible-playbook ringrift.p2p.stabilize", "has_preview")
+STABILIZE_NODE = STABILIZE.with_options("-l NODE")
+RESTART_NODE = Command("ansible-playbook ringrift.p2p.restart -l NODE", "has_preview")
+SETUP = Command("ansible-playbook ringrift.p2p.setup", "has_preview")
+UNINSTALL = Command("ansible-playbook ringrift.p2p.uninstall", "has_preview")
+DIAGNOSE = Command("ansible-playbook ringrift.p2p.diagnose", "reads")
+PROTECT = Command("ansible-playbook ringrift.p2p.protect", "has_preview")
+FETCH_HOSTS_FILE = Command("ansible-playbook ringrift.p2p.fetch_hosts_file", "has_preview")
+RECOVER = Command("ansible-playbook ringrift.p2p.recover", "has_preview")
+ROLLBACK = Command("ansible-playbook ringrift.p2p.rollback", "has_preview")
+DEPLOY = STABILIZE_NODE.with_options("-e orchestrator_source=git -e orchestrator_repository=<url>")
+PING = Command("ansible NODE -m ping -vvv", "reads")
+PREVIEW = STABILIZE.previewed()
+PROTECT_BY_RESTART = STABILIZE_NODE.with_options("-e p2p_protect_by_restart=true")
+UPDATE_ALL = Command("ansible-playbook ringrift.p2p.update", "has_preview")
+UPDATE = UPDATE_ALL.with_options("-l NODE")
 
 
 class Entry(t.NamedTuple):
@@ -46,7 +48,7 @@ class Entry(t.NamedTuple):
     # The stage that repairs it, or None if an operator has to.
     repair: Stage | None = None
     # The first command to run.
-    first: str = STABILIZE_NODE
+    first: Command = STABILIZE_NODE
     # The first line of a run, if this is its most severe finding.
     headline: str = ""
     # It makes a repair fail, although no run can repair it.
@@ -59,9 +61,9 @@ class Entry(t.NamedTuple):
     prevents_joining: bool = False
 
 
-def node_command(command_line: str) -> str:
+def node_command(command_line: str, effect: Effect) -> Command:
     """Return the Ansible command that runs a command line on the node."""
-    return f"ansible NODE -b -m command -a '{command_line}'"
+    return Command(f"ansible NODE -b -m command -a '{command_line}'", effect)
 
 
-SHOW_LOG = node_command("journalctl -u ringrift-p2p -n 50")
+SHOW_LOG = node_command("journalctl -u ringrift-p2p -n 50", "reads")

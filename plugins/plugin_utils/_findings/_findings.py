@@ -12,6 +12,7 @@ import re
 import shlex
 import typing as t
 
+from .._base._command import Command, Effect
 from .._base._failure_causes import FailureCause
 from ._advice import HINTS, OBSTACLES, Hint, ObstacleName
 from ._catalogue import CAUSES, SEVERITIES, Cause, Code, Severity, Stage, Trait, code_of
@@ -37,6 +38,7 @@ class BasicFinding(t.TypedDict):
     repairable: bool
     repair: t.Annotated[Stage | None, "the stage that repairs it; null: a person has to"]
     first: t.NotRequired[t.Annotated[str | None, "the first command to run, if it is not the usual one"]]
+    first_effect: t.NotRequired[t.Annotated[Effect, "what `first` does; has_preview: it changes, except with --check"]]
     headline: t.NotRequired[t.Annotated[str, "the first line of a run, if this is its most severe finding"]]
     obstacle: t.NotRequired[t.Annotated[ObstacleName, "why runs do not repair it, or why its remedy is another one"]]
     dead_leader: t.NotRequired[t.Annotated[str, "the leader that is down"]]
@@ -45,7 +47,9 @@ class BasicFinding(t.TypedDict):
     skipped: t.NotRequired[t.Annotated[list[str], "why a repair skips the node"]]
 
 
-class _Details(t.TypedDict, total=False):
+class FindingDetails(t.TypedDict, total=False):
+    """The optional keys that `make` accepts."""
+
     # The position in the hosts file, or the path of a lock.
     line: int
     path: str | None
@@ -59,15 +63,8 @@ class _Details(t.TypedDict, total=False):
     missed: bool
 
 
-class Finding(BasicFinding, _Details):
+class Finding(BasicFinding, FindingDetails):
     """A finding, including the keys that only some findings have."""
-
-
-class FindingDetails(_Details, total=False):
-    """The optional keys that `make` accepts."""
-
-    # The command of the catalogue's entry, with the node's own paths and IDs.
-    first: str | None
 
 
 def make(
@@ -75,9 +72,15 @@ def make(
     node: str | None = None,
     evidence: t.Iterable[str] = (),
     names: t.Mapping[str, str] | None = None,
+    *,
+    first: Command | None = None,
     **details: t.Unpack[FindingDetails],
 ) -> Finding:
-    """Create a finding from the catalogue's entry. `names` has the values for the placeholders in its texts."""
+    """Create a finding from the catalogue's entry.
+
+    `names` has the values for the placeholders in its texts. `first` replaces the entry's command, for example with one
+    that has the node's own paths and IDs.
+    """
     entry = CAUSES[cause]
     finding: Finding = {
         "code": code_of(cause),
@@ -94,7 +97,18 @@ def make(
         finding["headline"] = _filled_in(entry.headline, names)
     if entry.fails_run:
         finding["missed"] = True
-    return t.cast(Finding, {**finding, **details})
+    return with_command(t.cast(Finding, {**finding, **details}), first)
+
+
+def with_command(finding: Finding, first: Command | None) -> Finding:
+    """Return the finding with this first command, if there is one."""
+    return {**finding, "first": str(first), "first_effect": first.effect} if first else finding
+
+
+def command_of(finding: BasicFinding) -> Command:
+    """Return the first command of a finding, with NODE for its node. Earlier releases have stored no effect."""
+    own = finding.get("first")
+    return Command(own, finding.get("first_effect", "changes")) if own else CAUSES[finding["cause_name"]].first
 
 
 def _filled_in(text: str, names: t.Mapping[str, str] | None) -> str:
@@ -102,7 +116,7 @@ def _filled_in(text: str, names: t.Mapping[str, str] | None) -> str:
 
 
 def with_obstacle(
-    finding: Finding, name: ObstacleName, names: t.Mapping[str, str] | None = None, first: str | None = None
+    finding: Finding, name: ObstacleName, names: t.Mapping[str, str] | None = None, first: Command | None = None
 ) -> Finding:
     """Return a copy of the finding that runs don't repair, with the remedy for that obstacle."""
     obstacle = OBSTACLES[name]
@@ -112,11 +126,9 @@ def with_obstacle(
         "severity": obstacle.severity or finding["severity"],
         "remedy": _filled_in(obstacle.remedy, names),
     }
-    if first or obstacle.first:
-        changed["first"] = first or obstacle.first
     if obstacle.fails_run:
         changed["missed"] = True
-    return changed
+    return with_command(changed, first or obstacle.first)
 
 
 def with_hint(finding: Finding, hint: Hint, **names: str) -> Finding:
@@ -155,33 +167,36 @@ def priority(code: Code, severity: Severity) -> tuple[int, int]:
     return SEVERITIES.index(severity), next((rank for trait, rank in ranks.items() if code in trait.codes), 0)
 
 
-def first_command(findings: t.Sequence[BasicFinding]) -> str:
+def first_command(findings: t.Sequence[BasicFinding]) -> Command:
     """Return the first command for a group of equal findings, with the names of their nodes filled in.
 
     Nodes that need a different command, for example because their paths differ, are left out. The operator fills in
     placeholders such as <url>.
     """
-    command = next((finding["first"] for finding in findings if finding.get("first")), None)
-    nodes = list(
-        dict.fromkeys(finding["node"] for finding in findings if finding["node"] and finding.get("first") == command)
-    )
-    return with_node_names(command or CAUSES[findings[0]["cause_name"]].first, nodes)
+    chosen = next((finding for finding in findings if finding.get("first")), findings[0])
+    nodes = (finding["node"] for finding in findings if finding.get("first") == chosen.get("first"))
+    return on_nodes(command_of(chosen), list(dict.fromkeys(filter(None, nodes))))
 
 
-def with_node_names(command: str, nodes: t.Sequence[str]) -> str:
-    """Replace NODE in a command with these nodes. The names are quoted, because they may come from other nodes."""
+def on_nodes(command: Command, nodes: t.Sequence[str]) -> Command:
+    """Return the command with these nodes in place of NODE."""
+    return Command(with_node_names(command, nodes), command.effect)
+
+
+def with_node_names(text: str, nodes: t.Sequence[str]) -> str:
+    """Replace NODE in a text with these nodes. The names are quoted, because they may come from other nodes."""
     pattern = shlex.quote(",".join(nodes)) if nodes else "<node>"
-    return re.sub(r"\bNODE\b", lambda _match: pattern, command)
+    return re.sub(r"\bNODE\b", lambda _match: pattern, text)
 
 
-def command_on_node(argv: t.Sequence[str]) -> str:
+def command_on_node(argv: t.Sequence[str], effect: Effect) -> Command:
     """Return the Ansible command that runs `argv` on the node. `argv` may contain untrusted text from nodes."""
-    return f"ansible NODE -b -m command -a {_quoted(shlex.join(argv))}"
+    return Command(f"ansible NODE -b -m command -a {_quoted(shlex.join(argv))}", effect)
 
 
-def script_on_node(script: str) -> str:
+def script_on_node(script: str, effect: Effect) -> Command:
     """Return the Ansible command that runs a shell script on the node. Untrusted text in it must be quoted."""
-    return f"ansible NODE -b -m shell -a {_quoted(script)}"
+    return Command(f"ansible NODE -b -m shell -a {_quoted(script)}", effect)
 
 
 def _quoted(command_line: str) -> str:
@@ -189,6 +204,6 @@ def _quoted(command_line: str) -> str:
     return shlex.quote(command_line.replace("{{", "{ {").replace("{%", "{ %"))
 
 
-def health_command(address: str | None) -> str | None:
+def health_command(address: str | None) -> Command | None:
     """Return the command that shows which node responds at an address. The address may come from another node."""
-    return f"curl -m 3 {shlex.quote(f'http://{address}/health')}" if address else None
+    return Command(f"curl -m 3 {shlex.quote(f'http://{address}/health')}", "reads") if address else None

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._command import Command
 from ._entry import DIAGNOSE, PREVIEW, RESTART_NODE, SHOW_LOG, STABILIZE, STABILIZE_NODE, Entry
 
 Cause = t.Literal[
@@ -81,7 +82,7 @@ CAUSES: dict[Cause, Entry] = {
         "critical",
         "The leader is down",
         "Start the orchestrator on <leader>. If you can't, make another node the leader with `<failover>`.",
-        first=f"{STABILIZE} -e p2p_leader=<node>",
+        first=STABILIZE.with_options("-e p2p_leader=<node>"),
         headline="The leader <leader> is down.",
         fails_run=True,
     ),
@@ -118,7 +119,7 @@ CAUSES: dict[Cause, Entry] = {
         "critical",
         "The preferred leader is running but does not lead",
         "Name <leader> as `preferred_leader` in its own hosts file and restart it, or choose another leader.",
-        first=f"{STABILIZE} -e p2p_leader=<node>",
+        first=STABILIZE.with_options("-e p2p_leader=<node>"),
         headline="The preferred leader <leader> is running but does not lead.",
         fails_run=True,
     ),
@@ -137,7 +138,7 @@ CAUSES: dict[Cause, Entry] = {
         "A Mac acts as a second leader",
         "To hand leadership to <machine>, run `<failover>`. To keep <leader> instead, run this on <machine>:",
         "Check that nothing else on the machine sets RINGRIFT_IS_COORDINATOR or restores its old hosts file.",
-        first="<step-down-command>",
+        first=Command("<step-down-command>", "changes"),
         headline="<machine> leads although <leader> should, and runs cannot change it.",
         fails_run=True,
     ),
@@ -146,7 +147,7 @@ CAUSES: dict[Cause, Entry] = {
         "An unmanaged machine acts as a second leader",
         "On <machine>, replace the hosts file with that of <leader>, unset RINGRIFT_IS_COORDINATOR and restart the "
         "orchestrator. Then run this there:",
-        first="curl -d '{}' http://127.0.0.1:8770/election/reset",
+        first=Command("curl -d '{}' http://127.0.0.1:8770/election/reset", "changes"),
         headline="<machine> leads although <leader> should, and runs cannot change it.",
         fails_run=True,
     ),
@@ -175,7 +176,7 @@ CAUSES: dict[Cause, Entry] = {
         "`orchestrator_reset_leader`.",
         "Something may set the flag again. Check `preferred_leader` in the node's own hosts file.",
         repair="leader",
-        first=f"{STABILIZE_NODE} -e orchestrator_reset_leader=true",
+        first=STABILIZE_NODE.with_options("-e orchestrator_reset_leader=true"),
     ),
     "LEADER_FORCED.by_requests": Entry(
         "medium",

@@ -20,22 +20,22 @@ Cause = t.Literal[
 ]  # fmt: skip
 
 _DISK = Entry(
-    "medium", "The orchestrator's disk is almost full", "Free disk space on NODE.", first=node_command("df -h")
+    "medium", "The orchestrator's disk is almost full", "Free disk space on NODE.", first=node_command("df -h", "reads")
 )
 _DESCRIPTORS = Entry(
     "medium",
     "The orchestrator is running out of file descriptors",
     "Raise the limit. The command lasts until the next restart; with systemd, set LimitNOFILE in the unit to make it "
     "permanent. If a container does not permit the command, ask its provider for a higher limit.",
-    first=node_command("prlimit --nofile=65536 --pid <pid>"),
+    first=node_command("prlimit --nofile=65536 --pid <pid>", "changes"),
 )
 _ZOMBIES = Entry(
     "low",
     "Zombie processes are accumulating on the node",
     "Restart their parent process. Start containers with an init process.",
-    first=node_command("ps -eo ppid,stat,comm"),
+    first=node_command("ps -eo ppid,stat,comm", "reads"),
 )
-NVIDIA_SMI = node_command("nvidia-smi")
+NVIDIA_SMI = node_command("nvidia-smi", "reads")
 _GPU_FAILED = Entry(
     "high",
     "A GPU is unusable",
@@ -52,20 +52,20 @@ CAUSES: dict[Cause, Entry] = {
         "medium",
         "The orchestrator's disk is running out of inodes",
         "Delete small files on the node.",
-        first=node_command("df -i"),
+        first=node_command("df -i", "reads"),
     ),
     "DISK_LOW.read_only": Entry(
         "high",
         "The orchestrator's storage is read-only",
         "Look for disk errors in the kernel's log. Mount the folder writable again, or replace the machine.",
-        first=node_command("dmesg --level=err,crit"),
+        first=node_command("dmesg --level=err,crit", "reads"),
     ),
     "MEMORY_KILLS.killed": Entry(
         "medium",
         "The kernel's OOM killer has killed processes on the node",
         "Run fewer jobs on the node, or give it more memory.",
         "A kill stays reported for up to 24 hours, or for as long as the cgroup that counted it exists.",
-        first=node_command("journalctl -k -n 50"),
+        first=node_command("journalctl -k -n 50", "reads"),
     ),
     "MEMORY_KILLS.leader_low": Entry(
         "medium",
@@ -86,7 +86,7 @@ CAUSES: dict[Cause, Entry] = {
         "medium",
         "Jobs are piling up on the node",
         "Find out what starts them. Kill those that no longer make progress, because they block new work.",
-        first=node_command("ps -eo etime,time,ppid,args --sort=-etimes"),
+        first=node_command("ps -eo etime,time,ppid,args --sort=-etimes", "reads"),
     ),
     "CLOCK_SKEW": Entry(
         "medium",
@@ -94,7 +94,7 @@ CAUSES: dict[Cause, Entry] = {
         "Start a time service on the node.",
         "A container uses the clock of its host, which only the provider can set. If the node's clock is right, check "
         "those of its peers.",
-        first=node_command("timedatectl set-ntp true"),
+        first=node_command("timedatectl set-ntp true", "changes"),
     ),
     "GPU_UNUSABLE.failed": _GPU_FAILED,
     "GPU_UNUSABLE.needs_reset": _GPU_FAILED._replace(
@@ -111,19 +111,19 @@ CAUSES: dict[Cause, Entry] = {
         "The GPUs' fabric manager is not ready",
         "Start nvidia-fabricmanager in the same version as the driver. If the NVSwitches belong to the provider's "
         "host, contact the provider.",
-        first=node_command("systemctl restart nvidia-fabricmanager"),
+        first=node_command("systemctl restart nvidia-fabricmanager", "changes"),
     ),
     "GPU_UNUSABLE.mig": Entry(
         "high",
         "A GPU has MIG enabled, but no instance",
         "Disable MIG on the GPU, or create an instance with `nvidia-smi mig`.",
-        first=node_command("nvidia-smi -i <index> -mig 0"),
+        first=node_command("nvidia-smi -i <index> -mig 0", "changes"),
     ),
     "GPU_UNUSABLE.compute_mode": Entry(
         "high",
         "A GPU's compute mode prohibits its use",
         "Set the GPU's compute mode to DEFAULT.",
-        first=node_command("nvidia-smi -i <index> -c 0"),
+        first=node_command("nvidia-smi -i <index> -c 0", "changes"),
     ),
     "GPU_UNUSABLE.lost_by_container": _GPU_FAILED._replace(
         summary="The container has lost its GPU",
@@ -143,7 +143,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The orchestrator's environment hides the GPUs",
         "Remove the variable from the node's startup configuration, or set it in `orchestrator_environment`.",
-        first=node_command("grep -rsn CUDA_VISIBLE_DEVICES /etc/ringrift /etc/systemd/system"),
+        first=node_command("grep -rsn CUDA_VISIBLE_DEVICES /etc/ringrift /etc/systemd/system", "reads"),
     ),
     "GPU_UNKNOWN.driver": Entry(
         "high",
@@ -157,7 +157,7 @@ CAUSES: dict[Cause, Entry] = {
         "low",
         "Cannot determine whether PyTorch can use the GPUs",
         "When no job is running on the node, test PyTorch with the interpreter that jobs use.",
-        first=node_command("<python> -c <test>"),
+        first=node_command("<python> -c <test>", "reads"),
     ),
     "TORCH_WITHOUT_CUDA": Entry(
         "high",
@@ -166,7 +166,8 @@ CAUSES: dict[Cause, Entry] = {
         "Training runs on the CPU. https://pytorch.org/get-started/previous-versions/ lists the builds of earlier "
         "releases.",
         first=node_command(
-            "<python> -m pip install torch==<version>+cu128 --index-url https://download.pytorch.org/whl/cu128"
+            "<python> -m pip install torch==<version>+cu128 --index-url https://download.pytorch.org/whl/cu128",
+            "changes",
         ),
     ),
     "TORCH_INCOMPATIBLE.build": Entry(
@@ -180,6 +181,6 @@ CAUSES: dict[Cause, Entry] = {
         "PyTorch cannot be imported",
         "Reinstall PyTorch with its NVIDIA packages, or remove other CUDA libraries from LD_LIBRARY_PATH.",
         "The import is only tested while no job is running.",
-        first=node_command("<python> -c <import>"),
+        first=node_command("<python> -c <import>", "reads"),
     ),
 }

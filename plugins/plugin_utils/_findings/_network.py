@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._command import Command
 from ._entry import DIAGNOSE, PREVIEW, STABILIZE, STABILIZE_NODE, Entry, node_command
 
 Cause = t.Literal[
@@ -22,14 +23,14 @@ _NO_SEED = Entry(
     "high",
     "The node cannot reach any seed",
     "There are no better seeds. Check the node's firewall and routes, and those of its provider.",
-    first=node_command("curl -m 3 http://<seed>/health"),
+    first=node_command("curl -m 3 http://<seed>/health", "reads"),
 )
 _DEAD_SEED = Entry(
     "medium",
     "A seed was left out because it is unreachable or not a member",
     "Check its address in the hosts file or in `p2p_pinned_seeds`. Public addresses can change.",
     "This is harmless while enough other seeds respond.",
-    first="curl -m 3 http://<address>/health",
+    first=Command("curl -m 3 http://<address>/health", "reads"),
 )
 _TOKEN_DIFFERS = Entry(
     "critical",
@@ -37,7 +38,7 @@ _TOKEN_DIFFERS = Entry(
     "Set `orchestrator_cluster_token` in a vault file to the token that most nodes have. Run without --limit so that "
     "every managed node gets it. Later runs need the same setting.",
     repair="configure",
-    first=f"{STABILIZE} -e @<vault-file>",
+    first=STABILIZE.with_options("-e @<vault-file>"),
 )
 
 CAUSES: dict[Cause, Entry] = {
@@ -63,7 +64,7 @@ CAUSES: dict[Cause, Entry] = {
         "Add or enable the node in the hosts file, or stop its orchestrator. Runs do not repair it or report when it "
         "is down.",
         "Someone may run it on purpose. RingRift's leader can also launch machines.",
-        first="curl -m 3 http://<address>/health",
+        first=Command("curl -m 3 http://<address>/health", "reads"),
     ),
     "NODE_ID_MISMATCH.wrong_id": Entry(
         "high",
@@ -136,7 +137,7 @@ CAUSES: dict[Cause, Entry] = {
         "It is also reported if all relays are at one provider. Rent a node with a public address, at another provider "
         "in that case, and mark it `relay_capable: true`. If the evidence lists relays with too many clients, give "
         "some clients another `relay_primary` in the hosts file.",
-        first=f"{STABILIZE} -e p2p_add_relays=true",
+        first=STABILIZE.with_options("-e p2p_add_relays=true"),
     ),
     "PORT_CLOSED.firewall": Entry(
         "high",
@@ -144,13 +145,13 @@ CAUSES: dict[Cause, Entry] = {
         "Open the orchestrator's port in the node's firewall. The rule in the evidence lasts until the next boot or "
         "firewall reload, so add it to the firewall's configuration too.",
         "Look in the provider's console for another firewall. If the node is behind NAT, set `nat_blocked: true`.",
-        first=node_command("nft list ruleset"),
+        first=node_command("nft list ruleset", "reads"),
     ),
     "PORT_CLOSED.voter": Entry(
         "high",
         "No node can connect to this voter",
         "Open the port in its firewall or at its provider, or choose another voter.",
-        first=node_command("nft list ruleset"),
+        first=node_command("nft list ruleset", "reads"),
     ),
     "PORT_CLOSED.worker": Entry(
         "medium",
@@ -158,7 +159,7 @@ CAUSES: dict[Cause, Entry] = {
         "Open the port in its firewall or at its provider. If it is behind NAT, set `nat_blocked: true` in its entry, "
         "and run `stabilize`.",
         "The leader can't send it jobs, and it may keep losing the leader.",
-        first=node_command("nft list ruleset"),
+        first=node_command("nft list ruleset", "reads"),
     ),
     "FIREWALL_MISSING": Entry(
         "medium",
@@ -166,7 +167,7 @@ CAUSES: dict[Cause, Entry] = {
         "Follow the instruction in the evidence.",
         "The orchestrator's port may be open to everyone. A container without systemd keeps this finding while the "
         "setting is on.",
-        first=f"{STABILIZE_NODE} -e orchestrator_firewall=true",
+        first=STABILIZE_NODE.with_options("-e orchestrator_firewall=true"),
     ),
     "TOKEN_MISMATCH.differs": _TOKEN_DIFFERS,
     "TOKEN_MISMATCH.leader_requires": _TOKEN_DIFFERS._replace(

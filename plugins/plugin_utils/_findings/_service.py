@@ -25,18 +25,18 @@ Cause = t.Literal[
 FIND_BLOCKING_CODE = (
     "Find the code that blocks. The command profiles the main thread for two minutes; `select` means idle."
 )
-PROFILE = node_command("py-spy record --pid <pid>")
+PROFILE = node_command("py-spy record --pid <pid>", "changes")
 _SLOW = Entry(
     "low",
     "The orchestrator responds too slowly",
     "Reduce the load on the node. Runs do not restart it for this, because a timeout does not prove that it hangs.",
-    first=node_command("uptime"),
+    first=node_command("uptime", "reads"),
 )
 _UNDECIDED_LOCK = Entry(
     "medium",
     "Cannot determine whether the owner of a lock file is alive",
     "Inspect the file, and delete it if its owner is gone. Runs do not clear it.",
-    first=node_command("ls -l <file>"),
+    first=node_command("ls -l <file>", "reads"),
 )
 _LEADER_RESTARTS = Entry(
     "medium",
@@ -63,7 +63,7 @@ _OVERLOADED = Entry(
     "low",
     "The machine was overloaded, so the orchestrator responded late",
     "Run fewer jobs on the machine, or give it more CPU and memory.",
-    first=node_command("uptime"),
+    first=node_command("uptime", "reads"),
 )
 
 CAUSES: dict[Cause, Entry] = {
@@ -97,14 +97,16 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The orchestrator is running, but does not listen at its address",
         "Check on which address it listens, and search its log for errors of the HTTP server.",
-        first=node_command("ss -ltnp"),
+        first=node_command("ss -ltnp", "reads"),
     ),
     "STATUS_UNREADABLE": Entry(
         "high",
         "The orchestrator responds, but its /status cannot be read",
         "Fix the error in the evidence, or in the orchestrator's log. Runs do not restart a node for this.",
         "Without /status, runs cannot see which heartbeats the node receives.",
-        first=node_command("curl -sS -m 10 -o /dev/null -w %{http_code},%{size_download} http://127.0.0.1:8770/status"),
+        first=node_command(
+            "curl -sS -m 10 -o /dev/null -w %{http_code},%{size_download} http://127.0.0.1:8770/status", "reads"
+        ),
     ),
     "PORT_TAKEN": Entry(
         "high",
@@ -112,7 +114,7 @@ CAUSES: dict[Cause, Entry] = {
         "Stop that program or move it to another port, then run `stabilize`.",
         "The orchestrator cannot listen while the port is taken. Runs do not stop that program, but RingRift's "
         "orchestrator or its unit may kill it at startup.",
-        first=node_command("ss -ltnp"),
+        first=node_command("ss -ltnp", "reads"),
     ),
     "STARTING": Entry(
         "low",
@@ -139,7 +141,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The orchestrator cannot start because an import fails",
         "Install the missing package for the interpreter shown in the evidence.",
-        first=node_command("env PIP_BREAK_SYSTEM_PACKAGES=1 <python> -m pip install <package>"),
+        first=node_command("env PIP_BREAK_SYSTEM_PACKAGES=1 <python> -m pip install <package>", "changes"),
     ),
     "IMPORTS_BROKEN.python_path": Entry(
         "high",
@@ -161,7 +163,7 @@ CAUSES: dict[Cause, Entry] = {
         "The orchestrator's virtual environment must be rebuilt",
         "List its packages with the command. Then move the folder aside, create it again with `python3 -m venv`, and "
         "install them.",
-        first=node_command("find <venv>/lib -maxdepth 3 -name *.dist-info"),
+        first=node_command("find <venv>/lib -maxdepth 3 -name *.dist-info", "reads"),
     ),
     "START_LIMIT_HIT": Entry(
         "high",
@@ -182,7 +184,7 @@ CAUSES: dict[Cause, Entry] = {
         "critical",
         "The orchestrator keeps crashing since a run changed its code or settings",
         "Roll that run back. The plan lists all that this undoes. Fix the <change> before you try again.",
-        first=f"{ROLLBACK} -e p2p_run=<run>",
+        first=ROLLBACK.with_options("-e p2p_run=<run>"),
         headline="Orchestrators keep crashing since the run <run> changed their <change>.",
         fails_run=True,
     ),

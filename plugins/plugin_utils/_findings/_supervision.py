@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._command import Command
 from ._entry import DIAGNOSE, PROTECT, PROTECT_BY_RESTART, RESTART_NODE, STABILIZE_NODE, Entry, node_command
 
 Cause = t.Literal[
@@ -32,13 +33,13 @@ CAUSES: dict[Cause, Entry] = {
         "Keep only the service. Disable the other units in the evidence, and remove the start command from other "
         "scripts. Stopping a unit that runs an orchestrator can kill its jobs.",
         "They can compete for the port, as at the next boot, and one may kill the other's orchestrator.",
-        first=node_command("systemctl disable --now <unit>"),
+        first=node_command("systemctl disable --now <unit>", "changes"),
     ),
     "START_CONFLICT.ignored_edit": Entry(
         "medium",
         "An edited ExecStart has no effect",
         f"Make the same change in <file>, then run `{RESTART_NODE}`. If that file is already correct, `touch` it.",
-        first=node_command("ls -l <file>"),
+        first=node_command("ls -l <file>", "reads"),
     ),
     "NOT_ENABLED": Entry(
         "medium",
@@ -46,7 +47,7 @@ CAUSES: dict[Cause, Entry] = {
         "Enable its unit.",
         "After its next reboot, the node stays disconnected until a run, a person or one of the leader's healers "
         "starts it.",
-        first=node_command("systemctl enable ringrift-p2p"),
+        first=node_command("systemctl enable ringrift-p2p", "changes"),
     ),
     "RIVAL_MANAGER.watchdog": Entry(
         "high",
@@ -55,13 +56,13 @@ CAUSES: dict[Cause, Entry] = {
         "disable it permanently, remove it or set `orchestrator_disable_rivals`, which can cause a restart.",
         "Runs leave a watchdog on which jobs depend.",
         repair="configure",
-        first=f"{STABILIZE_NODE} -e orchestrator_disable_rivals=true",
+        first=STABILIZE_NODE.with_options("-e orchestrator_disable_rivals=true"),
     ),
     "RIVAL_MANAGER.user_unit": Entry(
         "high",
         "A user's systemd unit restarts or kills the orchestrator",
         "Runs cannot control it, and do not restart the node until it is disabled. As that user, run this on the node:",
-        first="systemctl --user disable --now <unit>",
+        first=Command("systemctl --user disable --now <unit>", "changes"),
     ),
     "RIVAL_MANAGER.supervisor": Entry(
         "info",
@@ -85,7 +86,7 @@ CAUSES: dict[Cause, Entry] = {
         "The leader can restart other orchestrators over SSH, even during a run",
         "Set `orchestrator_remote_healers: false` in group_vars, and run `protect`. Nothing restarts; it takes effect "
         "when the leader next starts.",
-        first=f"{PROTECT} -e orchestrator_remote_healers=false",
+        first=PROTECT.with_options("-e orchestrator_remote_healers=false"),
     ),
     "REMOTE_HEALER.no_switch": Entry(
         "info",

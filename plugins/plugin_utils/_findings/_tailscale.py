@@ -16,8 +16,8 @@ Cause = t.Literal[
     "OVERLAY_OFFLINE.address_lost", "OVERLAY_KEY_EXPIRED", "OVERLAY_KEY_EXPIRING", "OVERLAY_NOT_APPROVED",
 ]  # fmt: skip
 
-TAILSCALE_STATUS = node_command("tailscale status")
-_RESTART_TAILSCALE = node_command("systemctl restart tailscaled")
+TAILSCALE_STATUS = node_command("tailscale status", "reads")
+_RESTART_TAILSCALE = node_command("systemctl restart tailscaled", "changes")
 _OFFLINE = Entry(
     "high",
     "Tailscale is running on the node but is not connected to its network",
@@ -50,7 +50,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The node is logged out of Tailscale",
         "Log the node in again.",
-        first=node_command("tailscale up --auth-key=<key>"),
+        first=node_command("tailscale up --auth-key=<key>", "changes"),
     ),
     "OVERLAY_DOWN.other_address": Entry(
         "high",
@@ -69,7 +69,7 @@ CAUSES: dict[Cause, Entry] = {
         "Someone has disconnected the node from Tailscale",
         "Run `tailscale up` on the node.",
         "Someone ran `tailscale down`, perhaps on purpose. Ask before you reconnect it.",
-        first=node_command("tailscale up"),
+        first=node_command("tailscale up", "changes"),
     ),
     "OVERLAY_OFFLINE.no_control_server": _OFFLINE,
     "OVERLAY_OFFLINE.still_connected": _OFFLINE._replace(
@@ -86,7 +86,7 @@ CAUSES: dict[Cause, Entry] = {
         "Tailscale reports a problem that keeps its traffic from flowing",
         "Fix what Tailscale reports. The command tests UDP and the relay servers. Restarting the orchestrator does not "
         "help.",
-        first=node_command("tailscale netcheck"),
+        first=node_command("tailscale netcheck", "reads"),
     ),
     "OVERLAY_OFFLINE.address_lost": Entry(
         "high",
@@ -100,20 +100,20 @@ CAUSES: dict[Cause, Entry] = {
         "Log the node in again, or disable key expiry for it in Tailscale's admin console.",
         "If `tailscale up` requires the node's other flags, such as `--hostname`, run the command that it prints. A "
         "Tailscale admin can extend the key briefly without access to the node.",
-        first=node_command("tailscale up --force-reauth --auth-key=<key>"),
+        first=node_command("tailscale up --force-reauth --auth-key=<key>", "changes"),
     ),
     "OVERLAY_KEY_EXPIRING": Entry(
         "high",
         "The node's Tailscale key expires within a week",
         "Disable key expiry for the node in Tailscale's admin console, or log it in again.",
         "When the key expires, the node drops off Tailscale and must log in again.",
-        first=node_command("tailscale status"),
+        first=node_command("tailscale status", "reads"),
     ),
     "OVERLAY_NOT_APPROVED": Entry(
         "high",
         "The node is waiting for approval to join Tailscale",
         "Ask an admin to approve the machine in Tailscale's admin console. This cannot be done on the node.",
         "No admin has approved the machine yet.",
-        first=node_command("tailscale status"),
+        first=node_command("tailscale status", "reads"),
     ),
 }

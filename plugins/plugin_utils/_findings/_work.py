@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._base._command import Command
 from ._entry import DIAGNOSE, RESTART_NODE, SHOW_LOG, UPDATE, Entry, node_command
 
 Cause = t.Literal[
@@ -35,7 +36,7 @@ OUTCOME_OF: dict[str, str] = {
     "WORK_STUCK.not_filled": "filling",
 }
 
-_HISTORY = "curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'"
+_HISTORY = Command("curl -m 10 'http://<leader-address>:8770/work/history?status=failed&limit=5'", "reads")
 _RECOVER_MODEL = (
     "Run the command on <leader>. It copies the node's newest such model to a new file, and queues that for "
     "evaluation. Never copy a model over a candidate: it could be promoted on the old one's rating."
@@ -62,7 +63,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "A process holds the GPU's memory, but computes nothing",
         "Stop that process if it is a leftover. The command lists it.",
-        first=node_command("nvidia-smi"),
+        first=node_command("nvidia-smi", "reads"),
     ),
     "NO_WORK.refused": Entry(
         "high",
@@ -91,7 +92,7 @@ CAUSES: dict[Cause, Entry] = {
         "high",
         "The node gets no work, because it and the leader do not know each other",
         "Check that it and <leader> reach each other's port. If they do, restart its orchestrator.",
-        first=node_command("nft list ruleset"),
+        first=node_command("nft list ruleset", "reads"),
     ),
     "NO_WORK.unseen_gpu": Entry(
         "high",
@@ -104,13 +105,13 @@ CAUSES: dict[Cause, Entry] = {
         "The node asks for no work, because it wrongly considers itself busy",
         "Stop leftover processes with `train` in their command line, such as a `tail`. If the command lists none, "
         "restart the orchestrator.",
-        first=node_command("pgrep -af [t]rain"),
+        first=node_command("pgrep -af [t]rain", "reads"),
     ),
     "NO_WORK.unhealthy": Entry(
         "high",
         "The node tells the leader that it is unhealthy, so it gets no work",
         "Free disk space until less than 70 % is used, and memory until less than 75 % is used.",
-        first=node_command("df -h"),
+        first=node_command("df -h", "reads"),
     ),
     "NO_WORK.hung_job": Entry(
         "high",
@@ -145,7 +146,7 @@ CAUSES: dict[Cause, Entry] = {
         "A node without a GPU holds a training",
         "Set `training_enabled: false` in its entry, and restart the orchestrator on <leader> once it has that file. "
         "Kill the training, so that a GPU gets it. The command lists it.",
-        first=node_command("pgrep -af app.training.[t]rain"),
+        first=node_command("pgrep -af app.training.[t]rain", "reads"),
     ),
     "NO_WORK.models_missing": Entry(
         "high",
@@ -201,7 +202,7 @@ CAUSES: dict[Cause, Entry] = {
         "Another process has locked the leader's queue, so it hands out no work",
         "Run the command on <leader> to find that process, and stop it. Do not restart the orchestrator before that: "
         "it would start without a queue.",
-        first="lsof data/work_queue.db",
+        first=Command("lsof data/work_queue.db", "reads_elsewhere"),
     ),
     "WORK_STUCK.unreadable": Entry(
         "high",

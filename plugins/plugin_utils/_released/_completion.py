@@ -20,6 +20,7 @@ from ...module_utils._service.service_status import Service
 from ...module_utils._starts.mechanisms import CoordinatorSetting
 from .._base import _failure_causes
 from .._base._changes import TaskFailure
+from .._base._command import Command
 from .._diagnosis._types import DiagnosisContext, DiagnosisSummary, NodeDiagnosis, NodeTarget
 from .._findings import _catalogue, _findings
 from .._findings._findings import Finding
@@ -123,7 +124,8 @@ def failure(message: str, command: str | None = None) -> TaskFailure:
     """Return the failure for a message of the filter `cluster_unreachable`, which passes on nothing but text."""
     matching = (cause for cause in _failure_causes.all_causes() if message.startswith(f"{cause.meaning}: "))
     causes = sorted(matching, key=lambda cause: not cause.pattern.search(message))
-    return TaskFailure(message, causes[0] if causes else _failure_causes.find_cause(message), command)
+    cause = causes[0] if causes else _failure_causes.find_cause(message)
+    return TaskFailure(message, cause, Command(command, "changes") if command else None)
 
 
 def context(settings: Partial) -> DiagnosisContext:

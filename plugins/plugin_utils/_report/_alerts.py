@@ -14,18 +14,7 @@ from .._base import _text
 from .._findings import _catalogue
 from .._findings._catalogue import Severity, Trait
 from .._observation import _validation
-from . import (
-    _causes,
-    _command_effect,
-    _console,
-    _gpus,
-    _headline,
-    _history,
-    _last_day,
-    _next_step,
-    _resolution,
-    _snapshot,
-)
+from . import _causes, _console, _gpus, _headline, _history, _last_day, _next_step, _resolution, _snapshot
 from ._resolution import CHECK_FAILED, NO_NODE_REACHED, QUORUM_LOST
 from ._types import Report
 
@@ -150,9 +139,7 @@ def check_result(
             absent.append(key)
         elif key in without_alert or (node and not _is_monitored(node, report) and code not in Trait.LEADERSHIP.codes):
             dropped.append(key)
-    command = _next_step.next_step(report).command
-    if "ringrift.p2p.stabilize" in command and "--check" not in command:
-        command += " --check --diff"
+    command = _next_step.next_step(report).command.previewed()
     return CheckResult(
         headline=" ".join(_headline.findings_lines(report)),
         coverage=" ".join(_headline.coverage_lines(report)),
@@ -263,7 +250,7 @@ def decide(check: CheckResult, state: AlertState, now: float, storage_error: str
     if check.problems and check.command:
         # A command for many nodes can be very long. `diagnose` prints it in full.
         command = check.command if len(check.command) <= COMMAND_LENGTH else _catalogue.DIAGNOSE
-        lines += [PREVIEW_NOTE] if _command_effect.is_preview(command) else []
+        lines += [PREVIEW_NOTE] if "--check" in command else []
         lines.append(f"next: {command}")
     # A missed problem that was not seen to be gone is now an open alert.
     opened = [*new, *(key for key in missed if key not in check.absent)]

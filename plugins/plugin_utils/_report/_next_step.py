@@ -9,7 +9,8 @@ import re
 import shlex
 import typing as t
 
-from .._base import _providers, _text
+from .._base import _command, _providers, _text
+from .._base._command import NO_COMMAND, Command
 from .._base._settings import TASKS
 from .._findings import _catalogue
 from .._findings._catalogue import Trait
@@ -37,7 +38,7 @@ class NextStep(t.NamedTuple):
     """A recommendation, and the full command for it. The command is empty if none helps."""
 
     why: str
-    command: str = ""
+    command: Command = NO_COMMAND
     # Time may change the result, so the command may be the one that has just run.
     waits: bool = False
     # The command repeats this run's options.
@@ -89,7 +90,7 @@ def _with_keep_trainings(step: NextStep, report: Report) -> NextStep:
     nodes = [name for name in nodes if name in remaining or not remaining]
     if not nodes:
         return step
-    command = step.command if policy == "keep_trainings" else f"{_without_busy(step.command)} {KEEP_TRAININGS}"
+    command = step.command if policy == "keep_trainings" else _without_busy(step.command).with_options(KEEP_TRAININGS)
     cost = f"A restart gives up the self-play games in progress on {_text.join_names(nodes, 3)}"
     return step._replace(why=f"{step.why.rstrip('.:')}. {cost}", command=command)
 
@@ -106,17 +107,17 @@ def _selfplay_in_the_way(command: str, report: Report) -> list[str]:
     return [name for name in nodes if name in report["work"]["restart"] or f"p2p_leader={name}" in words]
 
 
-def _without_busy(command: str) -> str:
+def _without_busy(command: Command) -> Command:
     """Return a command without `p2p_busy`, and without a saved plan, which only holds for one value of it."""
-    return re.sub(r" -e (p2p_busy=\S+|p2p_plan=\S+|'p2p_plan=[^']+')", "", command)
+    return Command(re.sub(r" -e (p2p_busy=\S+|p2p_plan=\S+|'p2p_plan=[^']+')", "", command), command.effect)
 
 
-def for_same_cluster(command: str, run: ReportedRun) -> str:
+def for_same_cluster(command: Command, run: ReportedRun) -> Command:
     """Return an Ansible command with the options that it needs to reach this run's nodes and to find its reports."""
     options = [f"-e {shlex.quote(option)}" for option in run.get("options", ()) if _LOCATES_CLUSTER.match(option)]
     missing = [option for option in options if f" {option} " not in f"{command} "]
-    command = _request.respelled(command, run.get("playbook_folder"))
-    return " ".join([command, *missing, run.get("given", "")]).strip()
+    line = _request.respelled(command, run.get("playbook_folder"))
+    return Command(" ".join([line, *missing, run.get("given", "")]).strip(), command.effect)
 
 
 def _is_repetition(step: NextStep, report: Report) -> bool:
@@ -165,7 +166,7 @@ def _after_success(report: Report, findings: _OpenFindings) -> NextStep:
     return SETUP_STEPS[run["setup_step"]] if is_done and "setup_step" in run else NextStep("nothing")
 
 
-def _continuation(why: str, command: str, waits: bool = False) -> NextStep:
+def _continuation(why: str, command: Command, waits: bool = False) -> NextStep:
     return NextStep(why, command, waits, continues=True)
 
 
@@ -242,7 +243,9 @@ def _choose_step(report: Report) -> NextStep:
     if run.get("required_step"):
         why, *command = run["required_step"]
         # Advice without a command is about this request.
-        return NextStep(why, command[0]) if command else _continuation(why, _same_command(run), True)
+        if not command:
+            return _continuation(why, _same_command(run), True)
+        return NextStep(why, _command.of_required_step(run["required_step"]))
     is_request = (
         _goals(run) or run.get("options") or run.get("leader") or run["rollback"] or run.get("kind") == "update"
     )
@@ -407,27 +410,27 @@ def _manual_step(group: FindingGroup) -> NextStep:
     return NextStep(f"{group['cause_name']}{where}: {_text.one_line(group['remedy'])}", group["first"], group["waits"])
 
 
-def rerun_command(run: ReportedRun) -> str:
+def rerun_command(run: ReportedRun) -> Command:
     """Return the command that does what a run has left to do, without check mode."""
     return _request.remainder(run).command
 
 
-def _same_command(run: ReportedRun) -> str:
+def _same_command(run: ReportedRun) -> Command:
     return _preview_command(run) if run["check_mode"] else rerun_command(run)
 
 
-def _new_plan_command(run: ReportedRun) -> str:
+def _new_plan_command(run: ReportedRun) -> Command:
     return _preview_command(run) if "task" in run else _request.remainder(run)._replace(playbook="plan").command
 
 
-def _unlimited_command(run: ReportedRun) -> str:
+def _unlimited_command(run: ReportedRun) -> Command:
     request = _request.remainder(run).without_restart()._replace(limit="")
     return (request if request.playbook in TASKS else request._replace(playbook="stabilize")).command
 
 
-def _untagged_command(run: ReportedRun) -> str:
+def _untagged_command(run: ReportedRun) -> Command:
     return _request.remainder(run)._replace(tag_options=()).command
 
 
-def _preview_command(run: ReportedRun) -> str:
-    return f"{rerun_command(run)} --check --diff"
+def _preview_command(run: ReportedRun) -> Command:
+    return Command(f"{rerun_command(run)} --check --diff", "reads")

@@ -12,6 +12,7 @@ import functools
 import typing as t
 
 from .._base import _text
+from .._base._command import Command
 from .._base._host import HostSummary
 from .._base._settings import MuteSetting
 from .._base._task_results import RestartResult
@@ -274,7 +275,7 @@ class FindingGroup(t.TypedDict):
     # The nodes among them that a repair skips.
     skipped: list[str]
     # The first command to run.
-    first: str
+    first: Command
     nodes: list[str]
     # The nodes among them that are proven to be disconnected.
     out: list[str]

@@ -17,7 +17,7 @@ from ...module_utils._node import files, formats
 from .._base import _changes
 from .._base._settings import ReportSettings
 from .._findings._catalogue import Trait
-from . import _command_effect, _headline, _history, _last_day, _next_step, _page, _report, _result, _screen, _verdict
+from . import _headline, _history, _last_day, _next_step, _page, _report, _result, _screen, _verdict
 from ._types import EarlierReport, HostsFileBackup, Report, ReportedFinding, ReportedRun, SavedPlan
 
 # How many folders to try, because the newest ones may belong to unfinished runs.
@@ -212,8 +212,7 @@ def write(
     step = _next_step.next_step(report)
     report["verdict"], report["headline"] = _verdict.of_report(report), _headline.lines(report)
     report["coverage"] = _verdict.coverage_of(report)
-    changes = _command_effect.changes_something(step.command)
-    report["next"] = {"why": step.why, "command": step.command or None, "changes": changes}
+    report["next"] = {"why": step.why, "command": str(step.command) or None, "changes": step.command.changes_something}
     report["result"] = {"status": _result.status(report), "summary": _result.sentence(report)}
     _expire_repeats(directory, report)
     os.makedirs(target, exist_ok=True)
@@ -233,7 +232,7 @@ def write(
         "result": report["result"]["status"],
         "summary_line": _report.summary_line(report, target),
         "next_step": step.why,
-        "next_command": step.command,
+        "next_command": str(step.command),
         "report": os.path.join(target, "report.html"),
     }
     stats: PublishedStats = {

@@ -11,10 +11,12 @@ import shlex
 import typing as t
 
 from .._base import _text
+from .._base._command import Command
 from ._types import ReportedRun
 
 # `next` offers a wait of this length. RingRift kills a training after four hours, but another one may overlap it.
 LONG_WAIT = "6h"
+READ_ONLY_PLAYBOOKS = ("bundle", "diagnose", "plan", "status")
 _OPTION_NAME = re.compile(r'(?:\{")?(\w*)')
 _PLAYBOOK = re.compile(r"(?<=ansible-playbook )ringrift\.p2p\.(\w+)")
 
@@ -48,11 +50,12 @@ class Request(t.NamedTuple):
         return self._replace(playbook=playbook).with_options(p2p_force_restart=None)
 
     @property
-    def command(self) -> str:
-        """The command line."""
+    def command(self) -> Command:
+        """The command line, with the effect of its playbook."""
         words = ["ansible-playbook", f"ringrift.p2p.{self.playbook}", *(["-l", self.limit] if self.limit else [])]
         words += self.tag_options if self.playbook in ("stabilize", "plan") else ()
-        return shlex.join([*words, *(word for option in self.options for word in ("-e", option))])
+        words += [word for option in self.options for word in ("-e", option)]
+        return Command(shlex.join(words), "reads" if self.playbook in READ_ONLY_PLAYBOOKS else "has_preview")
 
 
 def of(run: ReportedRun) -> Request:

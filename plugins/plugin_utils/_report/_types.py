@@ -145,7 +145,7 @@ class ReportedRun(RunInfo):
     notes: t.NotRequired[t.Annotated[list[str], "what else the operator should know about the result"]]
     setup_step: t.NotRequired[t.Annotated[SetupStep, "after `setup`, the next step of the set-up"]]
     undoes: t.NotRequired[t.Annotated[str, "the run that a rollback undoes"]]
-    required_step: t.NotRequired[t.Annotated[list[str], "what resolves a refusal, and the command for it"]]
+    required_step: t.NotRequired[t.Annotated[list[str], "what resolves a refusal, the command for it, and its effect"]]
 
 
 class ReportedRestart(t.TypedDict):

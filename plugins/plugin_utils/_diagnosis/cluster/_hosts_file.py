@@ -65,7 +65,7 @@ def older_hosts_file(
     if set(names).isdisjoint(cluster["voters"]):
         # New workers may share an outdated copy, which must not replace the operator's file.
         return [_findings.make("HOSTS_FILE_OLDER.than_workers", None, [evidence])]
-    command = _findings.with_node_names(f"{_catalogue.FETCH_HOSTS_FILE} -l NODE", names[:1])
+    command = _findings.on_nodes(_catalogue.FETCH_HOSTS_FILE.with_options("-l NODE"), names[:1])
     return [_findings.make("HOSTS_FILE_OLDER.than_voters", None, [evidence], first=command)]
 
 
@@ -91,5 +91,5 @@ def _spreading_hosts_file(
     cutoff, digest = modified[newest] - CLOCK_TOLERANCE, copies[newest]["sha256"]
     if not others or any(modified[name] > cutoff or copies[name]["sha256"] == digest for name in others):
         return []
-    command = _findings.command_on_node(["cat", str(copies[newest]["path"])])
+    command = _findings.command_on_node(["cat", str(copies[newest]["path"])], "reads")
     return [_findings.make("HOSTS_FILE_SPREADING", newest, [str(copies[newest]["path"])], first=command)]

@@ -48,7 +48,7 @@ def check_nat(view: ClusterView) -> t.Iterator[Finding]:
         elif nat["closed_by"] and is_blocked:
             evidence = f"{failures} to it; the chain {nat['closed_by'][0]} drops packets by default"
             rule = f"nft insert rule {nat['closed_by'][0]} tcp dport {host['port']} accept"
-            first = _findings.command_on_node(rule.split())
+            first = _findings.command_on_node(rule.split(), "changes")
             yield _findings.make("PORT_CLOSED.firewall", name, [evidence, rule], first=first)
         elif nat["moved"] and is_blocked:
             evidence = f"the node does not have the address {host['public_address']}, and {failures} to it"

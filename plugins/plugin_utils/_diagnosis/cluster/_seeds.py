@@ -40,7 +40,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
             # On a busy machine, all probes can time out although the node is connected through these seeds.
             may_be_slow = node.connected and all("timed out" in line for line in evidence)
             cause: Cause = "SEEDS_UNREACHABLE.timed_out" if may_be_slow else "SEEDS_UNREACHABLE.no_other_seeds"
-            command = _findings.command_on_node(["curl", "-m", "3", f"http://{dialled[0]}/health"])
+            command = _findings.command_on_node(["curl", "-m", "3", f"http://{dialled[0]}/health"], "reads")
             yield _findings.make(cause, node.name, evidence, first=command)
     updating = node.observation["orchestrator"]["self_updating"]
     if updating:

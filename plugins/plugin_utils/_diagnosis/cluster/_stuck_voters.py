@@ -29,12 +29,12 @@ def with_advice(
     others = {*usable, *unreachable}.difference(stuck)
     if unreachable and guard.has_enough_voters(stuck[0], others, [view.voters], minimum):
         both = {"voters": _text.join_names(unreachable, 12), "stuck": names}
-        ping = _findings.with_node_names(_catalogue.PING, unreachable)
+        ping = _findings.on_nodes(_catalogue.PING, unreachable)
         return _findings.with_obstacle(finding, "restart_needs_ssh", both, ping)
     if all(_protection.is_protected(observations[name]) and not _facts.responds(observations[name]) for name in stuck):
         finding = _findings.with_obstacle(finding, "voters_hung", {"voters": names})
     else:
-        show_log = _findings.with_node_names(str(_commands.log_command(observations[stuck[0]])), stuck)
+        show_log = _findings.on_nodes(_commands.log_command(observations[stuck[0]]) or _catalogue.SHOW_LOG, stuck)
         finding = _findings.with_obstacle(finding, "voters_stuck", {"voters": names}, show_log)
     busy = [name for name in stuck if not (observations[name]["jobs"] and _facts.has_no_job(observations[name]))]
     return _findings.with_hint(finding, "kills_jobs", busy=_text.join_names(busy, 12)) if busy else finding

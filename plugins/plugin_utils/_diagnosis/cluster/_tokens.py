@@ -9,6 +9,7 @@ import shlex
 import typing as t
 
 from ..._base import _text
+from ..._base._command import Command
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._observation._facts import DOTENV_FILES, Observations, is_upstream
@@ -40,13 +41,13 @@ def find(view: ClusterView) -> list[Finding]:
     return [finding if view.context.token_given else {**_findings.without_repair(finding), "missed": True}]
 
 
-def _search_command(nodes: t.Sequence[str], observations: Observations) -> str | None:
+def _search_command(nodes: t.Sequence[str], observations: Observations) -> Command | None:
     """Return the command that lists the startup files with a token on these nodes."""
     folders = {observations[name]["orchestrator"]["path"] for name in nodes if name in observations}
     paths = [*STARTUP_FOLDERS, *sorted(f"{folder}/{name}" for folder in folders if folder for name in DOTENV_FILES)]
     # Most of these paths don't exist, which must not fail the command.
     script = f"grep -rls -e RINGRIFT_CLUSTER_AUTH_TOKEN -e --auth-token {shlex.join(paths)} | sort"
-    return _findings.with_node_names(_findings.script_on_node(script), nodes) if nodes else None
+    return _findings.on_nodes(_findings.script_on_node(script, "reads"), nodes) if nodes else None
 
 
 def _evidence(tokens: t.Mapping[str, str]) -> list[str]:

@@ -16,6 +16,7 @@ from ....module_utils._cluster import guard
 from ....module_utils._cluster.view import abstains, same_voters
 from ....module_utils._observation.schema import Observation
 from ..._base import _text
+from ..._base._command import Command
 from ..._findings import _catalogue, _findings
 from ..._findings._advice import ObstacleName
 from ..._findings._catalogue import Cause, Trait
@@ -176,12 +177,13 @@ def _with_remedy(finding: Finding, absent: AbsentVoters, usable: t.Sequence[str]
     `usable` are the voters that are running or that a run can start.
     """
 
-    def advise(obstacle: ObstacleName, names: t.Sequence[str], first: str | None = None) -> Finding:
+    def advise(obstacle: ObstacleName, names: t.Sequence[str], first: Command | None = None) -> Finding:
         advised = _findings.with_obstacle(finding, obstacle, {"voters": _text.join_names(names, 12)}, first)
-        return {**advised, "first": _findings.with_node_names(str(advised["first"]), names)}
+        return _findings.with_command(advised, _findings.on_nodes(_findings.command_of(advised), names))
 
     def if_gone(advised: Finding, dropped: t.Sequence[str]) -> Finding:
-        return {**_findings.with_hint(advised, "only_if_gone"), "first": removal_command(dropped, usable, view.voters)}
+        removal = removal_command(dropped, usable, view.voters)
+        return _findings.with_command(_findings.with_hint(advised, "only_if_gone"), removal)
 
     accounted_for = {*view.state["quorum"]["alive_ids"], *(view.context.scope or view.members)}
     beyond_limit = [name for name in view.voters if name not in accounted_for and view.is_managed(name)]
@@ -218,16 +220,16 @@ def _with_remedy(finding: Finding, absent: AbsentVoters, usable: t.Sequence[str]
     if len(usable) < minimum:
         return replace
     removal = removal_command(absent[Absence.SILENT], usable, view.voters)
-    return {**_findings.with_hint(replace, "without_new_machine"), "first": removal}
+    return _findings.with_command(_findings.with_hint(replace, "without_new_machine"), removal)
 
 
-def removal_command(lost: t.Sequence[str], usable: t.Sequence[str], voters: t.Sequence[str]) -> str:
+def removal_command(lost: t.Sequence[str], usable: t.Sequence[str], voters: t.Sequence[str]) -> Command:
     """Return the command that removes the lost voters, so that only the usable ones count."""
     # The names may come from other nodes.
     survivors, gone = shlex.quote(",".join(usable)), shlex.quote(",".join(lost))
     if 2 * len(usable) > len(voters):
-        return f"{_catalogue.STABILIZE} -e p2p_gone={gone}"
-    return f"{_catalogue.RECOVER} -e p2p_survivors={survivors} -e p2p_gone={gone}"
+        return _catalogue.STABILIZE.with_options(f"-e p2p_gone={gone}")
+    return _catalogue.RECOVER.with_options(f"-e p2p_survivors={survivors} -e p2p_gone={gone}")
 
 
 def with_replacements(findings: t.Sequence[Finding], view: ClusterView) -> list[Finding]:

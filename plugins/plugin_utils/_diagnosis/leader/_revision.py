@@ -13,6 +13,7 @@ import collections
 import re
 import typing as t
 
+from ..._base._command import Command
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
@@ -80,4 +81,4 @@ def _finding(cause: Cause, leader: str, cluster: Cluster, revision: str | None, 
         instruction = f"to update and restart it, run on {leader}: `{command}`"
     else:
         instruction = f"to update it, run `{command}` on {leader}, and then restart its orchestrator"
-    return _findings.make(cause, leader, [evidence, instruction], {"leader": leader}, first=command)
+    return _findings.make(cause, leader, [evidence, instruction], {"leader": leader}, first=Command(command, "changes"))

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import shlex
 
+from ..._base._command import Command
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
@@ -20,9 +21,9 @@ from ..node import _tailscale
 from ..work import _logs
 
 
-def failover_command(node: str | None) -> str:
+def failover_command(node: str | None) -> Command:
     """Return the command that makes a node the leader."""
-    return f"{_catalogue.STABILIZE} -e p2p_leader={shlex.quote(node) if node else '<node>'}"
+    return _catalogue.STABILIZE.with_options(f"-e p2p_leader={shlex.quote(node) if node else '<node>'}")
 
 
 def find(view: ClusterView) -> list[Finding]:
@@ -83,7 +84,7 @@ def _silent_leader(name: str, standby: str | None, witness_count: int, view: Clu
         evidence += _tailscale.last_contact(name, view)
         if name in _presence.reported_leaders(_presence.responding_views(view.observed)):
             evidence.append("the nodes still report it as leader, and none takes over automatically")
-    commands: dict[Cause, str] = {
+    commands: dict[Cause, Command] = {
         "LEADER_DOWN.not_reached": log.search_command(),
         "LEADER_DOWN.exited": failover if standby or not view.context.scope else _catalogue.DIAGNOSE,
     }
@@ -91,7 +92,7 @@ def _silent_leader(name: str, standby: str | None, witness_count: int, view: Clu
     if is_mac:
         commands.update({"LEADER_DOWN.exited": _mac_commands.RESTART, "LEADER_DOWN.silent": _mac_commands.START})
     elif view.is_managed(name):
-        commands["LEADER_DOWN.silent"] = _findings.with_node_names(_catalogue.PING, [name])
+        commands["LEADER_DOWN.silent"] = _findings.on_nodes(_catalogue.PING, [name])
     finding = _findings.make(cause, None, evidence, {"leader": name, "failover": failover}, first=commands.get(cause))
     finding["dead_leader"] = name
     can_start = cause in ("LEADER_DOWN.exited", "LEADER_DOWN.silent")
@@ -128,7 +129,6 @@ def _second_leaders(leader: str, view: ClusterView) -> list[Finding]:
                 _mac_commands.reset_command(name, cluster, observations, "<token>"),
             )
         names = {"machine": name, "leader": leader, "failover": failover_command(name)}
-        findings.append(
-            _findings.make(cause, name, [f"{name} acts as leader, but {leader} should lead"], names, first=command)
-        )
+        evidence = [f"{name} acts as leader, but {leader} should lead"]
+        findings.append(_findings.make(cause, name, evidence, names, first=Command(command, "changes")))
     return findings

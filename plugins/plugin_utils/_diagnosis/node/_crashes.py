@@ -15,6 +15,7 @@ from ....module_utils._observation.schema import Exit, LastChange, Observation
 from ....module_utils._service.manager import exit_reasons, last_exception
 from ....module_utils._service.service_status import Service
 from ..._base import _text
+from ..._base._command import Command
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
@@ -104,8 +105,8 @@ def _crash_finding(node: NodeView, crashes: t.Sequence[Exit]) -> Finding:
     return _findings.make(cause, node.name, evidence, names, first=_commands.log_command(observation))
 
 
-def _rollback_command(change: LastChange) -> str:
-    return f"{_catalogue.ROLLBACK} -e p2p_run={shlex.quote(change['run'])}"
+def _rollback_command(change: LastChange) -> Command:
+    return _catalogue.ROLLBACK.with_options(f"-e p2p_run={shlex.quote(change['run'])}")
 
 
 def _names_of(change: LastChange) -> dict[str, str]:
@@ -287,7 +288,9 @@ def _restarted_from_outside(node: str, observation: Observation) -> list[Finding
     show_log = _commands.log_command(observation)
     if observation["init"] == "systemd":
         # systemd logs these lines itself, wherever the orchestrator's output goes.
-        show_log = _findings.command_on_node(["sh", "-c", "journalctl --since=-1h | grep -E -B5 'Stopping|Reloading'"])
+        show_log = _findings.command_on_node(
+            ["sh", "-c", "journalctl --since=-1h | grep -E -B5 'Stopping|Reloading'"], "reads"
+        )
     return [_findings.make("RESTART_LOOP.from_outside", node, [evidence], first=show_log)]
 
 

@@ -179,5 +179,5 @@ def _missing(gpus: Gpus, total: int, host: Host) -> _Problem:
 
 def _unusable(node: str, problems: t.Sequence[_Problem]) -> Finding:
     cause, _evidence, argv = problems[0]
-    command = _findings.command_on_node(argv) if argv else None
+    command = _findings.command_on_node(argv, "changes") if argv else None
     return _findings.make(cause, node, [problem.evidence for problem in problems], first=command)

@@ -28,5 +28,5 @@ def find(node: NodeView) -> t.Iterator[Finding]:
             yield _findings.make("STALE_LOCK", node.name, evidence, path=path)
         elif lock["verdict"] in ("foreign", "unreadable"):
             cause: Cause = "LOCK_UNDECIDED.while_running" if responds(node.observation) else "LOCK_UNDECIDED.may_block"
-            command = _findings.command_on_node(["ls", "-l", path])
+            command = _findings.command_on_node(["ls", "-l", path], "reads")
             yield _findings.make(cause, node.name, evidence, path=path, first=command)

@@ -48,7 +48,7 @@ def check_disk(node: NodeView) -> t.Iterator[Finding]:
     disk, limit = node.observation["disk"], node.view.settings["p2p_disk_limit_percent"]
     path, used, inodes = str(disk["path"]), disk["used_percent"], disk["used_inodes_percent"]
     if used is not None and used >= limit:
-        list_largest = _findings.command_on_node(["du", "-xh", "-t", "100M", path])
+        list_largest = _findings.command_on_node(["du", "-xh", "-t", "100M", path], "reads")
         yield _findings.make(disk_cause(used), node.name, [f"{path}: {used:.1f} % used"], first=list_largest)
     if inodes is not None and inodes >= limit:
         yield _findings.make("DISK_LOW.inodes", node.name, [f"{path}: {inodes:.1f} % of its inodes used"])
@@ -83,7 +83,7 @@ def _descriptors(node: NodeView, descriptors: int, limit: int) -> Finding:
         return _findings.make("DESCRIPTORS_LOW.leaked", node.name, evidence)
     cause: Cause = "DESCRIPTORS_LOW.exhausted" if is_exhausted else "DESCRIPTORS_LOW.near_limit"
     pid = str(node.observation["running"]["pid"])
-    raise_limit = _findings.command_on_node(["prlimit", f"--nofile={4 * limit}", "--pid", pid])
+    raise_limit = _findings.command_on_node(["prlimit", f"--nofile={4 * limit}", "--pid", pid], "changes")
     return _findings.make(cause, node.name, evidence, first=raise_limit)
 
 
@@ -92,5 +92,5 @@ def check_firewall(node: NodeView) -> t.Iterator[Finding]:
     """Report a firewall that the operator has requested, but that is not active."""
     missing = node.view.context.unfiltered.get(node.name)
     if missing:
-        command = _catalogue.node_command(missing.command) if missing.command else None
+        command = _catalogue.node_command(missing.command, "changes") if missing.command else None
         yield _findings.make("FIREWALL_MISSING", node.name, [missing.reason], first=command)

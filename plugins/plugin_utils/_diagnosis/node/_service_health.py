@@ -14,6 +14,7 @@ from ....module_utils._cluster.probe import OVERLOADED_LOAD_PER_CORE
 from ....module_utils._generation.managed_files import COMMAND_FILE
 from ....module_utils._observation.schema import Observation, StartMechanism
 from ....module_utils._starts.mechanisms import MechanismKind
+from ..._base._command import Command
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._observation import _failure_detector
@@ -42,7 +43,7 @@ def find(node: NodeView) -> list[Finding]:
     if owner:
         unit = f", unit {owner['unit']}" if owner["unit"] else ""
         evidence = [f"port {owner['port']} is held by {owner['command']} (pid {owner['pid']}{unit})"]
-        command = _findings.command_on_node(["ps", "-f", "-p", str(owner["pid"])])
+        command = _findings.command_on_node(["ps", "-f", "-p", str(owner["pid"])], "reads")
         taken = _findings.make("PORT_TAKEN", name, evidence, first=command)
         if orchestrator_processes(observation):
             return [taken]
@@ -140,19 +141,21 @@ def check_conflicts(node: NodeView) -> t.Iterator[Finding]:
     ignored = observation["service"]["ignored_start"]
     if ignored:
         evidence = [f"{ignored} sets ExecStart, but the service runs the command in {COMMAND_FILE}"]
-        command = _findings.command_on_node(["ls", "-l", COMMAND_FILE, ignored])
+        command = _findings.command_on_node(["ls", "-l", COMMAND_FILE, ignored], "reads")
         yield _findings.make("START_CONFLICT.ignored_edit", node.name, evidence, {"file": COMMAND_FILE}, first=command)
     if running:
         yield from _disabled(node.name, observation, starts)
 
 
-def _conflict_command(observation: Observation, starts: t.Sequence[StartMechanism]) -> str:
+def _conflict_command(observation: Observation, starts: t.Sequence[StartMechanism]) -> Command:
     """Return the command that disables the other units if the service runs, or else shows the files to edit."""
     service = observation["service"]
     others = [start for start in starts if start["name"] not in (service["name"], f"{service['name']}.service")]
     if others and service["active"] and all(start["kind"] == "unit" for start in others):
-        return _findings.command_on_node(["systemctl", "disable", "--now", *(str(start["name"]) for start in others)])
-    return _findings.command_on_node(["tail", "-n", "+1", *(str(start["location"]) for start in starts)])
+        return _findings.command_on_node(
+            ["systemctl", "disable", "--now", *(str(start["name"]) for start in others)], "changes"
+        )
+    return _findings.command_on_node(["tail", "-n", "+1", *(str(start["location"]) for start in starts)], "reads")
 
 
 def _disabled(node: str, observation: Observation, starts: t.Sequence[StartMechanism]) -> list[Finding]:
@@ -167,5 +170,5 @@ def _disabled(node: str, observation: Observation, starts: t.Sequence[StartMecha
     evidence = [
         f"the unit {unit} is disabled" + ("" if service["active"] else ", and did not start the running process")
     ]
-    enable = _findings.command_on_node(["systemctl", "enable", unit])
+    enable = _findings.command_on_node(["systemctl", "enable", unit], "changes")
     return [_findings.make("NOT_ENABLED", node, evidence, first=enable)]

@@ -9,6 +9,7 @@ import typing as t
 
 from ....module_utils._observation.schema import Modes
 from ....module_utils._starts.environment_files import is_true
+from ..._base._command import Command
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._observation._facts import responds
@@ -27,7 +28,9 @@ def check_imports(node: NodeView) -> t.Iterator[Finding]:
         evidence = [f"the Python for which {folder} was made no longer exists, probably after an upgrade"]
         if is_running:
             evidence.append("the orchestrator still runs, but cannot start jobs or restart")
-        packages = _findings.command_on_node(["find", f"{folder}/lib", "-maxdepth", "3", "-name", "*.dist-info"])
+        packages = _findings.command_on_node(
+            ["find", f"{folder}/lib", "-maxdepth", "3", "-name", "*.dist-info"], "reads"
+        )
         yield _findings.make("IMPORTS_BROKEN.virtual_environment", node.name, evidence, first=packages)
     if folder or result["ok"] is not False or is_running:
         return
@@ -64,12 +67,12 @@ def check_engines(node: NodeView) -> t.Iterator[Finding]:
         yield _findings.make("ENGINE_UNSAFE.watchdog_kills", node.name, [evidence], first=command)
 
 
-def _without_watchdog(unit: str) -> str:
+def _without_watchdog(unit: str) -> Command:
     folder = f"/etc/systemd/system/{unit}.service.d"
     lines = "printf '[Service]\\nWatchdogSec=0\\n'"
     # systemd applies drop-ins in alphabetical order, and this one must come after override.conf from `systemctl edit`.
     script = f"mkdir -p {folder} && {lines} > {folder}/zz-no-watchdog.conf && systemctl daemon-reload"
-    return f'ansible NODE -b -m shell -a "{script}"'
+    return Command(f'ansible NODE -b -m shell -a "{script}"', "changes")
 
 
 def is_engine_enabled(

@@ -16,6 +16,7 @@ import typing as t
 from ....module_utils._node import address as addresses
 from ....module_utils._observation.schema import Observation, TailscalePeer, TailscaleState, TailscaleStatus
 from ..._base import _text
+from ..._base._command import Command
 from ..._base._host import Host
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Cause
@@ -144,7 +145,7 @@ def _reaches_peers(observation: Observation) -> bool:
 
 
 def _expiring_key(
-    name: str, key: TailscaleStatus | TailscalePeer, now: float, first: str | None = None
+    name: str, key: TailscaleStatus | TailscalePeer, now: float, first: Command | None = None
 ) -> list[Finding]:
     if key["expires"] is None or not 0 < key["expires"] - now <= EXPIRY_WARNING_SECONDS:
         return []

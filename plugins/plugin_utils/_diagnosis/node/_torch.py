@@ -64,7 +64,7 @@ def _failed_test(node: str, observation: Observation) -> Finding | None:
     """Return a finding if PyTorch can't be imported, or if jobs inherit a variable that hides all GPUs."""
     test, python = observation["torch"], observation["orchestrator"]["interpreter"] or "python3"
     if test and test["import_error"]:
-        command = _findings.command_on_node([python, "-c", "import torch"])
+        command = _findings.command_on_node([python, "-c", "import torch"], "reads")
         return _findings.make("TORCH_INCOMPATIBLE.import_fails", node, [test["import_error"]], first=command)
     visible = test["visible_devices"] if test else None
     # CUDA ignores the list from its first invalid entry on.
@@ -119,5 +119,5 @@ def _replace(
 
 def _unknown(node: str, evidence: t.Iterable[str], observation: Observation) -> Finding:
     python = observation["orchestrator"]["interpreter"] or "python3"
-    command = _findings.command_on_node([python, "-c", "import torch; print(torch.ones(1).cuda() + 1)"])
+    command = _findings.command_on_node([python, "-c", "import torch; print(torch.ones(1).cuda() + 1)"], "reads")
     return _findings.make("GPU_UNKNOWN.torch", node, evidence, first=command)

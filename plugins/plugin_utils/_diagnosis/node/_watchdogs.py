@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._base._command import Command
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from .._view import NodeView, for_each_node
@@ -26,7 +27,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
         if watchdog["kind"] == "pipeline":
             yield _findings.make("PIPELINE_MANAGER", node.name, evidence)
         elif watchdog["active"] and "/.config/systemd/user/" in str(watchdog["location"]):
-            command = f"systemctl --user disable --now {watchdog['name']}"
+            command = Command(f"systemctl --user disable --now {watchdog['name']}", "changes")
             yield _findings.make("RIVAL_MANAGER.user_unit", node.name, evidence, first=command)
         elif watchdog["active"] and watchdog["supervises"] and node.connected:
             yield _findings.make("RIVAL_MANAGER.supervisor", node.name, evidence)

@@ -24,7 +24,7 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
     if known is None or known["leader"] != work.leader or work.is_halted or _queue.lock_errors(view, work):
         return
     leader = known["leader"]
-    command = _findings.with_node_names(_catalogue.RESTART_NODE, [leader])
+    command = _findings.on_nodes(_catalogue.RESTART_NODE, [leader])
     if not view.is_managed(leader):
         command = _mac_commands.RESTART if _mac_commands.is_mac(leader, view.cluster) else _catalogue.DIAGNOSE
     for name in view.active:

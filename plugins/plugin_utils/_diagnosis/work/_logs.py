@@ -17,6 +17,7 @@ from ....module_utils._observation import logged_errors
 from ....module_utils._observation.schema import LoggedError, Observation
 from ....module_utils._release.seeds import SOURCE_FOLDERS
 from ..._base import _text
+from ..._base._command import Command
 from ..._findings import _findings
 from ..._findings._findings import Finding
 from ..._observation._facts import process_age
@@ -53,7 +54,7 @@ def find(node: NodeView) -> t.Iterator[Finding]:
         if _recurs(entry, now) and (match := _BROKEN_HEARTBEATS.match(_quote(entry))):
             finding = _findings.make("RECURRING_ERROR.broken_heartbeats", name, [_evidence(entry)])
             if match["package"] not in (None, *SOURCE_FOLDERS):
-                finding["first"] = _commands.install_command(observation, match["package"])
+                finding = _findings.with_command(finding, _commands.install_command(observation, match["package"]))
             yield finding
             return
     yield from evaluate(
@@ -69,7 +70,7 @@ def find_on_leader(view: ClusterView) -> t.Iterator[Finding]:
 
 
 def evaluate(
-    name: str, entries: t.Iterable[LoggedError], now: float, report: SelfReport | None, command: str | None
+    name: str, entries: t.Iterable[LoggedError], now: float, report: SelfReport | None, command: Command | None
 ) -> t.Iterator[Finding]:
     """Return the findings from an orchestrator's log, and from what it reports about its background loops."""
     has_started = report is not None and (report["uptime_seconds"] or 0.0) >= STARTUP_SECONDS

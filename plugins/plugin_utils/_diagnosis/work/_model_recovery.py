@@ -14,6 +14,7 @@ import shlex
 
 from ....module_utils._node.address import join_host_port
 from ....module_utils._observation.models import CANDIDATE
+from ..._base._command import Command
 from ..._base._ssh import NOT_INTERACTIVE
 from ..._findings import _findings
 from .. import _mac_commands
@@ -25,7 +26,7 @@ _PYTHON = 'PATH="venv/bin:.venv/bin:../.venv/bin:$PATH" python3'
 _QUEUE = "from app.coordination.evaluation_queue import get_evaluation_queue as queue"
 
 
-def command(view: ClusterView, work: Work, name: str, model: Model) -> str | None:
+def command(view: ClusterView, work: Work, name: str, model: Model) -> Command | None:
     """Return the command that copies a node's model to a new file on the leader, and queues that for evaluation."""
     leader, host = work.leader or "", view.cluster["hosts"][name]
     match, address = CANDIDATE.fullmatch(os.path.basename(model["path"])), host["tailscale_address"] or host["ssh_host"]
@@ -52,5 +53,5 @@ def command(view: ClusterView, work: Work, name: str, model: Model) -> str | Non
     ]
     script = " && ".join(steps)
     if view.is_managed(leader):
-        return _findings.with_node_names(_findings.script_on_node(script), [leader])
-    return f"({script})"
+        return _findings.on_nodes(_findings.script_on_node(script, "changes"), [leader])
+    return Command(f"({script})", "changes")

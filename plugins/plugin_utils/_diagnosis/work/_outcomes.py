@@ -12,6 +12,7 @@ from __future__ import annotations
 import typing as t
 
 from ..._base import _text
+from ..._base._command import Command
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
@@ -59,7 +60,8 @@ def find(view: ClusterView) -> t.Iterator[Finding]:
             age = _text.format_duration(work.now - failure["seen"])
             evidence = [*failure["evidence"], f"that was {age} ago, and no check has seen a success since"]
             names = {"leader": work.leader or "the leader"}
-            findings[key] = _findings.make(cause, name, evidence, names, first=failure["first"])
+            first = Command(failure["first"] or "", "reads")
+            findings[key] = _findings.make(cause, name, evidence, names, first=first)
     yield from findings.values()
 
 
@@ -75,7 +77,7 @@ def updated(view: ClusterView, work: Work) -> dict[str, Failure]:
                 node=finding["node"],
                 seen=work.now,
                 evidence=finding["evidence"],
-                first=finding.get("first"),
+                first=finding.get("first") if finding.get("first_effect") == "reads" else None,
             )
     return failures
 

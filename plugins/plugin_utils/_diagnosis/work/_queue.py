@@ -10,6 +10,7 @@ import typing as t
 
 from ....module_utils._cluster.work_queue import ABANDONED_SECONDS, WorkType
 from ..._base import _text
+from ..._base._command import Command
 from ..._findings import _findings
 from ..._findings._catalogue import Cause
 from ..._findings._findings import Finding
@@ -46,7 +47,7 @@ def check_queue(view: ClusterView) -> t.Iterator[Finding]:
         return
     if locked := lock_errors(view, work):
         folder = _mac_commands.folder_of(work.leader, view.cluster) or "."
-        command = f"lsof {folder}/data/work_queue.db"
+        command = Command(f"lsof {folder}/data/work_queue.db", "reads_elsewhere")
         yield _findings.make("WORK_STUCK.database_locked", None, locked, names, first=command)
     elif report and report["queue_error"] and not work.queue:
         yield _findings.make("WORK_STUCK.unreadable", None, [f"{work.leader}: {report['queue_error']}"], names)
@@ -194,10 +195,11 @@ def _leaders_reasons(view: ClusterView, work: Work) -> list[str]:
     return reasons + _logs.refusals(view, work, work.nodes)[:2]
 
 
-def _history_command(view: ClusterView, work: Work, status: str) -> str | None:
+def _history_command(view: ClusterView, work: Work, status: str) -> Command | None:
     host = view.cluster["hosts"].get(work.leader or "")
     for address in _reachability.addresses(host) if host else ():
-        return shlex.join(["curl", "-m", "10", f"http://{address}/work/history?status={status}&limit=5"])
+        url = f"http://{address}/work/history?status={status}&limit=5"
+        return Command(shlex.join(["curl", "-m", "10", url]), "reads")
     return None
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._base._command import required_step
 from ..._base._settings import Settings
 from ..._diagnosis._types import summarize
 from ..._report._run_types import RunPlan
@@ -71,7 +72,8 @@ def _plan_run(facts: Survey, settings_of: SettingsReader, find_release: ReleaseF
     run_plan = _run_plan.build(facts, desired, chosen)
 
     unsafe = [] if facts.refusals else _work_limits.leader_refusals(chosen.effects, facts, chosen.nodes, chosen.skipped)
-    steps = ([refusal.advice, refusal.command] for refusal in (*chosen.leader_refusals, *unsafe) if refusal.advice)
+    advised = (refusal for refusal in (*chosen.leader_refusals, *unsafe) if refusal.advice)
+    steps = (required_step(refusal.advice, refusal.command) for refusal in advised)
     # Without a leader, the finding about that outage has the better advice.
     fallback = ["Resolve the reason above, then repeat the run", ""] if unsafe and facts.leaders else []
     run_plan["required_step"] = next(steps, fallback)

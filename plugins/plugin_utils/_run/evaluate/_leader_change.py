@@ -13,6 +13,7 @@ import shlex
 import typing as t
 
 from ..._base import _providers
+from ..._base._command import NO_COMMAND, Command
 from ..._diagnosis import _mac_commands
 from ..._diagnosis._leader_log import LocalLog
 from ..._hosts_file._types import Cluster
@@ -48,7 +49,7 @@ class Obstacles(t.NamedTuple):
     outdated_file: bool = False
     # The nodes that only this run's limit, tags or playbook exclude, and the command that would include them.
     excluded: t.Collection[str] = ()
-    unlimited_command: str = ""
+    unlimited_command: Command = NO_COMMAND
     # The result of `cut_off_leader`.
     cut_off: str | None = None
     # The nodes whose orchestrator runs on the controller.
@@ -61,7 +62,7 @@ class Refusal(t.NamedTuple):
     reason: str
     # What the operator should do next, and the command for it.
     advice: str = ""
-    command: str = ""
+    command: Command = NO_COMMAND
 
 
 def preferred_by_nodes(observations: Observations) -> str | None:
@@ -208,7 +209,7 @@ def _why_not_leading(leader: str, obstacles: Obstacles, cluster: Cluster, observ
     if not _mac_commands.is_mac(leader, cluster):
         return Refusal(f"{reason} Set it as `preferred_leader` in its own hosts file and restart it, then run again.")
     command = _mac_commands.set_leader(leader, leader, cluster, observations)
-    return Refusal(reason, f"To make {leader} lead, run this on it. Then repeat the run", command)
+    return Refusal(reason, f"To make {leader} lead, run this on it. Then repeat the run", Command(command, "changes"))
 
 
 def _why_still_leading(name: str, obstacles: Obstacles, cluster: Cluster, observations: Observations) -> Refusal:
@@ -217,9 +218,9 @@ def _why_still_leading(name: str, obstacles: Obstacles, cluster: Cluster, observ
         return Refusal(
             f"{name} does not respond, but a timeout does not prove that it has stopped leading.",
             f"Stop the orchestrator on {name}, and repeat the run. Only if that machine is off, run",
-            f"{obstacles.unlimited_command} -e p2p_switched_off={shlex.quote(name)}"
+            obstacles.unlimited_command.with_options(f"-e p2p_switched_off={shlex.quote(name)}")
             if obstacles.unlimited_command
-            else "",
+            else NO_COMMAND,
         )
     if not _providers.is_managed(cluster["hosts"].get(name)):
         reason = f"{name} still leads, and runs cannot change it. Stop its orchestrator there, then run again."

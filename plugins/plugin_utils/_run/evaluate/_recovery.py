@@ -16,6 +16,7 @@ import typing as t
 from ....module_utils._cluster import view as _cluster_view
 from ....module_utils._observation.schema import Observation
 from ..._base import _providers
+from ..._base._command import required_step
 from ..._base._settings import Settings
 from ..._base._task_results import ObserveResult
 from ..._diagnosis.cluster import _voters
@@ -177,7 +178,7 @@ def with_returned_voters(
     return {
         **final_plan,
         "before": {**before, "problems": [*problems, *before["problems"]]},
-        "required_step": [advice, _catalogue.DIAGNOSE] if returned else [],
+        "required_step": required_step(advice, _catalogue.DIAGNOSE) if returned else [],
     }
 
 

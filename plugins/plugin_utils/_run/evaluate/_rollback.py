@@ -10,13 +10,14 @@ release.
 
 from __future__ import annotations
 
-import shlex
 import typing as t
 
 from ....module_utils._observation.schema import DisabledWatchdog
 from ..._base._changes import CONTROLLER
+from ..._base._command import required_step
 from ..._base._task_results import ConfigResult
 from ..._observation._facts import Observations
+from ..._report import _request
 from ..._report._report_files import ChangingRun
 from ..._report._run_types import RunPlan
 from ..inputs._inputs import RunError
@@ -285,9 +286,9 @@ def with_rollback(run_plan: RunPlan, rollback: RollbackPlan) -> RunPlan:
     if run_plan["act"]:
         run_plan["undoes"] = rollback.run
     elif earlier:
-        limit = [] if rollback.run else ["-l", ",".join(sorted(rollback.reverted))]
-        run_plan["required_step"] = [
+        limit = "" if rollback.run else ",".join(sorted(rollback.reverted))
+        run_plan["required_step"] = required_step(
             "The last run has already reverted itself. Only if you also want to undo the run before it, run",
-            shlex.join(["ansible-playbook", "ringrift.p2p.rollback", *limit, "-e", f"p2p_run={earlier}"]),
-        ]
+            _request.Request("rollback", limit).with_options(p2p_run=earlier).command,
+        )
     return run_plan

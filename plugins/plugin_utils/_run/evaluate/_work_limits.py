@@ -8,6 +8,7 @@ from __future__ import annotations
 import typing as t
 
 from ..._base import _providers
+from ..._base._command import NO_COMMAND
 from ..._diagnosis._types import Diagnosis
 from ..._diagnosis.leader import _unmanaged
 from ..._findings import _catalogue
@@ -105,7 +106,7 @@ def leader_refusals(
         cut_off=_leader_change.cut_off_leader(survey.observations, survey.cluster, local_logs, switched_off),
         running_here=[name for name, log in local_logs.items() if log.is_running],
         excluded=excluded,
-        unlimited_command="" if survey.is_rollback else unlimited,
+        unlimited_command=NO_COMMAND if survey.is_rollback else unlimited,
     )
     return _leader_change.refusals(
         effects, survey.leaders, obstacles, survey.cluster, survey.observations, bool(requested)

@@ -9,6 +9,7 @@ import typing as t
 
 from ....module_utils._observation.schema import Observation
 from ..._base import _text
+from ..._base._command import required_step
 from ..._base._outcome import OutcomeStatus
 from ..._findings._catalogue import Code
 from ..._observation import _facts
@@ -81,7 +82,8 @@ def rest_of_update(state: RunState) -> list[str]:
     if not runs:
         return []
     command = _request.Request("rollback").with_options(p2p_run=min(runs.values())).command
-    return [f"An earlier run has given the same commit to {_text.join_names(list(runs), 3)}. Undo that too", command]
+    advice = f"An earlier run has given the same commit to {_text.join_names(list(runs), 3)}. Undo that too"
+    return required_step(advice, command)
 
 
 def notes(state: RunState) -> list[str]:

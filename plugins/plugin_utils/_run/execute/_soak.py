@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._base import _text
+from ..._base import _command, _text
 from ..._base._outcome import OutcomeStatus, StartedProcess
 from ..._findings import _catalogue, _findings
 from ..._findings._catalogue import Trait
@@ -176,5 +176,5 @@ def required_step(state: RunState, lasting: t.Collection[str]) -> list[str]:
     problem = f"{_text.join_names(crashed, 3)} did not stay up with the new {' and '.join(sorted(kinds))}"
     remaining = [name for name in lasting if kinds & _changes(run_plan, name)]
     if remaining:
-        return [f"{problem}. Roll back {_text.join_names(remaining, 3)}", _catalogue.ROLLBACK]
+        return _command.required_step(f"{problem}. Roll back {_text.join_names(remaining, 3)}", _catalogue.ROLLBACK)
     return [f"{problem}, so the change was rolled back. Fix the error above before you try again", ""]

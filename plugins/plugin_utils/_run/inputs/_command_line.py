@@ -21,7 +21,6 @@ from ..._report import _request
 
 _COLLECTION_PREFIX = "ringrift.p2p."
 _PLAYBOOKS = pathlib.Path(__file__).resolve().parents[4] / "playbooks"
-_READ_ONLY_PLAYBOOKS = ("bundle", "diagnose", "plan", "status")
 _REPEATED = re.compile(r"(p2p|orchestrator)_\w+|ansible_(user|port|python_interpreter|ssh_private_key_file)")
 _REPORTED_SEPARATELY = ("p2p_plan", "p2p_survivors", "p2p_gone", "p2p_leader")
 # A repair needs no message.
@@ -63,7 +62,7 @@ def can_be_repeated() -> bool:
 
 def runs_changing_playbook() -> bool:
     """Return whether the command line names a playbook of this collection that changes the cluster."""
-    return any(name and name not in _READ_ONLY_PLAYBOOKS for name in playbook_names())
+    return any(name and name not in _request.READ_ONLY_PLAYBOOKS for name in playbook_names())
 
 
 def runs_only_this_collection() -> bool:

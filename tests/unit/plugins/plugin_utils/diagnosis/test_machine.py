@@ -161,7 +161,7 @@ def test_the_first_command_resolves_the_finding():
     run = "ansible NODE -b -m command -a "
     assert first["IMPORTS_BROKEN"] == f"{run}'env PIP_BREAK_SYSTEM_PACKAGES=1 /v/bin/python -m pip install PyYAML'"
     assert first["DISK_LOW"].endswith(" /as/data'")
-    log = _findings.command_on_node(["tail", "-n", "50", "/var/log/p2p log"])
+    log = _findings.command_on_node(["tail", "-n", "50", "/var/log/p2p log"], "reads")
     assert first["NOT_STARTED"] == first["RESTART_LOOP"] == log
     sick["service"]["log_file"] = None
     result = diagnose({"gpu1": sick}, targets={}, not_started={"gpu1": "it did not come up"})

@@ -11,6 +11,7 @@ import pathlib
 import jsonschema
 import pytest
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._base._command import Command
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
     _headline,
@@ -258,7 +259,7 @@ def test_the_next_command_targets_the_same_cluster():
 
 def test_every_command_keeps_the_options_that_locate_the_cluster():
     run = {**cases.RUN, "given": "-i prod.yml", "options": ["p2p_batch=10", "p2p_hosts_file=/a.yml"]}
-    for command in ("ansible vast-1 -m ping", "ansible vast-1 -m ping -e p2p_hosts_file=/a.yml"):
+    for command in (Command(f"ansible vast-1 -m ping{more}", "reads") for more in ("", " -e p2p_hosts_file=/a.yml")):
         assert (
             _next_step.for_same_cluster(command, run) == "ansible vast-1 -m ping -e p2p_hosts_file=/a.yml -i prod.yml"
         )

@@ -15,9 +15,7 @@ import time
 from unittest import mock
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import (
-    _command_effect,
     _history,
     _last_day,
     _notify,
@@ -133,26 +131,6 @@ def test_the_last_day_has_the_hours_without_a_check(monkeypatch, interval, pause
     times = [*(now - 60 * (pause + interval * number) for number in range(50, -1, -1)), now]
     checks = [{"time": moment, "down": [], "down_count": 0, "had_leader": True, "causes": []} for moment in times]
     assert _last_day.lines(checks, cases.healthy()["after"], now, complete=False)[0].endswith(text)
-
-
-@pytest.mark.parametrize(
-    ("command", "changes"),
-    [
-        ("", False),
-        ("ansible-playbook ringrift.p2p.diagnose -i 'my hosts.yml'", False),
-        ("ansible-playbook ringrift.p2p.stabilize --check --diff", False),
-        ("ansible-playbook ringrift.p2p.stabilize -l diagnose", True),
-        ("ansible-playbook ringrift.p2p.resume", True),
-        ("ansible a -m ping -vvv", False),
-        (_findings.command_on_node(["tail", "-n", "50", "/var/log/p2p.log"]), False),
-        (_findings.command_on_node(["nvidia-smi", "--gpu-reset"]), True),
-        (_findings.script_on_node("df -h; rm /x"), True),
-        (_findings.script_on_node("cat /dev/null >/x"), True),
-        ("launchctl kickstart gui/501/x", True),
-    ],
-)
-def test_a_command_counts_as_a_change_unless_it_is_known_to_only_read(command, changes):
-    assert _command_effect.changes_something(command) is changes
 
 
 def test_the_stored_report_has_the_next_step(tmp_path):
