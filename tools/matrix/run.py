@@ -227,7 +227,8 @@ def check_node(python):
     sent = packages / "ansible"
     sent.unlink(missing_ok=True)
     sent.symlink_to(Path(importlib.util.find_spec("ansible").origin).parent)
-    return [] if run("unit tests", pytest(python, "node"), environment(folder)) else ["unit tests"]
+    variables = environment(folder, P2P_CONTROLLER_PYTHON=sys.executable)
+    return [] if run("unit tests", pytest(python, "node"), variables) else ["unit tests"]
 
 
 def shortage(results, quick, parts):

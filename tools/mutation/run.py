@@ -58,6 +58,7 @@ AREAS = {
             "service/test_shutdown.py",
             "service/test_fallback.py",
             "service/test_restart_with_fallback.py",
+            "safety/test_failed_revert.py",
         ),
     ),
     "watchdogs": Area(
@@ -69,7 +70,7 @@ AREAS = {
     ),
     "revert": Area(
         (f"{NODE}/_service/restart_with_fallback.py", f"{NODE}/_service/restore.py"),
-        ("service/test_fallback.py", "service/test_restart_with_fallback.py"),
+        ("service/test_fallback.py", "service/test_restart_with_fallback.py", "safety/test_failed_revert.py"),
     ),
     "undo": Area((f"{NODE}/_undo/program.py",), ("undo/test_undo_program.py", "undo/test_undo_main.py")),
     "keeper": Area(

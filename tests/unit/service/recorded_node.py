@@ -17,7 +17,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import (
 )
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.local_node import LocalNode
 from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
-from ansible_collections.ringrift.p2p.tests.simulation.fault_matrix import STARTUP_METHODS, Run
+from ansible_collections.ringrift.p2p.tests.simulation.module_calls import STARTUP_METHODS, ModuleCalls
 
 # The clock does not begin at zero, so that a time can't be mistaken for a duration.
 START, LONGEST = 1000.0, 700.0
@@ -67,7 +67,7 @@ class RecordedNode(simulated.SimulatedNode):
             simulated.Store(self).present(generation)
             self.turn(expected_generation=generation, watchdogs="pause")
             self.generations[-1][1] = True
-            Run(self).rival_managers("resumed")
+            ModuleCalls(self).rival_managers("resumed")
         self.time, self.stops, self.calls = START, 0, []
 
     @property
@@ -104,7 +104,7 @@ class RecordedNode(simulated.SimulatedNode):
 
     def parameters(self, **options):
         defaults = {"state": "restarted", "voters": ["b", "c"], "join_timeout": 0.0, "stop_timeout": 8.0}
-        return Run(self).parameters(**{**defaults, **options})
+        return ModuleCalls(self).parameters(**{**defaults, **options})
 
     def turn(self, generation=None, check_mode=False, **options):
         """Write a generation if one is given, and run a turn. Return the module's result."""

@@ -11,7 +11,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service.voters impor
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Change
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms import Mechanism
 from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
-from ansible_collections.ringrift.p2p.tests.simulation.fault_matrix import SUPERVISOR
+from ansible_collections.ringrift.p2p.tests.simulation.module_calls import SUPERVISOR
 from ansible_collections.ringrift.p2p.tests.simulation.simulated_node import CRASHES, INIT, NEVER_JOINS, VOTERS, Process
 from ansible_collections.ringrift.p2p.tests.unit.service import recorded_node
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import (

@@ -8,7 +8,7 @@ from __future__ import annotations
 import sys
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _rendering
+from ansible_collections.ringrift.p2p.tests.unit import controller_code
 from ansible_collections.ringrift.p2p.tests.unit.service import test_keeper
 
 # PID 1 of a container. Its environment is that of the container.
@@ -73,7 +73,7 @@ def results(tmp_path_factory):
     values = {"node": "a", "python": sys.executable, "keeper": "/etc/ringrift/keeper"}
     values.update(undo="/etc/ringrift/undo.pyz", supervisors="/etc/ringrift/supervisors.json")
     settings = {"user": "root", "restart_seconds": 0.2}
-    text = _rendering._templates().get_template("on-start.j2").render(values, settings=settings)
+    text = controller_code.render("on-start.j2", {**values, "settings": settings})
     start = f"#!/bin/sh\ncd {folder}\nexec {sys.executable} p2p_orchestrator.py\n"
     for name, script in (("on-start", text), ("start", start)):
         script = script.replace("/etc/ringrift", str(own)).replace("/var/log/ringrift", f"{folder}/log")

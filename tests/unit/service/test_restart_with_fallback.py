@@ -12,15 +12,13 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service import local
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart_with_fallback import RestartWithFallback
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.watchdogs import Survey
 from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
-from ansible_collections.ringrift.p2p.tests.simulation.fault_matrix import (
+from ansible_collections.ringrift.p2p.tests.simulation.module_calls import (
     FAILS,
     KEEPS_FAILING,
     STARTUP_METHODS,
     TIMES_OUT,
-    Cell,
     Fault,
-    Run,
-    play,
+    ModuleCalls,
 )
 from ansible_collections.ringrift.p2p.tests.simulation.simulated_node import CRASHES, INIT, NEVER_JOINS, SimulatedNode
 
@@ -30,7 +28,7 @@ RESTORE = {"state": "restarted", "restore": {"generation": "first", "run": None}
 def node_with(method, repaired=False):
     node = SimulatedNode(**STARTUP_METHODS[method])
     if repaired:
-        Run(node).stabilize("first")
+        ModuleCalls(node).repair("first")
     node.stops = 0
     return node
 
@@ -39,7 +37,7 @@ def turn(node, generation=None, fault=None, check_mode=False, **arguments):
     """Write a generation and run a turn. Return the module's result."""
     if generation and not check_mode:
         simulated.Store(node).present(generation)
-    run = Run(node, fault)
+    run = ModuleCalls(node, fault)
     given = {"expected_generation": generation, "on_failure": "revert", "watchdogs": "pause", **arguments}
     attempt = RestartWithFallback(run.parameters(**given), run.local_node(), check_mode)
     return {**attempt.run(), **attempt.result}
@@ -342,22 +340,6 @@ def test_a_rollback_that_fails_after_the_stop_starts_the_service_again(fault):
     result = turn(node, fault=fault, **RESTORE)
     assert result["failed_at"] == "start" and result["fallback"]["succeeded"]
     assert node.generation == node.serving.generation == "first" and node.serving.in_service
-
-
-@pytest.mark.parametrize("method", ["by hand", "on-start script"])
-def test_the_previous_command_is_started_directly_if_its_usual_start_keeps_failing(method):
-    cell = Cell(method, "setting that prevents startup", None, Fault("Original.launch", 1, KEEPS_FAILING))
-    run, violations = play(cell)
-    assert violations == [] and run.node.serving.generation is None
-    assert "could not start the previous orchestrator's command: injected failure" in run.lines
-    assert "started the previous orchestrator's command outside any service manager, without a log" in run.lines
-
-
-@pytest.mark.parametrize("operation", ["setting that prevents startup", "setting that prevents joining"])
-@pytest.mark.parametrize("job", [None, "restart"])
-def test_a_supervisor_that_cannot_be_restored_is_reported(operation, job):
-    run, violations = play(Cell("supervisor", operation, job, Fault("Watchdogs.restore", 1, KEEPS_FAILING)))
-    assert violations == [] and "could not restore the watchdogs: injected failure" in run.lines
 
 
 @pytest.mark.parametrize("is_always_seen", [True, False])

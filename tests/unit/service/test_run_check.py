@@ -16,7 +16,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._service.operation im
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.restart_with_fallback import RestartWithFallback
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.run_check import RunCheck
 from ansible_collections.ringrift.p2p.tests.simulation import simulated_node as simulated
-from ansible_collections.ringrift.p2p.tests.simulation.fault_matrix import STARTUP_METHODS, Run
+from ansible_collections.ringrift.p2p.tests.simulation.module_calls import STARTUP_METHODS, ModuleCalls
 
 PAUSE = {"who": "anna", "why": "hands off", "since": "2026-01-25T03:00:00Z"}
 
@@ -67,7 +67,7 @@ def restart(node, generation, is_cancelled):
             raise StepFailure("lease", "cancelled")
 
     simulated.Store(node).present(generation)
-    run = Run(node, busy="wait")
+    run = ModuleCalls(node, busy="wait")
     parameters = run.parameters(expected_generation=generation, on_failure="revert", watchdogs="pause")
     return RestartWithFallback(parameters, run.local_node()).run(check_run)
 

@@ -14,9 +14,9 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_sto
 from ansible_collections.ringrift.p2p.plugins.module_utils._node import procfs
 from ansible_collections.ringrift.p2p.plugins.module_utils._service import busy, keeper_state, survival
 from ansible_collections.ringrift.p2p.plugins.module_utils._service.job_processes import Job
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._run.evaluate import _restart_effects
 from ansible_collections.ringrift.p2p.roles.orchestrator.files import keeper
 from ansible_collections.ringrift.p2p.tests.simulation import simulated_node
+from ansible_collections.ringrift.p2p.tests.unit import controller_code
 from ansible_collections.ringrift.p2p.tests.unit.service.recorded_node import RecordedNode
 
 DROP_IN = "# A comment.\n[Service]\nExecStart=\nExecStart=/usr/bin/python3 /etc/ringrift/keeper /etc/ringrift/start\n"
@@ -160,7 +160,7 @@ def test_the_plan_check_mode_and_the_gate_agree(service, kind, holder, changes_u
     state = service.state()
     planned = service.write(SANDBOXED if changes_unit else f"# New.\n{DROP_IN}", check=True)["service_files"]
     job = Job(7, 7, kind, adopted_by_init=holder == "init", adopted_by_keeper=holder == "keeper")
-    by_keeper = _restart_effects.keeper_holds_jobs({"service": {"keeper": state, "keeps_jobs": True}}, planned)
+    by_keeper = controller_code.keeper_holds_jobs({"service": {"keeper": state, "keeps_jobs": True}}, planned)
     verdicts = {"plan": not busy.harmed([job.as_work()], by_keeper)}
     for name, check_mode in (("check mode", True), ("gate", False)):
         node = RecordedNode(generations=["first"])

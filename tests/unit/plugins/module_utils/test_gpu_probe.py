@@ -16,7 +16,7 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._node import command,
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.records import empty_record
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import gpus, probe_runner
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Gpu
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
+from ansible_collections.ringrift.p2p.tests.unit import controller_code
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
 
 NVIDIA_SMI = (pathlib.Path(__file__).parents[3] / "fixtures/fieldlike/nvidia_smi.py").read_text(encoding="utf-8")
@@ -35,7 +35,7 @@ def observed(root: pathlib.Path, files: dict[str, str], case: str = "") -> t.Any
     more = {"/tmp/nvidia-smi.case": case} if case else {}
     seen = probe_runner.observe({"node_id": "a", "probes": ["gpus"]}, planted(root, {**files, **more}))
     seen = json.loads(json.dumps(seen))
-    assert _validation.validate(seen, "a") == seen and seen["errors"] == {}
+    assert controller_code.validate(seen, "a") == seen and seen["errors"] == {}
     return seen["gpus"]
 
 

@@ -34,14 +34,14 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._starts import node_n
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts import pausing, systemctl, watchdog_detection
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.command_actions import parse_start_command
 from ansible_collections.ringrift.p2p.plugins.module_utils._starts.mechanisms import Mechanism, primary_mechanism
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
+from ansible_collections.ringrift.p2p.tests.unit import controller_code
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
 
 
 def observed(parameters: dict[str, t.Any], files: _node_files.Files) -> dict[str, t.Any]:
     """An observation, as it comes through the door of the controller."""
     seen = json.loads(json.dumps(probe_runner.observe(parameters, observed_node.CachedFiles(files.root, files.home))))
-    assert _validation.validate(seen, parameters["node_id"]) == seen
+    assert controller_code.validate(seen, parameters["node_id"]) == seen
     return seen
 
 

@@ -9,7 +9,6 @@ import hashlib
 import json
 import os
 import pathlib
-import re
 import socket
 import subprocess
 import sys
@@ -18,10 +17,8 @@ import typing as t
 
 import ansible_collections
 import pytest
-import yaml
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import process
-from ansible_collections.ringrift.p2p.plugins.modules import node_info
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._observation import _validation
+from ansible_collections.ringrift.p2p.tests.unit import controller_code
 from ansible_collections.ringrift.p2p.tests.unit.isolation import isolated
 from ansible_collections.ringrift.p2p.tests.unit.orchestrator.real_cluster import LIMIT, free_ports
 
@@ -150,7 +147,7 @@ def test_all_probes_observe_a_running_node_and_change_nothing(node: Node) -> Non
     )
     assert result["changed"] is False and "failed" not in result
     seen = result["observation"]
-    assert seen["errors"] == {} and _validation.validate(seen, "a") == seen
+    assert seen["errors"] == {} and controller_code.validate(seen, "a") == seen
     assert digest(node.folder) == before
     assert SECRET not in json.dumps(result) and SECRET[::-1] not in json.dumps(result)
 
@@ -210,7 +207,7 @@ def test_file_names_that_are_not_utf8_are_no_problem(tmp_path: pathlib.Path) -> 
     parameters: dict[str, t.Any] = {"node_id": "a", "path": str(tmp_path / "ai-service"), "port": 1}
     parameters["probes"] = ["orchestrator", "seeds", "start_mechanisms", "coordinator_environment"]
     seen = run(parameters, before=isolated())
-    checked = _validation.validate(seen["observation"], "a")
+    checked = controller_code.validate(seen["observation"], "a")
     assert checked["errors"] == {} and checked["seeds"]["effective"] == ["203.0.113.9:8770"]
     assert len(checked["coordinator_environment"]) == 1
 
@@ -293,8 +290,3 @@ def test_rarely_needed_modules_are_imported_on_demand() -> None:
     heavy = ("_release.seed_literals", "_release.requirements", "_starts.watchdog_detection", "_locks.cleaning")
     loaded = {name.partition(".module_utils.")[2] or name for name in done.stdout.split()}
     assert loaded.isdisjoint({*heavy, "xmlrpc.client"})
-
-
-def test_the_documentation_names_each_part_of_an_observation() -> None:
-    returned = yaml.safe_load(node_info.RETURN)["observation"]["description"]
-    assert re.findall(r"C\((\w+)\)", returned[1]) == list(_validation.OBSERVATION_FIELDS), "run make docs"

@@ -15,7 +15,7 @@ import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation import original_command, untested
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.entries import GenerationError
 from ansible_collections.ringrift.p2p.plugins.module_utils._generation.trial_store import TrialStore
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _rendering
+from ansible_collections.ringrift.p2p.tests.unit import controller_code
 
 COPIED, STAGED = {"stage": False, "manual_restart": False}, {"stage": True, "manual_restart": False}
 PROGRAM = "import json, os, sys; print(json.dumps([sys.argv[1:], dict(os.environ)]))"
@@ -44,7 +44,7 @@ class Node:
         }
         start = original_command.OriginalCommand([sys.executable], "program.py", ["--own"], {}, str(self.root))
         texts = {
-            "start": _rendering._templates().get_template("start.j2").render(values),
+            "start": controller_code.render("start.j2", values),
             "command": original_command.render_script(start, {}).replace("/etc/ringrift", str(self.etc)),
             "p2p.conf": f"RINGRIFT_P2P_GENERATION={generation}\n",
             **({"cluster-token": f"{token}\n"} if token else {}),

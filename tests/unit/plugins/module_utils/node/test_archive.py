@@ -9,7 +9,7 @@ import json
 import subprocess
 import sys
 
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _node_code
+from ansible_collections.ringrift.p2p.tests.unit import controller_code
 
 COUNTS = """
 import collections, json, sys, zipimport
@@ -29,7 +29,7 @@ print(json.dumps(compiled))
 
 def test_each_file_in_the_archive_is_compiled_once(tmp_path):
     archive = tmp_path / "guard.pyz"
-    archive.write_bytes(_node_code.lock_guard())
+    archive.write_bytes(controller_code.lock_guard_archive())
     done = subprocess.run(
         [sys.executable, "-I", "-c", COUNTS, str(archive)], capture_output=True, text=True, check=True
     )

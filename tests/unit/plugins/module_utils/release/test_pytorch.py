@@ -15,8 +15,7 @@ import zipfile
 import pytest
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._release import installed, pytorch
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _commands
-from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import partial
+from ansible_collections.ringrift.p2p.tests.unit import controller_code
 
 # These are the aarch64 builds on PyPI and on PyTorch's own index. On PyPI, only the last one has CUDA.
 PYPI, OWN = ("2.9.1", "2.10.0", "2.13.0"), ("2.9.1+cu128", "2.10.0+cu128")
@@ -102,8 +101,8 @@ def test_the_printed_command_works_in_an_environment_without_pip(node: Node, tmp
     python, files = str(tmp_path / "venv/bin/python"), Files("/")
     installer = installed.installer(files, installed.engine_versions(files, str(tmp_path), python, None))
     software = {"interpreter": python, "installer": {**installer, "uv": None, "owner": "root"}}
-    observation = partial.observation({"orchestrator": software})
-    command = _commands.pip_install(observation, pytorch.matching_build("2.9.1+cpu", "aarch64", []))
+    arguments = pytorch.matching_build("2.9.1+cpu", "aarch64", [])
+    command = controller_code.pip_install({"orchestrator": software}, arguments, False)
     argv = shlex.split(shlex.split(command)[-1].replace(pytorch.INDEX, node.own))
     subprocess.run(argv, check=True, env={"PATH": os.environ["PATH"], "PIP_CONFIG_FILE": "/dev/null"})
     assert list((tmp_path / "venv").glob("lib/*/site-packages/torch-2.9.1+cu128.dist-info"))
@@ -125,4 +124,4 @@ def test_the_printed_command_works_in_an_environment_without_pip(node: Node, tmp
 def test_the_command_uses_the_installer_and_the_user_that_the_node_has(installer, torch, expected) -> None:
     installer, torch = {"has_pip": False, "has_ensurepip": False, "uv": None, **installer}, {"user_base": None, **torch}
     observation = {"orchestrator": {"interpreter": "/py", "installer": installer, "torch": torch}}
-    assert expected in _commands.pip_install(observation, ["x"], replaces_torch=True)
+    assert expected in controller_code.pip_install(observation, ["x"], True)

@@ -5,10 +5,7 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
-import subprocess
-import sys
 import time
 
 import pytest
@@ -17,36 +14,8 @@ from ansible_collections.ringrift.p2p.plugins.module_utils._observation.observed
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._findings import _findings
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._report import _next_step, _report, _screen
 from ansible_collections.ringrift.p2p.tests.unit.host_tree import planted
+from ansible_collections.ringrift.p2p.tests.unit.plugins.module_utils.test_port_owner import serving
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils.diagnosis import clusters
-
-SERVER = """
-import http.server, sys
-class Handler(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        self.send_response(200)
-        self.end_headers()
-        self.wfile.write((sys.argv[1] + " " * int(sys.argv[2]) * (self.path == "/status")).encode())
-server = http.server.HTTPServer(("127.0.0.1", 0), Handler)
-print(server.server_port, flush=True)
-server.serve_forever()
-"""
-
-
-@contextlib.contextmanager
-def serving(folder, body, status_padding=0):
-    """Yield the process of a web server and what the probes report about its port."""
-    (folder / "dashboard.py").write_text(SERVER)
-    argv = [sys.executable, "dashboard.py", body, str(status_padding)]
-    with subprocess.Popen(argv, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
-        try:
-            parameters = {"node_id": "gpu1", "port": int(process.stdout.readline()), "probes": ["view"]}
-            observation = probe_runner.observe(parameters)
-            yield (
-                process,
-                {key: observation[key] for key in ("view", "health", "health_error", "status_error", "port_owner")},
-            )
-        finally:
-            process.kill()
 
 
 def finding(result, code):

@@ -10,12 +10,15 @@ import json
 import os
 import pathlib
 import random
+import re
 import typing as t
 
 import pytest
+import yaml
 from ansible_collections.ringrift.p2p.plugins.module_utils._node.files import Files
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation import probe_runner
 from ansible_collections.ringrift.p2p.plugins.module_utils._observation.schema import Observation
+from ansible_collections.ringrift.p2p.plugins.modules import node_info
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._base import _text
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._diagnosis import _diagnosis
 from ansible_collections.ringrift.p2p.plugins.plugin_utils._node_files import _role_options
@@ -173,3 +176,8 @@ def test_no_mutated_observation_breaks_a_run() -> None:
         # JSON escapes control characters.
         assert "\\u001b" not in shown and not any("\ud800" <= character <= "\udfff" for character in shown)
     assert let_in > MUTATIONS / 2
+
+
+def test_the_documentation_names_each_part_of_an_observation() -> None:
+    returned = yaml.safe_load(node_info.RETURN)["observation"]["description"]
+    assert re.findall(r"C\((\w+)\)", returned[1]) == list(_validation.OBSERVATION_FIELDS), "run make docs"
