@@ -1,7 +1,7 @@
 # Copyright (c) 2026, RingRift P2P contributors
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find Tailscale addresses that nodes report but the hosts file lacks.
+"""Find the Tailscale addresses that nodes report but the hosts file lacks, and add them to the hosts.
 
 All functions are pure.
 """
@@ -37,6 +37,22 @@ def missing_address_edits(hosts: t.Mapping[str, Host], observations: t.Mapping[s
             if observations[name]["overlay"]["userspace"] and not host["userspace_tailscale"]:
                 edits[name][USERSPACE_KEY] = True
     return edits
+
+
+def with_addresses(hosts: t.Mapping[str, Host], edits: Edits) -> dict[str, Host]:
+    """Return the hosts as they are read from a file that has the edits of `missing_address_edits`."""
+    completed = dict(hosts)
+    for name, edit in edits.items():
+        host = hosts[name]
+        completed[name] = {
+            **host,
+            "tailscale_address": str(edit[ADDRESS_KEY]),
+            "overlay": True,
+            "gateway_only": False,
+            "userspace_tailscale": host["userspace_tailscale"] or USERSPACE_KEY in edit,
+            "entry": {**host["entry"], **{str(key): value for key, value in edit.items()}},
+        }
+    return completed
 
 
 def _reported_address(observation: Observation) -> str | None:

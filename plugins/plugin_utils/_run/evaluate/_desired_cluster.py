@@ -95,15 +95,20 @@ def _cluster_plan(survey: Survey) -> ClusterPlan:
     away = {*seen_by_others, *survey.inputs.seen_lately, *survey.in_maintenance} - {*survey.observations, *responding}
     outside_limit = set(survey.voters).difference(survey.scope, survey.in_maintenance)
     skipped = {*survey.in_maintenance, *survey.report_only}
+    changeable = [name for name in survey.scope if name not in skipped]
     options: _plan.PlanOptions = {
         **_inputs.plan_settings(survey.settings),
-        "touch": [name for name in survey.scope if name not in skipped],
+        "touch": changeable,
         "working": survey.working,
         "away": sorted(away),
         "unresponsive": survey.inputs.outside.keys() - responding - seen_by_others,
         "limited": any(_providers.is_managed(survey.cluster["hosts"][name]) for name in outside_limit),
     }
-    return _inputs.make_plan(survey.cluster, survey.observations, options)
+    plan = _inputs.make_plan(survey.cluster, survey.observations, options)
+    for name, edit in survey.learned_addresses.items():
+        if name in changeable:
+            plan["edits"].setdefault(name, {}).update(edit)
+    return plan
 
 
 def _successor(survey: Survey, plan: ClusterPlan) -> str | None:

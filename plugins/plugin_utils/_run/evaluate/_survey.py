@@ -20,8 +20,10 @@ from ..._diagnosis.cluster import _hosts_file
 from ..._diagnosis.node import _gone_machines, _skipped_nodes
 from ..._findings._findings import Finding
 from ..._hosts_file import _file_findings, _spelling
+from ..._hosts_file._hosts_edit import Edits
 from ..._hosts_file._types import Cluster
 from ..._observation import _facts, _failure_detector
+from ..._plan import _tailscale_addresses
 from ..._report._run_types import HostsFilePart
 from ..inputs import _inputs, _pause, _tags
 from . import _housekeeping, _leader_change
@@ -88,6 +90,8 @@ class Survey(t.NamedTuple):
     text: bytes
     cluster: Cluster
     file_changes: HostsFilePart
+    # The Tailscale addresses that only the nodes know. `cluster` has them already, and `text` does not.
+    learned_addresses: Edits
     # The findings if the voters have a newer hosts file, and whether the run may correct its own.
     older_file: list[Finding]
     may_edit_file: bool
@@ -181,6 +185,8 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
     reported_state = _cluster_view.evaluate_cluster(views, members, voters, invalid)
     # Nodes in `p2p_gone` may respond again, but they are not members.
     reached = {name: item for name, item in observations.items() if name in is_member and name not in report_only}
+    learned_addresses = _tailscale_addresses.missing_address_edits(cluster["hosts"], reached)
+    cluster["hosts"] = _tailscale_addresses.with_addresses(cluster["hosts"], learned_addresses)
     by_setting, errors = _pause.in_maintenance(cluster, inputs.maintenance)
     in_maintenance = _housekeeping.with_maintenance_files(by_setting, reached)
     unobserved = is_member.difference(observations, invalid, same_machine)
@@ -196,6 +202,7 @@ def survey(text: bytes, source: str, settings: Settings, scope: t.Sequence[str],
             "listed": gone.listed,
             "preferred_leader": new_leader,
         },
+        learned_addresses=learned_addresses,
         older_file=older_file,
         may_edit_file=may_edit_file,
         members=members,

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _hosts_edit
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._hosts_file import _hosts_edit, _parser
+from ansible_collections.ringrift.p2p.plugins.plugin_utils._plan import _tailscale_addresses
 from ansible_collections.ringrift.p2p.tests.unit.plugins.plugin_utils import healthy
 
 WORKER, GATEWAY, OWN = "nebius-6", "vast-9", "100.64.0.7"
@@ -87,3 +88,44 @@ def test_only_a_placeholder_is_replaced(value, written):
 def test_an_address_of_another_host_is_not_written():
     text = TEXT.replace("  hetzner-0:\n", f"  hetzner-0:\n    tailscale_ip: {OWN}\n")
     assert WORKER not in judge(cluster(text, nebius_6=overlay()), text)["edits"]
+
+
+BEHIND_NAT = TEXT.replace("  lambda-7:\n", "  lambda-7:\n    nat_blocked: true\n")
+NEW_MACHINES = [("lambda-7", overlay()), (GATEWAY, overlay()), (GATEWAY, overlay(userspace=True))]
+
+
+def with_stopped(name, found):
+    """Return a cluster with a new node on Tailscale: it has no managed files, is down, and has Tailscale seeds."""
+    observed = healthy.down(cluster(BEHIND_NAT, **{name.replace("-", "_"): found}), name)
+    observed[name]["observation"].update(files={}, written={})
+    observed[name]["observation"]["seeds"]["effective"] = ["100.64.0.1:8770"]
+    return observed
+
+
+@pytest.mark.parametrize(("name", "found"), NEW_MACHINES)
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_a_run_starts_a_node_as_if_the_file_had_its_address_already(name, found, check_mode):
+    observed = with_stopped(name, found)
+    first = healthy.judge(BEHIND_NAT, list(observed), observed, check_mode=check_mode)
+    assert first["edits"][name]["tailscale_ip"] == OWN
+    edited = _hosts_edit.edit(BEHIND_NAT.encode(), first["edits"], "hosts.yaml").content.decode()
+    second = judge(observed, edited)
+    assert second["edits"] == {}
+    assert first["nodes"][name]["files"] == second["nodes"][name]["files"]
+
+
+def test_a_node_behind_nat_advertises_the_address_that_it_has_reported():
+    first = judge(with_stopped("lambda-7", overlay()), BEHIND_NAT)
+    files = {entry["path"]: entry.get("content") for entry in first["nodes"]["lambda-7"]["files"]}
+    assert f"--advertise-host {OWN} " in files["/etc/ringrift/start"]
+    assert "SEEDS_OVERLAY_ONLY" not in first["before"]["nodes"]["lambda-7"]["findings"]
+
+
+@pytest.mark.parametrize(("name", "found"), NEW_MACHINES)
+def test_a_host_with_a_learned_address_equals_that_of_the_edited_file(name, found):
+    hosts = _parser.parse(TEXT.encode(), "hosts.yaml")["hosts"]
+    edits = _tailscale_addresses.missing_address_edits(hosts, {name: {"overlay": found}})
+    edited = _parser.parse(_hosts_edit.edit(TEXT.encode(), edits, "hosts.yaml").content, "hosts.yaml")
+    # Findings still refer to the lines of the file as it is.
+    expected = {**edited["hosts"][name], "lines": hosts[name]["lines"]}
+    assert _tailscale_addresses.with_addresses(hosts, edits)[name] == expected
